@@ -1,4 +1,4 @@
-import { countOf as englishCountOf, groupDigits } from '../../engine/helpers';
+import { countOf as englishCountOf, escapeInvisible, groupDigits } from '../../engine/helpers';
 import { t } from './l10n';
 
 /**
@@ -48,6 +48,12 @@ export function appendOmittedCount(listed: string, omittedCount: number): string
 /** Lists at most `maxNames` names, followed by the number of omitted names. */
 export function formatFirstNames(names: readonly string[], maxNames: number): string {
   return appendOmittedCount(names.slice(0, maxNames).join(', '), names.length - maxNames);
+}
+
+/** Lists at most `maxNames` streams with their invisible characters escaped: `A, B and 3 more streams`. */
+export function joinFirstStreams(names: readonly string[], maxNames: number): string {
+  const overflowNote = names.length > maxNames ? [countOf(names.length - maxNames, 'more stream')] : [];
+  return joinNames([...names.slice(0, maxNames).map(escapeInvisible), ...overflowNote]);
 }
 
 /** Returns the name of a single stream, or the count of several: `3 streams`. */

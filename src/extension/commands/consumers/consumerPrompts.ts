@@ -93,12 +93,7 @@ export class ConsumerPrompts {
     const context = await this.contexts.chooseContextToConnect(getSingleContext(selection), title);
     if (context === undefined) return undefined;
     this.writes.assertWritable(context);
-    const listStreams = async () =>
-      (await this.services.access.listStreams(context)).map(({ config: { name } }) => ({
-        label: escapeInvisible(name),
-        value: name,
-      }));
-    const stream = selected ?? (await pickOne(title, t('Which stream?'), listStreams()));
+    const stream = selected ?? (await this.contexts.stream(context, title));
     if (stream === undefined) return undefined;
     const { step } = selection;
     if (step?.kind === 'restoreConsumer' && step.until !== undefined)

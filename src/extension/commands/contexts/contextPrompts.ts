@@ -94,6 +94,14 @@ export class ContextPrompts {
     return await withWaitingIndicator(t('Reading the streams of {0}', context), this.access.readStreamListing(context));
   }
 
+  /** Prompts for one stream of a context. Returns undefined if the user cancels. */
+  async stream(context: string, title: string): Promise<string | undefined> {
+    const choices = this.access
+      .listStreams(context)
+      .then((streams) => streams.map(({ config: { name } }) => ({ label: escapeInvisible(name), value: name })));
+    return await pickOne(title, t('Which stream?'), choices);
+  }
+
   /**
    * Prompts for one or more streams of a context, or for one name if the user may not list them. Returns undefined if
    * the user cancels or picks none.

@@ -1,4 +1,4 @@
-import { copyStreams, type CopyStreamsRequest, parseNextSequenceOption } from '../../../engine';
+import { copyStreams, type CopyStreamsRequest } from '../../../engine';
 import type { Services } from '../../createServices';
 import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -7,32 +7,13 @@ import type { Command } from '../options/command';
 import {
   checkOptionNames,
   invalidOptionError,
-  readBooleanOption,
   readOptionalString,
-  readOptionalStrings,
   readPermit,
   readRequiredString,
   type RawOptions,
 } from '../options/readOptions';
-import { placementOptions, readRenameTo, readOverrides } from '../options/restoreOptions';
+import { readTargetOptions, targetOptions } from '../options/restoreOptions';
 import type { CopyPrompts } from './copyPrompts';
-
-const knownOptions = [
-  'from',
-  'to',
-  'streams',
-  'existing',
-  'nextSequence',
-  'renameTo',
-  'renameBuckets',
-  'assumeLost',
-  'acceptDamaged',
-  'inactive',
-  ...placementOptions,
-  'config',
-  'confirm',
-  'confirmContext',
-];
 
 /** Creates the command that copies streams and their consumers from one context to another without keeping a backup. */
 export function createCopyStreamCommand(
@@ -41,23 +22,11 @@ export function createCopyStreamCommand(
 ): Command<'copyStream'> {
   return {
     run: async (options) => {
-      const raw = checkOptionNames(options, knownOptions);
+      const raw = checkOptionNames(options, ['from', 'to', ...targetOptions]);
       const streams = readStreamsOption(raw);
       if (streams === undefined) throw invalidOptionError('streams', t('is missing'));
-      const renameTo = readRenameTo(raw['renameTo']);
       const from = readRequiredString(raw, 'from');
-      const request = {
-        streams,
-        existing: readExistingOption(raw),
-        nextSequence: parseNextSequenceOption(readOptionalString(raw, 'nextSequence')),
-        overrides: readOverrides(raw),
-        confirmedDeletions: readOptionalStrings(raw, 'confirm') ?? [],
-        assumeLost: readOptionalStrings(raw, 'assumeLost') ?? [],
-        acceptDamaged: readOptionalStrings(raw, 'acceptDamaged') ?? [],
-        renameBuckets: readBooleanOption(raw, 'renameBuckets', false),
-        inactive: readBooleanOption(raw, 'inactive', false),
-        ...(renameTo === undefined ? {} : { renameTo }),
-      };
+      const request = { existing: readExistingOption(raw), ...readTargetOptions(raw), streams };
       const permit = readPermit(guard, options, 'to');
       const token = readToken(options);
       const fromSettings = await contexts.settingsOf(from);

@@ -22,19 +22,17 @@ import {
 } from './readOptions';
 import type { ContextRequest } from '../../services/runs/runner';
 
-export const placementOptions = ['replicas', 'cluster', 'tags'];
-const knownOptions = [
-  'context',
-  'source',
+/** Names of the options that a restore and a copy have in common. */
+export const targetOptions = [
   'streams',
   'existing',
   'nextSequence',
-  ...placementOptions,
+  'replicas',
+  'cluster',
+  'tags',
   'config',
   'renameTo',
   'renameBuckets',
-  'until',
-  'subjects',
   'assumeLost',
   'acceptDamaged',
   'inactive',
@@ -44,14 +42,25 @@ const knownOptions = [
 
 /** Reads the options of `jetstream.restoreStream`. */
 export function readRestoreOptions(options: object): ContextRequest<RestoreRequest> {
-  const raw = checkOptionNames(options, knownOptions);
+  const raw = checkOptionNames(options, ['context', 'source', 'until', 'subjects', ...targetOptions]);
   const streams = readStreamsOption(raw);
-  const renameTo = readRenameTo(raw['renameTo']);
   const filter = readFilterOptions(raw);
   return {
     context: readRequiredString(raw, 'context'),
     source: resolveBackupPath(readRequiredString(raw, 'source')),
     existing: readExistingOption(raw),
+    ...readTargetOptions(raw),
+    ...(filter && { filter }),
+    ...(streams === undefined ? {} : { streams }),
+  };
+}
+
+/** Reads the options that determine how a restore or a copy creates its streams, and what it may delete. */
+export function readTargetOptions(
+  raw: RawOptions,
+): Omit<ContextRequest<RestoreRequest>, 'context' | 'source' | 'existing'> {
+  const renameTo = readRenameTo(raw['renameTo']);
+  return {
     nextSequence: parseNextSequenceOption(readOptionalString(raw, 'nextSequence')),
     overrides: readOverrides(raw),
     confirmedDeletions: readOptionalStrings(raw, 'confirm') ?? [],
@@ -59,8 +68,6 @@ export function readRestoreOptions(options: object): ContextRequest<RestoreReque
     acceptDamaged: readOptionalStrings(raw, 'acceptDamaged') ?? [],
     inactive: readBooleanOption(raw, 'inactive', false),
     renameBuckets: readBooleanOption(raw, 'renameBuckets', false),
-    ...(filter && { filter }),
-    ...(streams === undefined ? {} : { streams }),
     ...(renameTo === undefined ? {} : { renameTo }),
   };
 }
@@ -72,7 +79,7 @@ export function readFilterOptions(raw: RawOptions): MessageFilter | undefined {
 }
 
 /** Reads the `renameTo` option. The new stream names are validated later, when the backup is read. */
-export function readRenameTo(value: unknown): RestoreRequest['renameTo'] {
+function readRenameTo(value: unknown): RestoreRequest['renameTo'] {
   if (value === undefined || (typeof value === 'string' && value !== '')) return value;
   const isNameMap = isObject(value) && Object.values(value).every((each) => typeof each === 'string');
   if (isNameMap) return value as Record<string, string>;
@@ -116,9 +123,7 @@ export function readOverrides(raw: RawOptions): RestoreOverrides {
  */
 export function readConfigOption(value: unknown): JsonObject | undefined {
   if (value === undefined) return undefined;
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw invalidOptionError('config', t('must be an object with stream configuration fields'));
-  }
+  if (!isObject(value)) throw invalidOptionError('config', t('must be an object with stream configuration fields'));
   if ('name' in value) throw invalidOptionError('config', t('must not contain the field "name"'));
-  return value as JsonObject;
+  return value;
 }

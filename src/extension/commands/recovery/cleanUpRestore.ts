@@ -4,7 +4,7 @@ import type { Services } from '../../createServices';
 import { viewIds } from '../../ids';
 import type { RestoreCleanUps } from '../../services/recovery/restoreCleanUps';
 import { summarizeJudgement } from '../../ui/describeFindings';
-import { countOf, joinNames } from '../../ui/format';
+import { joinFirstStreams } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, type Notifier } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
@@ -17,7 +17,7 @@ import type { Command } from '../options/command';
 import { checkOptionNames, readOptionalStrings, readPermit, readRequiredString } from '../options/readOptions';
 import { getSingleContext, type Selection } from '../options/selection';
 
-/** Maximum number of streams that a prompt names. */
+/** Maximum number of streams in a text. A prompt names them, because selected rows can be scrolled out of view. */
 const maxNamedStreams = 10;
 
 /** The prompts and notifications that the cleanup uses. */
@@ -124,18 +124,9 @@ async function confirmCleanUp(context: string, streams: readonly CleanedUpStream
   const steps = createTypedConfirmationSteps(
     [...descriptionsByName.keys()],
     formatPrompt,
-    t('{0} will be deleted.', listFirstNames([...descriptionsByName.keys()])),
+    t('{0} will be deleted.', joinFirstStreams([...descriptionsByName.keys()], maxNamedStreams)),
   );
   return await runPromptSteps(t('Delete the leftovers of failed restores in {0}', context), () => steps);
-}
-
-/**
- * Formats the first `maxNamedStreams` stream names for a confirmation prompt and counts the rest. The prompt names the
- * streams because selected rows can be scrolled out of view.
- */
-function listFirstNames(names: readonly string[]): string {
-  const overflowNote = names.length > maxNamedStreams ? [countOf(names.length - maxNamedStreams, 'more stream')] : [];
-  return joinNames([...names.slice(0, maxNamedStreams).map(escapeInvisible), ...overflowNote]);
 }
 
 function describeLeftoverStream({ name, left }: CleanedUpStream): string {
@@ -144,7 +135,8 @@ function describeLeftoverStream({ name, left }: CleanedUpStream): string {
 
 function describeDeletedLeftovers(names: readonly string[]): string | undefined {
   if (names.length === 0) return undefined;
+  const listed = joinFirstStreams(names, maxNamedStreams);
   return names.length === 1
-    ? t('Deleted the leftovers of a failed restore of {0}. The name is available again.', listFirstNames(names))
-    : t('Deleted the leftovers of failed restores of {0}. The names are available again.', listFirstNames(names));
+    ? t('Deleted the leftovers of a failed restore of {0}. The name is available again.', listed)
+    : t('Deleted the leftovers of failed restores of {0}. The names are available again.', listed);
 }

@@ -21,7 +21,7 @@ import { buildHeadline } from '../../ui/describeFindings';
 import { countOf, describeTimestamp } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, createStepActions } from '../../ui/notify';
-import { confirm, pickOne, promptForText, runPromptSteps } from '../../ui/questions/ask';
+import { confirm, promptForText, runPromptSteps } from '../../ui/questions/ask';
 import { withBackNavigation } from '../../ui/questions/backNavigation';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import type { ContextPrompts } from '../contexts/contextPrompts';
@@ -85,12 +85,7 @@ export class RollbackPrompts {
     const title = t('Roll Back Stream');
     const context = await this.contexts.chooseContextToConnect(getSingleContext(selection), title);
     if (context === undefined) return undefined;
-    const listChoices = async () =>
-      (await this.services.access.listStreams(context)).map(({ config: { name } }) => ({
-        label: escapeInvisible(name),
-        value: name,
-      }));
-    const stream = selected ?? (await pickOne(title, t('Which stream?'), listChoices()));
+    const stream = selected ?? (await this.contexts.stream(context, title));
     return stream === undefined ? undefined : { context, stream };
   }
 

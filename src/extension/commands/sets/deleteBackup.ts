@@ -7,7 +7,7 @@ import type { BackupSetManager } from '../../services/backups/backupSetManager';
 import { confirm, runPromptSteps } from '../../ui/questions/ask';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { describeStoredSize } from '../../ui/texts/describeSource';
-import { countOf, describeAge, describeTime, joinNames, joinWithDots } from '../../ui/format';
+import { countOf, describeAge, describeTime, joinNames, joinWithDots, joinFirstStreams } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withWaitingIndicator } from '../../ui/progress';
 import { removePartialBackups } from '../backup/rowCommands';
@@ -146,9 +146,7 @@ function listStreams(
   sets: readonly SetDeletionImpact[],
   list: 'lastOf' | 'beforeResetOf' | 'beforeKeyChangeOf',
 ): string {
-  const streams = [...new Set(sets.flatMap((set) => set[list]))].sort().map(escapeInvisible);
-  const overflowNote = streams.length > maxStreams ? [countOf(streams.length - maxStreams, 'more stream')] : [];
-  return joinNames([...streams.slice(0, maxStreams), ...overflowNote]);
+  return joinFirstStreams([...new Set(sets.flatMap((set) => set[list]))].sort(), maxStreams);
 }
 
 function describeSet({ directory, summary, bytes }: SetDeletionImpact, now: number): string {

@@ -115,7 +115,7 @@ class DifferenceRow extends Row {
   ) {
     super(parent);
     this.stream = name.stream;
-    if (name.consumer !== undefined) Object.assign(this, { consumer: name.consumer });
+    if (name.consumer !== undefined) this.consumer = name.consumer;
     this.source = this.path = state.file;
   }
 
@@ -184,7 +184,7 @@ export class FileOnlyRow extends Row {
   ) {
     super(parent);
     this.stream = file.stream;
-    if (file.kind === 'consumer') Object.assign(this, { consumer: file.consumer });
+    if (file.kind === 'consumer') this.consumer = file.consumer;
     // Use the folder for a stream, so that its consumers are restored too.
     const folder = file.kind === 'stream' ? folders.find((each) => isWithin(file.file, each)) : undefined;
     this.source = folder ?? file.file;

@@ -224,7 +224,7 @@ class BackupOnlyStreamRow extends Row {
     super(parent);
     this.stream = saved.name;
     const backup = saved.repair?.backup ?? restorableBackupOf(saved.lastVerifiedBackup);
-    if (backup !== undefined) Object.assign(this, { source: backup.directory });
+    if (backup !== undefined) this.source = backup.directory;
   }
 
   override item(): TreeItem {

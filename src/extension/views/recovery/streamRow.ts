@@ -53,7 +53,7 @@ export class StreamRow extends Row {
     this.context = report.context;
     this.stream = recovery.name;
     const { command } = recovery;
-    if (command?.id === 'restoreStream') Object.assign(this, { source: command.options.source });
+    if (command?.id === 'restoreStream') this.source = command.options.source;
   }
 
   override item(): TreeItem {
