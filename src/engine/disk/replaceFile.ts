@@ -18,18 +18,27 @@ import { removeWithRetry, renameWithRetry } from './retryWhileFileBusy';
 export async function replaceFile(path: string, content: string | Uint8Array, mode = privateFileMode): Promise<void> {
   await withFileErrors('write the file', path, async () => {
     const target = (await ifExists(resolveLinks(path))) ?? path;
-    // Do not derive the temporary name from the target's name, which may already have the maximum length.
-    const temporaryPath = join(dirname(target), `.${randomBytes(6).toString('hex')}.tmp`);
-    try {
-      await writeAndFlush(temporaryPath, content, mode);
-      await renameWithRetry(temporaryPath, target);
-    } catch (error) {
-      await removeWithRetry(temporaryPath, { force: true });
-      throw error;
-    }
+    await writeThenRename(target, (temporaryPath) => writeAndFlush(temporaryPath, content, mode));
     // The contents are already on disk. If this flush fails, only the rename may be persisted late.
     await flush(dirname(target), 'folder').catch(() => undefined);
   });
+}
+
+/** Returns an unused hidden path next to `path`. It omits the name of `path`, which may already have the maximum length. */
+export function createTemporaryPath(path: string): string {
+  return join(dirname(path), `.${randomBytes(6).toString('hex')}.tmp`);
+}
+
+/** Has `write` create and flush a temporary file, and renames it to `path`. Removes the temporary file after a failure. */
+export async function writeThenRename(path: string, write: (temporaryPath: string) => Promise<void>): Promise<void> {
+  const temporaryPath = createTemporaryPath(path);
+  try {
+    await write(temporaryPath);
+    await renameWithRetry(temporaryPath, path);
+  } catch (error) {
+    await removeWithRetry(temporaryPath, { force: true });
+    throw error;
+  }
 }
 
 async function writeAndFlush(path: string, content: string | Uint8Array, mode: number): Promise<void> {

@@ -3,6 +3,7 @@ import { sep } from 'node:path';
 import { withFileErrors } from '../disk/fileError';
 import { BackupError } from '../errors';
 import { inParallel } from '../util/async/inParallel';
+import { formatFirstNames } from '../util/text/format';
 import { optionName } from '../util/userTerms';
 
 const maxConcurrentProcesses = 16;
@@ -74,8 +75,7 @@ export async function detectFolderUsage(folder: string): Promise<FolderUsage> {
     location === 'unknown' && processLabel.startsWith(serverProcessName) ? [processLabel] : [],
   );
   if (servers.length > 0) {
-    const overflowText = servers.length > maxNamedServers ? ` and ${servers.length - maxNamedServers} more` : '';
-    const serverList = `${servers.slice(0, maxNamedServers).join(', ')}${overflowText}`;
+    const serverList = formatFirstNames(servers, maxNamedServers);
     return { openBy, uncertainty: `Could not determine the data directory of these running servers: ${serverList}.` };
   }
   const namespace = await readlink('/proc/self/ns/pid').catch(() => '');

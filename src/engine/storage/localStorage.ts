@@ -1,4 +1,4 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import { open, readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join, sep } from 'node:path';
@@ -6,17 +6,10 @@ import { readChunks } from '../disk/archiveFile';
 import { withFileErrors } from '../disk/fileError';
 import { createPrivateFolder, exclusiveCreateFlags, privateFileMode } from '../disk/privateFile';
 import { ifExists, readSmallFile } from '../disk/readJson';
-import { replaceFile } from '../disk/replaceFile';
-import { removeWithRetry, renameWithRetry } from '../disk/retryWhileFileBusy';
+import { replaceFile, writeThenRename } from '../disk/replaceFile';
+import { removeWithRetry } from '../disk/retryWhileFileBusy';
 import { inParallel } from '../util/async/inParallel';
-import {
-  type FileState,
-  type FileTransferOptions,
-  type Storage,
-  type StorageListing,
-  type StoredFile,
-  type TransferredFile,
-} from './storage';
+import type { FileState, FileTransferOptions, Storage, StorageListing, StoredFile, TransferredFile } from './storage';
 
 const maxConcurrentStats = 16;
 
@@ -70,26 +63,23 @@ export function toFileState({ size, mtimeMs, ctimeMs, ino }: Stats): FileState {
 
 async function copyFile(from: string, to: string, options: FileTransferOptions = {}): Promise<TransferredFile> {
   const { signal, onProgress } = options;
-  const temporaryPath = join(dirname(to), `.${randomBytes(6).toString('hex')}.tmp`);
   const hash = createHash('sha256');
   return await withFileErrors('write the file', to, async () => {
-    const file = await open(temporaryPath, exclusiveCreateFlags, privateFileMode);
-    try {
-      let bytes = 0;
-      for await (const chunk of readChunks(from, { inPlace: true, ...(signal && { signal }) })) {
-        await file.writeFile(chunk);
-        hash.update(chunk);
-        bytes += chunk.length;
-        onProgress?.(bytes);
+    await writeThenRename(to, async (temporaryPath) => {
+      const file = await open(temporaryPath, exclusiveCreateFlags, privateFileMode);
+      try {
+        let bytes = 0;
+        for await (const chunk of readChunks(from, { inPlace: true, ...(signal && { signal }) })) {
+          await file.writeFile(chunk);
+          hash.update(chunk);
+          bytes += chunk.length;
+          onProgress?.(bytes);
+        }
+        await file.sync();
+      } finally {
+        await file.close();
       }
-      await file.sync();
-      await file.close();
-      await renameWithRetry(temporaryPath, to);
-    } catch (error) {
-      await file.close();
-      await removeWithRetry(temporaryPath, { force: true });
-      throw error;
-    }
+    });
     const { size, version } = toStoredFile('', await stat(to));
     return { size, version, sha256: hash.digest('hex') };
   });

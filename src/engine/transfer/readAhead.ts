@@ -1,3 +1,5 @@
+import { settledWithin } from '../util/async/abort';
+
 /** Size of the read-ahead buffer, which bridges slow reads. */
 const readAheadBytes = 8 * 1024 * 1024;
 /**
@@ -49,7 +51,7 @@ export class ReadAhead {
       if (this.hasEnded) return this.take(this.pieceSize);
       if (this.bufferedBytes > reserveBytes)
         return this.take(Math.min(this.pieceSize, this.bufferedBytes - reserveBytes));
-      const hasDataArrived = await this.waitForRead();
+      const hasDataArrived = await settledWithin(this.read(), reserveReleaseDelayMs);
       if (!hasDataArrived && this.bufferedBytes > 0) return this.take(reservePieceBytes);
     }
   }
@@ -65,17 +67,6 @@ export class ReadAhead {
     else this.pieces[0] = first.subarray(piece.length);
     this.bufferedBytes -= piece.length;
     return piece;
-  }
-
-  /** Waits up to `reserveReleaseDelayMs` for the current read, and returns whether it finished. */
-  private async waitForRead(): Promise<boolean> {
-    let timer: NodeJS.Timeout | undefined;
-    const timeout = new Promise<false>((resolve) => {
-      timer = setTimeout(() => resolve(false), reserveReleaseDelayMs);
-    });
-    const hasDataArrived = await Promise.race([this.read().then(() => true), timeout]);
-    clearTimeout(timer);
-    return hasDataArrived;
   }
 
   private read(): Promise<void> {

@@ -1,5 +1,6 @@
 /** Sets of sequences as sorted ranges that neither overlap nor touch. All sequences must be safe integers. */
 import type { SequenceRange } from '../model';
+import { countLeading } from './countLeading';
 
 /** Adds sequences that are higher than all sequences in `ranges`. */
 export function appendRange(ranges: SequenceRange[], first: number, last = first): void {
@@ -21,14 +22,8 @@ export function clipRanges(ranges: readonly SequenceRange[], from: number, to = 
 
 /** Returns whether all sequences from `first` to `last` are in `ranges`. */
 export function containsRange(ranges: readonly SequenceRange[], first: number, last = first): boolean {
-  let low = 0;
-  let high = ranges.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (ranges[middle]![1] < last) low = middle + 1;
-    else high = middle;
-  }
-  return low < ranges.length && ranges[low]![0] <= first;
+  const range = ranges[countLeading(ranges, (each) => each[1] < last)];
+  return range !== undefined && range[0] <= first;
 }
 
 export function containsAllRanges(ranges: readonly SequenceRange[], part: readonly SequenceRange[]): boolean {

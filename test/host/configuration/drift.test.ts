@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { AckPolicy, RetentionPolicy } from 'nats';
 import { commands, workspace } from 'vscode';
 import type { StreamConfig } from '../../../src/engine';
-import { canonicalStreamConfig } from '../../../src/engine/config/text/canonicalJson';
+import { formatConfiguration } from '../../../src/engine/config/text/canonicalJson';
 import { parseJson } from '../../../src/engine/helpers';
 import { Disposables } from '../../../src/extension/services/disposables';
 import type { DriftTracker } from '../../../src/extension/services/configuration/drift';
@@ -285,7 +285,7 @@ describe('the configuration files of 2,000 streams', () => {
       server.url,
       async (_, jsm) => {
         for await (const { config: stream } of jsm.streams.list()) {
-          const text = canonicalStreamConfig(parseJson(JSON.stringify(stream)) as StreamConfig);
+          const text = formatConfiguration('stream', parseJson(JSON.stringify(stream)) as StreamConfig);
           // Half of the files differ only by a server default. One has a real difference.
           const fileText = Number(stream.name.slice(1)) % 2 === 0 ? text : text.replace('  "max_age": 0,\n', '');
           writeFileSync(join(config, `stream_${stream.name}.json`), fileText);

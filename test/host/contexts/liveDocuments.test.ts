@@ -5,7 +5,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { commands, Position, Uri, window, workspace, type TextDocument } from 'vscode';
-import { canonicalStreamConfig } from '../../../src/engine/config/text/canonicalJson';
+import { formatConfiguration } from '../../../src/engine/config/text/canonicalJson';
 import { liveUri } from '../../../src/extension/services/documents/uris';
 import { eventually } from '../../support/eventually';
 import { writeContext } from '../../support/vscode/hostContext';
@@ -47,7 +47,7 @@ describe('a live document', () => {
     const text = document.getText();
     assert.match(text, /^\{\n {2}"name": "EVENTS",\n {2}"description": "as it was",\n {2}"subjects": \[/);
     assert.doesNotMatch(text, /_nats\./);
-    assert.equal(canonicalStreamConfig(JSON.parse(text) as { name: string }), text);
+    assert.equal(formatConfiguration('stream', JSON.parse(text) as { name: string }), text);
     assert.equal(document.languageId, 'json');
   });
 

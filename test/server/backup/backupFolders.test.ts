@@ -7,7 +7,7 @@ import { writeBackupJson } from '../../../src/engine/backupSet/read/backupJson';
 import { inspectSource } from '../../../src/engine/backupSet/read/inspectSource';
 import { openArchiveFile } from '../../../src/engine/backupSet/write/openArchiveFile';
 import type { BackupSetWriter } from '../../../src/engine/backupSet/write/writeSet';
-import { canonicalConsumerConfig, canonicalStreamConfig } from '../../../src/engine/config/text/canonicalJson';
+import { formatConfiguration } from '../../../src/engine/config/text/canonicalJson';
 import type { ConsumerConfig, StreamConfig } from '../../../src/engine/model';
 import { parseJson } from '../../../src/engine/util/json/losslessJson';
 import { eachServerTiered } from '../../support/servers/eachServer';
@@ -28,7 +28,7 @@ eachServerTiered('backup folders @quick', (server, version) => {
     parseJson((await nc.request(`$JS.API.${subject}`, body, { timeout: 5000 })).string()) as { config: StreamConfig };
 
   const readCanonicalStreamConfig = async (stream: string) =>
-    canonicalStreamConfig((await requestApi(`STREAM.INFO.${stream}`)).config);
+    formatConfiguration('stream', (await requestApi(`STREAM.INFO.${stream}`)).config);
 
   async function addStream(name: string, overrides: object = {}): Promise<void> {
     const jsm = await nc.jetstreamManager();
@@ -113,7 +113,7 @@ eachServerTiered('backup folders @quick', (server, version) => {
     await cli('consumer', 'add', 'ORDERS', 'NEW', '--pull', '--filter', 'ORDERS.x', '--defaults');
     const readCanonicalConsumerConfig = async () => {
       const { config } = (await requestApi('CONSUMER.INFO.ORDERS.NEW')) as unknown as { config: ConsumerConfig };
-      return canonicalConsumerConfig(config);
+      return formatConfiguration('consumer', config);
     };
     const stream = await readCanonicalStreamConfig('ORDERS');
     const consumer = await readCanonicalConsumerConfig();

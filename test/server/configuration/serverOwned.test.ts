@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readdirSync, writeFileSync } from 'node:fs';
-import { canonicalConsumerConfig } from '../../../src/engine/config/text/canonicalJson';
+import { formatConfiguration } from '../../../src/engine/config/text/canonicalJson';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import { compareConfiguration } from '../../../src/engine/jobs/configuration/compare/compareLive';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
@@ -44,7 +44,10 @@ eachServer('consumers that the server creates for sources and mirrors', (server,
     assert.ok(owned);
     const name = `stream_QUEUE_consumer_${owned.name}.json`;
     // The deliver subject changes whenever the server restarts.
-    writeFileSync(temp('config', name), canonicalConsumerConfig({ ...owned.config, deliver_subject: '$JS.S.earlier' }));
+    writeFileSync(
+      temp('config', name),
+      formatConfiguration('consumer', { ...owned.config, deliver_subject: '$JS.S.earlier' }),
+    );
     return name;
   }
 

@@ -1,5 +1,5 @@
 import { AccountStreams } from '../../../src/engine/config/verdict/server/accountStreams';
-import { canonicalConsumerConfig, canonicalStreamConfig } from '../../../src/engine/config/text/canonicalJson';
+import { formatConfiguration } from '../../../src/engine/config/text/canonicalJson';
 import { diffConfigurations } from '../../../src/engine/config/fields/differences';
 import {
   configurationToSend,
@@ -161,7 +161,8 @@ export class PredictionChecker {
     field: string,
     server: RuleContext,
   ): void {
-    const text = kind === 'stream' ? canonicalStreamConfig(live as StreamConfig) : canonicalConsumerConfig(live);
+    const text =
+      kind === 'stream' ? formatConfiguration('stream', live as StreamConfig) : formatConfiguration('consumer', live);
     const file = parseJson(text) as JsonObject;
     this.storedConfigs.set(caseIndex, { kind, live, file, ...(stream === undefined ? {} : { stream }) });
     for (const equivalentConfig of [live, file]) {

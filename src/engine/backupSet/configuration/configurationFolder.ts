@@ -1,6 +1,6 @@
 import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { canonicalConsumerConfig, canonicalStreamConfig, matchesCanonicalText } from '../../config/text/canonicalJson';
+import { formatConfiguration, matchesCanonicalText } from '../../config/text/canonicalJson';
 import { parseConfiguration } from '../../config/text/parseConfiguration';
 import { BackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
@@ -46,26 +46,36 @@ export class ConfigurationFiles {
     this.fileNameParts = assignStreamFileNameParts(streams);
   }
 
-  /**
-   * Yields the stream's configuration file, then one file per consumer. Files are generated lazily so that the caller
-   * can yield to the event loop, because a stream can have thousands of consumers.
-   */
-  *generateFiles(config: StreamConfig, consumers: readonly ConsumerConfig[]): Generator<ConfigurationFile, void> {
+  generateFiles(config: StreamConfig, consumers: readonly ConsumerConfig[]): Generator<ConfigurationFile, void> {
     const part = this.fileNameParts.get(config.name);
     if (part === undefined) throw new BackupError('internal', `Stream ${config.name} has no file name.`);
-    const consumersByName = new Map(
-      consumers.map((consumer) => [consumer.durable_name ?? consumer.name ?? '', consumer]),
-    );
-    const parts = assignConsumerFileNameParts(consumersByName.keys());
-    yield { name: streamFileName(part), text: canonicalStreamConfig(config), config };
-    for (const [name, consumer] of consumersByName) {
-      yield {
-        name: consumerFileName(part, parts.get(name) ?? name),
-        text: canonicalConsumerConfig(consumer),
-        config: consumer,
-        consumer: name,
-      };
-    }
+    return generateConfigurationFiles(part, config, consumers);
+  }
+}
+
+/**
+ * Yields the stream's configuration file, then one file per consumer. Files are generated lazily so that the caller
+ * can yield to the event loop, because a stream can have thousands of consumers.
+ *
+ * @param part The stream's part of the file names.
+ */
+export function* generateConfigurationFiles(
+  part: string,
+  config: StreamConfig,
+  consumers: readonly ConsumerConfig[],
+): Generator<ConfigurationFile, void> {
+  const consumersByName = new Map(
+    consumers.map((consumer) => [consumer.durable_name ?? consumer.name ?? '', consumer]),
+  );
+  const parts = assignConsumerFileNameParts(consumersByName.keys());
+  yield { name: streamFileName(part), text: formatConfiguration('stream', config), config };
+  for (const [name, consumer] of consumersByName) {
+    yield {
+      name: consumerFileName(part, parts.get(name) ?? name),
+      text: formatConfiguration('consumer', consumer),
+      config: consumer,
+      consumer: name,
+    };
   }
 }
 

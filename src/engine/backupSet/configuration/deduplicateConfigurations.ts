@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { diffConfigurations } from '../../config/fields/differences';
 import { entityKey } from '../../config/names/entityKey';
 import { ConfigurationError } from '../../config/text/configurationError';
-import { EventLoopYielder } from '../../util/async/eventLoopYielder';
+import { EventLoopYielder, groupYielding } from '../../util/async/eventLoopYielder';
 import type { ConfigurationProblem, FoundConfiguration, SourceConfiguration } from './configurationSource';
 
 /**
@@ -21,15 +21,8 @@ export async function deduplicateConfigurations(
   configurations: SourceConfiguration[];
   problems: ConfigurationProblem[];
 }> {
-  const groups = new Map<string, FoundConfiguration[]>();
+  const groups = await groupYielding(found, entityKey);
   const yielder = new EventLoopYielder();
-  for (const each of found) {
-    await yielder.yieldIfDue();
-    const key = entityKey(each);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [each]);
-    else group.push(each);
-  }
   const configurations: SourceConfiguration[] = [];
   const problems: ConfigurationProblem[] = [];
   for (const key of [...groups.keys()].sort()) {

@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { parentOf } from '../../storage/address';
 import { mapYielding } from '../../util/async/eventLoopYielder';
+import { formatFirstNames } from '../../util/text/format';
 import { consumerStreamOptionName } from '../../util/userTerms';
 import type { CollectedFiles, ConfigurationProblem, StreamInference } from './configurationSource';
 import { KnownStreams } from './knownStreams';
@@ -216,6 +217,5 @@ function withCandidates(
 
 function formatCandidates(candidates: readonly string[]): string {
   if (candidates.length === 0) return '';
-  const omitted = candidates.length - maxNamedCandidates;
-  return `Candidates: ${candidates.slice(0, maxNamedCandidates).join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}. `;
+  return `Candidates: ${formatFirstNames(candidates, maxNamedCandidates)}. `;
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { canonicalConsumerConfig, canonicalStreamConfig, matchesCanonicalText } from '../../config/text/canonicalJson';
+import { formatConfiguration, matchesCanonicalText } from '../../config/text/canonicalJson';
 import { parseConfiguration } from '../../config/text/parseConfiguration';
 import { withFileErrors } from '../../disk/fileError';
 import { sha256Of } from '../../disk/privateFile';
@@ -115,14 +115,14 @@ async function inspectFile(folder: string, name: string): Promise<InspectedFile>
         name,
         sha256,
         stream: parsed.name,
-        isCanonical: matchesCanonicalText(text, canonicalStreamConfig(parsed.config)),
+        isCanonical: matchesCanonicalText(text, formatConfiguration('stream', parsed.config)),
       };
     }
     return {
       name,
       sha256,
       consumer: parsed.name,
-      isCanonical: matchesCanonicalText(text, canonicalConsumerConfig(parsed.config)),
+      isCanonical: matchesCanonicalText(text, formatConfiguration('consumer', parsed.config)),
     };
   } catch {
     // An unreadable or invalid file is treated as the user's file.

@@ -1,22 +1,23 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
-import type { SkippedEntry } from '../../disk/packed/unpackTar';
 import { toPackedFileError, toPackedFilePaths, type UnpackedCopy } from '../../disk/packed/unpackedCopy';
+import type { SkippedEntry } from '../../disk/packed/unpackTar';
 import type { CopyHolder } from '../../disk/temporary/copyHolder';
 import { BackupError } from '../../errors';
+import { isWithin, parentOf } from '../../storage/address';
 import { isInsideFolder } from '../../util/paths';
+import { formatFirstNames } from '../../util/text/format';
 import type { CollectedConfigurations, ConfigurationSource } from '../configuration/configurationSource';
+import { deduplicateConfigurations, isStandaloneFile } from '../configuration/deduplicateConfigurations';
+import { inferConsumerStreams, type StreamHints } from '../configuration/inferConsumerStreams';
+import { configFolder, dataFolder, isSystemFolderName, manifestName } from '../layout/layout';
+import { hasSetManifest, isEmptyFolder, isStreamFolder, listFolder, type FolderListing } from '../layout/listFolder';
 import { locationOf } from '../location/locationOf';
 import { awaitSource, classifySource, type ClassifiedSource } from '../read/classifySource';
 import { skippedFolderNames } from '../read/findBackups';
 import { readFileConfigurations, readFolderConfigurations, readSurroundingFiles } from './fromFiles';
-import { configFolder, dataFolder, isSystemFolderName, manifestName } from '../layout/layout';
-import { hasSetManifest, isEmptyFolder, isStreamFolder, listFolder, type FolderListing } from '../layout/listFolder';
-import { isStandaloneFile, deduplicateConfigurations } from '../configuration/deduplicateConfigurations';
 import { readSetConfigurations, type SetConfigurations } from './fromSet';
-import { isWithin, parentOf } from '../../storage/address';
-import { inferConsumerStreams, type StreamHints } from '../configuration/inferConsumerStreams';
 
 /**
  * Reads the configurations at a path. The path can be a backup set or part of one, a folder of `stream_*.json` files
@@ -150,8 +151,7 @@ function assertSingleBackup(path: string, { found, archives, sets = [] }: Collec
   const others = files.filter((file) => !sets.some((set) => isWithin(file, set)));
   if (sets.length === 0 || (sets.length === 1 && others.length === 0)) return;
   const newest = sets.map((set) => relative(path, set)).sort((a, b) => (basename(a) < basename(b) ? 1 : -1));
-  const setList =
-    newest.length > 3 ? `${newest.slice(0, 3).join(', ')} and ${newest.length - 3} more` : newest.join(', ');
+  const setList = formatFirstNames(newest, 3);
   const what = sets.length === 1 ? 'a backup set' : `${sets.length} backup sets`;
   const othersNote = others.length === 0 ? '' : ' and other configuration files';
   throw new BackupError(

@@ -1,32 +1,26 @@
 import { randomBytes } from 'node:crypto';
 import { rmdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
-import { canonicalConsumerConfig, canonicalStreamConfig } from '../../config/text/canonicalJson';
 import { withFileErrors } from '../../disk/fileError';
 import { hideFromGit } from '../../disk/gitIgnore';
 import { claimFolder, ownerFile, type Heartbeat } from '../../disk/owner';
-import { flush, createPrivateFolder, writePrivateFile, type WrittenFile } from '../../disk/privateFile';
+import { createPrivateFolder, flush, writePrivateFile, type WrittenFile } from '../../disk/privateFile';
 import { removeWithRetry, renameWithRetry, retryWhileFileBusy } from '../../disk/retryWhileFileBusy';
 import { BackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { inParallel } from '../../util/async/inParallel';
+import { generateConfigurationFiles } from '../configuration/configurationFolder';
 import {
   configFolder,
   dataFolder,
+  formatSetFolderName,
   gitAttributes,
   gitFileNames,
   manifestName,
   partialFolderName,
-  formatSetFolderName,
 } from '../layout/layout';
-import {
-  assignConsumerFileNameParts,
-  assignStreamFileNameParts,
-  consumerFileName,
-  contextFolderName,
-  streamFileName,
-} from '../layout/names';
+import { assignStreamFileNameParts, contextFolderName } from '../layout/names';
 import type { Manifest, ManifestFileEntry, ManifestStream } from '../manifest/manifest';
 import { writeManifest } from '../manifest/manifestFile';
 import { moveIntoPlace, removeWithEmptyParents } from './moveIntoPlace';
@@ -148,21 +142,14 @@ class SetWriter implements BackupSetWriter {
 
   async writeConfiguration(stream: string, config: StreamConfig, consumers: ConsumerConfig[]): Promise<void> {
     const folder = this.folderOf(stream);
-    const consumersByName = new Map(
-      consumers.map((consumer) => [consumer.durable_name ?? consumer.name ?? '', consumer]),
-    );
-    const names = assignConsumerFileNameParts(consumersByName.keys());
     for (const { path } of this.configFiles.get(stream) ?? []) {
       const file = join(this.path, path);
       await withFileErrors('replace the file', file, () => removeWithRetry(file));
     }
     const files: ManifestFileEntry[] = [];
     this.configFiles.set(stream, files);
-    files.push(await this.writeConfigFile(streamFileName(folder), canonicalStreamConfig(config)));
-    for (const [name, consumer] of consumersByName) {
-      const file = consumerFileName(folder, names.get(name) ?? name);
-      files.push(await this.writeConfigFile(file, canonicalConsumerConfig(consumer)));
-    }
+    for (const { name, text } of generateConfigurationFiles(folder, config, consumers))
+      files.push(await this.writeConfigFile(name, text));
   }
 
   async createStreamFolder(stream: string): Promise<string> {

@@ -29,6 +29,12 @@ export function filterSubjectsOf({ filter_subject: single, filter_subjects: list
   return filters.length === 0 && typeof single === 'string' && single !== '' ? [single] : filters;
 }
 
+/** Returns a consumer's filter subjects, or the full wildcard if it has none. */
+export function effectiveFilters(consumer: JsonObject): string[] {
+  const filters = filterSubjectsOf(consumer);
+  return filters.length === 0 ? ['>'] : filters;
+}
+
 /**
  * Returns the sequence after which a consumer resumes if only its position is known. Unacknowledged messages above it are redelivered.
  * nats-server 2.9.10 reports an ack floor of 0 until the first acknowledgment, so the configured start is used then, if

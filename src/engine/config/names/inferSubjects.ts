@@ -1,4 +1,4 @@
-import { mapYielding, EventLoopYielder } from '../../util/async/eventLoopYielder';
+import { EventLoopYielder, groupYielding, mapYielding } from '../../util/async/eventLoopYielder';
 
 /**
  * Infers a stream's subjects from the subjects of its messages, using the widest wildcards that do not overlap other
@@ -27,14 +27,7 @@ async function findWidestPatterns(
   overlapsOtherStream: (subject: string) => boolean,
 ): Promise<string[]> {
   const yielder = new EventLoopYielder();
-  const groups = new Map<string, (readonly string[])[]>();
-  for (const tokens of subjects) {
-    await yielder.yieldIfDue();
-    const prefix = tokens.slice(0, depth).join('.');
-    const group = groups.get(prefix);
-    if (group === undefined) groups.set(prefix, [tokens]);
-    else group.push(tokens);
-  }
+  const groups = await groupYielding(subjects, (tokens) => tokens.slice(0, depth).join('.'));
   const found: string[] = [];
   for (const [prefix, group] of groups) {
     await yielder.yieldIfDue();

@@ -1,6 +1,6 @@
+import type { JsonObject, JsonValue } from '../../model';
 import type { ConfigurationKind } from '../../results/configurationResults';
 import { isObject } from '../../util/isObject';
-import type { ConsumerConfig, JsonObject, JsonValue, StreamConfig } from '../../model';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { consumerConfigOrder, streamConfigOrder, type FieldOrder } from '../fields/fieldOrder';
 
@@ -11,22 +11,13 @@ import { consumerConfigOrder, streamConfigOrder, type FieldOrder } from '../fiel
 const serverMetadataKeys = ['_nats.req.level', '_nats.ver', '_nats.level'];
 
 /**
- * Returns the canonical file text of a stream configuration: known fields in the order of the server's source, then
+ * Returns the canonical file text of a configuration: known fields in the order of the server's source, then
  * unknown fields sorted by name, with two-space indentation and a final newline. Values are kept as the server sent
  * them. Only its three `_nats.*` metadata keys are omitted, so that an unchanged stream always produces the same bytes.
  */
-export function canonicalStreamConfig(config: StreamConfig): string {
-  return formatCanonicalText(config, streamConfigOrder);
-}
-
-/** Returns the canonical file text of a consumer configuration, using the rules of {@link canonicalStreamConfig}. */
-export function canonicalConsumerConfig(config: ConsumerConfig): string {
-  return formatCanonicalText(config, consumerConfigOrder);
-}
-
-/** Returns the canonical file text of a stream or consumer configuration. */
 export function formatConfiguration(kind: ConfigurationKind, config: JsonObject): string {
-  return formatCanonicalText(config, kind === 'stream' ? streamConfigOrder : consumerConfigOrder);
+  const order = kind === 'stream' ? streamConfigOrder : consumerConfigOrder;
+  return `${stringifyJson(sortByFieldOrder(withoutServerMetadata(config), order), 2)}\n`;
 }
 
 /** Returns whether a file contains the canonical text, even if git checked it out with Windows line endings. */
@@ -43,10 +34,6 @@ export function withoutServerMetadata<T extends JsonObject>(config: T): T {
   if (!isObject(metadata)) return config;
   const userMetadata = Object.entries(metadata).filter(([key]) => !serverMetadataKeys.includes(key));
   return (userMetadata.length === 0 ? rest : { ...config, metadata: Object.fromEntries(userMetadata) }) as T;
-}
-
-function formatCanonicalText(config: JsonObject, order: FieldOrder): string {
-  return `${stringifyJson(sortByFieldOrder(withoutServerMetadata(config), order), 2)}\n`;
 }
 
 /** Sorts a value's properties in the given order, followed by unknown properties sorted by name. */

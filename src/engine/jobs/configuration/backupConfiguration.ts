@@ -13,7 +13,7 @@ import { undoFolderName } from '../../backupSet/layout/layout';
 import { relatedStreamName } from '../../config/names/origins';
 import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../config/names/pausedSubject';
 import { isServerOwnedConsumer } from '../../config/names/serverOwned';
-import { canonicalConsumerConfig } from '../../config/text/canonicalJson';
+import { formatConfiguration } from '../../config/text/canonicalJson';
 import { ConfigurationError } from '../../config/text/configurationError';
 import { withStreamName } from '../../config/text/streamFieldEdits';
 import type { ServerDefaults } from '../../config/verdict/formatToMatch';
@@ -226,7 +226,7 @@ async function recordInferredStreams(
       scope !== undefined && isWithin(result.directory, scope) && added.some((other) => other !== stream);
     if (!isChosen && !becomesAmbiguous) continue;
     try {
-      const file = { name, text: canonicalConsumerConfig(config) };
+      const file = { name, text: formatConfiguration('consumer', config) };
       await updateConfigurationFile(result.directory, file, {
         revise: (text) => withStreamName(text, stream),
         saveOriginal: (_, text) => replaced.saveOriginal(name, text),

@@ -1,4 +1,4 @@
-import { canonicalStreamConfig } from '../../config/text/canonicalJson';
+import { formatConfiguration } from '../../config/text/canonicalJson';
 import type { ConsumerListing, StreamConfig, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { stringifyJson } from '../../util/json/losslessJson';
@@ -51,5 +51,8 @@ export async function isStreamUnchanged(
 
 /** Returns whether `current` is the same stream as `before`, and has the expected configuration. */
 export function isSameStream(before: StreamInfo, current: StreamInfo, config: StreamConfig): boolean {
-  return before.created === current.created && canonicalStreamConfig(config) === canonicalStreamConfig(current.config);
+  return (
+    before.created === current.created &&
+    formatConfiguration('stream', config) === formatConfiguration('stream', current.config)
+  );
 }

@@ -8,6 +8,7 @@ import { decompressBlock, isCompressedBlock, maxBlockBytes } from '../../archive
 import { scanDamagedBlock, type BlockContents, type RecordPosition } from '../../archive/store/scanDamagedBlock';
 import { hashSize } from '../../archive/v1/messageBlock';
 import { throwIfAborted } from '../../util/async/abort';
+import { countLeading } from '../../util/countLeading';
 import type { StreamFiles } from './streamFiles';
 
 export interface StoredBlock extends BlockContents {
@@ -99,7 +100,7 @@ export class StoredBlocks {
   /** Yields the kept messages of the blocks that overlap a range. The range must not end inside a block. */
   async *readMessages(kept: SequenceSet, range = allSequences): AsyncGenerator<MessageRecord[], void> {
     const { outlines } = this;
-    for (let at = this.findFirstBlockFrom(range.firstSeq); at < outlines.length; at++) {
+    for (let at = countLeading(outlines, ({ lastSeq }) => lastSeq < range.firstSeq); at < outlines.length; at++) {
       const outline = outlines[at]!;
       if (outline.firstSeq > range.lastSeq) return;
       const { messages } = scanDamagedBlock(
@@ -120,16 +121,6 @@ export class StoredBlocks {
         format: 'v1',
         copyTo: async (target) => target.writePlain(await this.readAgain(outline)),
       }));
-  }
-
-  private findFirstBlockFrom(seq: bigint): number {
-    let from = 0;
-    for (let to = this.outlines.length; from < to;) {
-      const middle = (from + to) >>> 1;
-      if (this.outlines[middle]!.lastSeq < seq) from = middle + 1;
-      else to = middle;
-    }
-    return from;
   }
 
   /** Returns no bytes if the file has become unreadable. The caller notices that messages are missing. */

@@ -1,10 +1,10 @@
 import { GetObjectCommand, type GetObjectCommandInput, type GetObjectOutput, type S3Client } from '@aws-sdk/client-s3';
-import { createHash, randomBytes, type Hash } from 'node:crypto';
+import { createHash, type Hash } from 'node:crypto';
 import { open, type FileHandle } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { withFileErrors } from '../../disk/fileError';
 import { exclusiveCreateFlags, privateFileMode } from '../../disk/privateFile';
+import { createTemporaryPath } from '../../disk/replaceFile';
 import { removeWithRetry, renameWithRetry } from '../../disk/retryWhileFileBusy';
 import { BackupError } from '../../errors';
 import type { TransferredFile } from '../storage';
@@ -163,7 +163,7 @@ class PartialDownload {
   ) {}
 
   static async create(path: string): Promise<PartialDownload> {
-    const temporaryPath = join(dirname(path), `.${randomBytes(6).toString('hex')}.tmp`);
+    const temporaryPath = createTemporaryPath(path);
     const file = await withFileErrors('write the file', path, () =>
       open(temporaryPath, exclusiveCreateFlags, privateFileMode),
     );

@@ -6,7 +6,7 @@ import { filterSubjectsOf } from '../../config/fields/consumerSettings';
 import type { ConsumerConfig } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { connectServer } from '../../nats/connection/connect';
-import { bucketOf } from '../../util/bucketNames';
+import { bucketOf, entryNounOf } from '../../util/bucketNames';
 import { createSubjectMatcher } from '../../util/subjectFilter';
 import { ArchivedBucket, type OpenArchive } from '../entries/archivedBucket';
 import { findObjectProblem } from '../entries/readObject';
@@ -73,7 +73,7 @@ async function readBucket(
   const result: BucketReading = { entries: 0, differences: [], damagedObjects: [] };
   let differing = 0;
   const addDifference = ({ entry }: Revision, expected: string, actual: string) => {
-    const what = `the ${backup.bucket.kind === 'kv' ? 'key' : 'object'} with revision ${entry.revision}`;
+    const what = `the ${entryNounOf(backup.bucket)} with revision ${entry.revision}`;
     if (++differing > removedMessages && result.differences.length < maxDifferences)
       result.differences.push({ what, expected, actual });
   };

@@ -4,6 +4,7 @@ import { readMessages, readSections, type ArchiveBytes } from '../../archive/mes
 import { hashTokens } from '../../archive/messages/subjectBloomFilter';
 import type { Bucket } from '../../model';
 import type { RawMessage } from '../../nats/messages/storedMessages';
+import { countLeading } from '../../util/countLeading';
 import { formatNanosecondTime } from '../../util/serverTime';
 import { createSubjectMatcher } from '../../util/subjectFilter';
 import { BucketSubjects } from './bucketSubjects';
@@ -140,14 +141,8 @@ class EntryTable {
 
   /** Returns the position of an ID in {@link ids}, or -1. */
   indexOf(id: string): number {
-    let begin = 0;
-    let end = this.ids.length;
-    while (begin < end) {
-      const middle = (begin + end) >>> 1;
-      if (this.ids[middle]! < id) begin = middle + 1;
-      else end = middle;
-    }
-    return this.ids[begin] === id ? begin : -1;
+    const index = countLeading(this.ids, (each) => each < id);
+    return this.ids[index] === id ? index : -1;
   }
 }
 

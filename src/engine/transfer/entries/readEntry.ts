@@ -1,11 +1,9 @@
-import { randomBytes } from 'node:crypto';
 import { stat, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
 import { withFileErrors } from '../../disk/fileError';
 import { flush, privateFileMode } from '../../disk/privateFile';
 import { ifExists } from '../../disk/readJson';
+import { writeThenRename } from '../../disk/replaceFile';
 import { resolveLinks } from '../../disk/resolveLinks';
-import { removeWithRetry, renameWithRetry } from '../../disk/retryWhileFileBusy';
 import { BackupError } from '../../errors';
 import type { BucketEntry, EntrySelector } from '../../results/bucketResults';
 import { raceWithAbort } from '../../util/async/abort';
@@ -111,13 +109,9 @@ export async function saveToFile(path: string, content: AsyncIterable<Uint8Array
     if (existing?.isFile() === false)
       throw new BackupError('fileAccess', `Cannot save to ${path}, because it is not a regular file. Choose a file.`);
     const target = existing === undefined ? path : await resolveLinks(path);
-    const temporaryPath = join(dirname(target), `.${randomBytes(6).toString('hex')}.tmp`);
-    try {
+    await writeThenRename(target, async (temporaryPath) => {
       await writeFile(temporaryPath, content, { flag: 'wx', mode: (existing?.mode ?? privateFileMode) & 0o777 });
       await flush(temporaryPath, 'file');
-      await renameWithRetry(temporaryPath, target);
-    } finally {
-      await removeWithRetry(temporaryPath, { force: true });
-    }
+    });
   });
 }

@@ -5,6 +5,7 @@ import type { Bucket } from '../../model';
 import { objectOf, textOf } from '../../nats/api/replies';
 import type { RawMessage } from '../../nats/messages/storedMessages';
 import type { BucketEntry, EntrySelector, EntryState } from '../../results/bucketResults';
+import { entryNounOf } from '../../util/bucketNames';
 import { readMessageHeaders } from '../../util/messageHeaders';
 import { formatNanosecondTime, parseTimeToNanoseconds } from '../../util/serverTime';
 import type { BucketSubjects } from './bucketSubjects';
@@ -42,7 +43,7 @@ export interface BucketSource {
 
 /** Names an entry for the middle of a sentence, for example `key "a" of bucket CONFIG in context "prod"`. */
 export function describeEntry({ bucket, place }: Pick<BucketSource, 'bucket' | 'place'>, name: string): string {
-  return `${bucket.kind === 'kv' ? 'key' : 'object'} ${JSON.stringify(name)} of bucket ${bucket.name} ${place}`;
+  return `${entryNounOf(bucket)} ${JSON.stringify(name)} of bucket ${bucket.name} ${place}`;
 }
 
 /** One revision of an entry, without its value. */

@@ -1,14 +1,8 @@
 import { groupDigits } from '../text/format';
+import { closeList, closeObject, comma, isEscapedAt, openList, openObject, quote } from './jsonCharacters';
 
-const quote = 0x22;
-const comma = 0x2c;
-const backslash = 0x5c;
 const zero = 0x30;
 const nine = 0x39;
-const openList = 0x5b;
-const closeList = 0x5d;
-const openObject = 0x7b;
-const closeObject = 0x7d;
 
 /** Maximum nesting depth of arrays and objects. Server replies and backups use fewer than 20 levels. */
 const maxDepth = 100;
@@ -139,13 +133,6 @@ export class JsonComplexityGuard {
     if (this.containers > baseContainerAllowance + this.size / charactersPerContainer)
       throw tooManyItemsError('arrays and objects');
   }
-}
-
-/** Returns whether an odd number of backslashes, from `first` on, directly precedes the offset `at`. */
-function isEscapedAt(text: string, first: number, at: number): boolean {
-  let before = at;
-  while (before > first && text.charCodeAt(before - 1) === backslash) before--;
-  return (at - before) % 2 === 1;
 }
 
 function tooManyItemsError(itemKind: string): SyntaxError {

@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import type { JsonObject, JsonValue } from '../../model';
+import { backslash, closeList, closeObject, comma, openList, openObject, quote } from './jsonCharacters';
 import { JsonComplexityGuard, type JsonLimits } from './jsonComplexityGuard';
 import { parseReplyJson, stringifyJson } from './losslessJson';
 import { foldName, RepeatedNameCheck, RepeatedNameError } from './repeatedName';
@@ -20,14 +21,7 @@ const tab = 0x09;
 const newline = 0x0a;
 const carriageReturn = 0x0d;
 const space = 0x20;
-const quote = 0x22;
-const comma = 0x2c;
 const colon = 0x3a;
-const backslash = 0x5c;
-const openList = 0x5b;
-const closeList = 0x5d;
-const openObject = 0x7b;
-const closeObject = 0x7d;
 
 /**
  * Parses UTF-8 JSON like `parseJson`, but yields to the event loop every few milliseconds. A large array or object is

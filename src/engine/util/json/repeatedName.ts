@@ -1,12 +1,7 @@
-const quote = 0x22;
+import { closeList, closeObject, comma, isEscapedAt, openList, openObject, quote } from './jsonCharacters';
+
 const slash = 0x2f;
 const star = 0x2a;
-const comma = 0x2c;
-const backslash = 0x5c;
-const openList = 0x5b;
-const closeList = 0x5d;
-const openObject = 0x7b;
-const closeObject = 0x7d;
 
 /** Properties whose values are maps with user-defined keys. Those keys are case-sensitive, also on the server. */
 const caseSensitiveMaps: ReadonlySet<string> = new Set(['metadata', 'subjects']);
@@ -140,9 +135,7 @@ function endOfString(text: string, start: number): number {
   for (let at = start + 1; ; at++) {
     at = text.indexOf('"', at);
     if (at < 0) return text.length;
-    let before = at;
-    while (text.charCodeAt(before - 1) === backslash) before--;
-    if ((at - before) % 2 === 0) return at;
+    if (!isEscapedAt(text, start, at)) return at;
   }
 }
 

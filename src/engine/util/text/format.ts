@@ -89,6 +89,11 @@ export function joinFirstNames(names: readonly string[], max: number): string {
   return joinNames(names.length > max ? [...names.slice(0, max), `${names.length - max} more`] : names);
 }
 
+/** Lists at most `max` names with commas, and counts the others: `A, B` or `A, B and 7 more`. */
+export function formatFirstNames(names: readonly string[], max: number): string {
+  return names.length > max ? joinFirstNames(names, max) : names.join(', ');
+}
+
 /** Ends a text with a period if it has no final punctuation, like a server's error or a sentence that ends in a path. */
 export function withFinalPeriod(text: string): string {
   return text.trimEnd().replace(/[^.!?]$/, '$&.');

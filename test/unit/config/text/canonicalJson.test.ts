@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { canonicalConsumerConfig, canonicalStreamConfig } from '../../../../src/engine/config/text/canonicalJson';
+import { formatConfiguration } from '../../../../src/engine/config/text/canonicalJson';
 import type { ConsumerConfig, StreamConfig } from '../../../../src/engine/model';
 import { parseJson } from '../../../../src/engine/util/json/losslessJson';
 
-const canonicalizeStream = (text: string) => canonicalStreamConfig(parseJson(text) as StreamConfig);
+const canonicalizeStream = (text: string) => formatConfiguration('stream', parseJson(text) as StreamConfig);
 
 describe('canonicalJson', () => {
   it("writes stream fields in the server's order, then unknown fields sorted by name, with a final newline", () => {
@@ -76,7 +76,7 @@ describe('canonicalJson', () => {
     const config = parseJson(
       '{"name":"NEW","num_replicas":0,"durable_name":"NEW","ack_wait":30000000000,"metadata":{"_nats.ver":"2.15.2"}}',
     ) as ConsumerConfig;
-    const written = parseJson(canonicalConsumerConfig(config)) as object;
+    const written = parseJson(formatConfiguration('consumer', config)) as object;
     assert.deepEqual(Object.keys(written), ['durable_name', 'name', 'ack_wait', 'num_replicas']);
   });
 });

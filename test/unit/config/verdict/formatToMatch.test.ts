@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { canonicalConsumerConfig, canonicalStreamConfig } from '../../../../src/engine/config/text/canonicalJson';
+import { formatConfiguration } from '../../../../src/engine/config/text/canonicalJson';
 import { findEffectiveChanges, formatToMatch } from '../../../../src/engine/config/verdict/formatToMatch';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../../src/engine/model';
 import { parseJson } from '../../../../src/engine/util/json/losslessJson';
@@ -40,7 +40,7 @@ function formatAndVerify(config: StreamConfig, text: string): string {
 }
 
 describe('formatToMatch', () => {
-  const canonical = canonicalStreamConfig(live);
+  const canonical = formatConfiguration('stream', live);
 
   it('returns the file byte for byte if the configurations are equivalent', () => {
     const texts = {
@@ -157,9 +157,9 @@ describe('formatToMatch', () => {
 
   it('updates a changed value in a consumer file and leaves a matching file unchanged', () => {
     const config: ConsumerConfig = { durable_name: 'NEW', name: 'NEW', ack_policy: 'explicit', max_deliver: 5 };
-    const text = canonicalConsumerConfig({ ...config, max_deliver: 3 });
+    const text = formatConfiguration('consumer', { ...config, max_deliver: 3 });
     const formatted = formatToMatch('consumer', config, text, server);
-    assert.equal(formatted, canonicalConsumerConfig(config));
+    assert.equal(formatted, formatConfiguration('consumer', config));
     assert.equal(formatToMatch('consumer', config, formatted, server), formatted);
   });
 });

@@ -1,7 +1,7 @@
 import type { BackupSetWriter } from '../../../backupSet/write/writeSet';
 import { encodeArchiveSample } from '../../../catalog/streamSample';
 import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../../config/names/pausedSubject';
-import { canonicalStreamConfig } from '../../../config/text/canonicalJson';
+import { formatConfiguration } from '../../../config/text/canonicalJson';
 import type { ArchiveSummary, StreamInfo } from '../../../model';
 import type { ComparedArchive, StreamBackupResult } from '../../../results/runResults';
 import { countOf, formatBytes } from '../../../util/text/format';
@@ -130,7 +130,7 @@ function isListingOutdated(
   live: StreamInfo | undefined,
 ): boolean {
   const isRecreated = live !== undefined && live.created !== info.created;
-  const isUpdated = canonicalStreamConfig(config) !== canonicalStreamConfig(info.config);
+  const isUpdated = formatConfiguration('stream', config) !== formatConfiguration('stream', info.config);
   return isRecreated || isUpdated || offlineConsumers.length > 0 || listingDenial !== undefined;
 }
 

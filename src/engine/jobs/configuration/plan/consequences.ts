@@ -1,4 +1,4 @@
-import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
+import { effectiveFilters } from '../../../config/fields/consumerSettings';
 import { isSameValue } from '../../../config/fields/differences';
 import { mirrorAndSourcesOf } from '../../../config/names/origins';
 import { filtersOverlap } from '../../../config/names/subjects';
@@ -82,8 +82,7 @@ function describeConsumerConsequences(live: JsonObject | undefined, wanted: Json
         `${formatDuration(threshold)} without activity.`,
     ];
   }
-  const subjectsOf = (config: JsonObject) => (filterSubjectsOf(config).length > 0 ? filterSubjectsOf(config) : ['>']);
-  if (findUncovered(subjectsOf(desired), subjectsOf(live)).length === 0) return [];
+  if (findUncovered(effectiveFilters(desired), effectiveFilters(live)).length === 0) return [];
   return ['The consumer keeps its position. Earlier messages that match only the new filter are not delivered.'];
 }
 

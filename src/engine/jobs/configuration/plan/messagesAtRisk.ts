@@ -12,7 +12,7 @@ import { inParallel } from '../../../util/async/inParallel';
 import { minBigint } from '../../../util/bigintBounds';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { countOf, formatBytes, formatDuration, groupDigits } from '../../../util/text/format';
-import type { PlannedConfiguration } from './plan';
+import { differsFromLive, type PlannedConfiguration } from './plan';
 import { findInterestLoss, StreamInterest } from './streamInterest';
 
 /** Maximum number of streams queried for details concurrently. */
@@ -36,7 +36,7 @@ export async function annotateMessagesAtRisk(
   const counted = await inParallel(items, maxConcurrentStreams, async (item) => {
     const { kind, stream } = item.change;
     const info = streams.get(stream);
-    if (kind !== 'stream' || !isUpdate(item) || info === undefined) return item;
+    if (kind !== 'stream' || !differsFromLive(item) || info === undefined) return item;
     throwIfAborted(signal, `Counting messages in stream ${stream}`);
     await yielder.yieldIfDue();
     const deletes = await countMessagesAtRisk(api, info, item.wanted, signal);
@@ -58,7 +58,7 @@ async function annotateInterestLosses(
   const yielder = new EventLoopYielder();
   const changed = new Map(
     items.flatMap((item) =>
-      item.change.kind === 'stream' && isUpdate(item) ? [[item.change.stream, item.wanted as StreamConfig]] : [],
+      item.change.kind === 'stream' && differsFromLive(item) ? [[item.change.stream, item.wanted as StreamConfig]] : [],
     ),
   );
   const interestCache = new Map<string, Promise<StreamInterest>>();
@@ -67,7 +67,7 @@ async function annotateInterestLosses(
     await yielder.yieldIfDue();
     const { kind, stream } = item.change;
     const info = streams.get(stream);
-    if (kind !== 'consumer' || !isUpdate(item) || info === undefined) {
+    if (kind !== 'consumer' || !differsFromLive(item) || info === undefined) {
       all.push(item);
       continue;
     }
@@ -76,10 +76,6 @@ async function annotateInterestLosses(
     all.push(deletes === undefined ? item : { ...item, change: { ...item.change, deletes } });
   }
   return all;
-}
-
-function isUpdate({ change: { action } }: PlannedConfiguration): boolean {
-  return action === 'update' || action === 'differs';
 }
 
 /**
@@ -161,7 +157,7 @@ export async function countMessagesAtRisk(
       countRemovedByMaxBytes(change),
       await countRemovedByMaxAge(change),
       await countRemovedByInterest(change),
-    ].filter(isDefined);
+    ].filter((count) => count !== undefined);
     const perSubject = await countRemovedBySubjectLimit(change);
     return combineCounts(oldest, perSubject, info.state.messages);
   });
@@ -321,8 +317,4 @@ async function countMessagesBelow(
   }
   const share = state.messages / Number(state.lastSeq - state.firstSeq + 1n);
   return { messages: Math.round(span * share), exact: false };
-}
-
-function isDefined<T>(value: T | undefined): value is T {
-  return value !== undefined;
 }

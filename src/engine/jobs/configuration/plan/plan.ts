@@ -105,3 +105,8 @@ export function createsEmptyStream({ change, wanted }: PlannedConfiguration): bo
   const { mirror, sources } = wanted as StreamConfig;
   return !mirror && !sources?.length;
 }
+
+/** Returns whether an item exists and differs, so that `updateStreams` determines its action. */
+export function differsFromLive({ change }: PlannedConfiguration): boolean {
+  return change.action === 'update' || change.action === 'differs';
+}

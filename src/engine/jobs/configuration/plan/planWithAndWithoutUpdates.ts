@@ -1,11 +1,11 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
-import { validatePlanOnServer } from './validateOnServer';
 import { entityKey } from '../../../config/names/entityKey';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { LivePlanState } from './livePlanState';
 import { annotateMessagesAtRisk } from './messagesAtRisk';
-import type { ConfigurationPlan, ConfigurationRequest, PlannedConfiguration } from './plan';
+import { differsFromLive, type ConfigurationPlan, type ConfigurationRequest, type PlannedConfiguration } from './plan';
 import { Planner, type PlannedServer } from './planner';
+import { validatePlanOnServer } from './validateOnServer';
 
 /** A plan evaluated with updates both enabled and disabled, and a summary of its server validation. */
 type EvaluatedPlan = Pick<ConfigurationPlan, 'items' | 'switched' | 'asked'>;
@@ -46,9 +46,4 @@ export async function planWithAndWithoutUpdates(
     return deletes === undefined ? item : { ...item, change: { ...item.change, deletes } };
   });
   return { items, switched, asked };
-}
-
-/** Returns whether an item exists and differs, so that `updateStreams` determines its action. */
-function differsFromLive({ change }: PlannedConfiguration): boolean {
-  return change.action === 'update' || change.action === 'differs';
 }

@@ -1,6 +1,6 @@
-import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
+import { effectiveFilters } from '../../../config/fields/consumerSettings';
 import { entityKey } from '../../../config/names/entityKey';
-import { sortByDependencies, originStreamNamesOf } from '../../../config/names/origins';
+import { originStreamNamesOf, sortByDependencies } from '../../../config/names/origins';
 import { AccountStreams, reservationOf } from '../../../config/verdict/server/accountStreams';
 import type { JsonObject, StreamConfig } from '../../../model';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
@@ -108,6 +108,5 @@ function subjectScopeOf({ stream, consumer, liveStream }: OutgoingConfiguration)
 /** Returns a stream's configuration, or models a consumer as a stream whose name is its key. */
 function toSubjectConfig(each: OutgoingConfiguration, config: JsonObject): StreamConfig {
   if (each.consumer === undefined) return config as StreamConfig;
-  const filters = filterSubjectsOf(config);
-  return { name: entityKey(each), subjects: filters.length === 0 ? ['>'] : filters };
+  return { name: entityKey(each), subjects: effectiveFilters(config) };
 }

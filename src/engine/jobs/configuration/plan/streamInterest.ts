@@ -1,9 +1,9 @@
-import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
+import { effectiveFilters } from '../../../config/fields/consumerSettings';
 import { subjectsOverlap } from '../../../config/names/subjects';
 import { predictStoredConsumer } from '../../../config/verdict/consumers/storedConsumer';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { integerField } from '../../../config/verdict/server/normalForm';
-import type { ConsumerConfig, ConsumerInfo, JsonObject, StreamConfig, StreamInfo } from '../../../model';
+import type { ConsumerConfig, ConsumerInfo, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { countMessagesBySubject } from '../../../nats/api/streamDetails';
 import type { MessagesAtStake } from '../../../results/configurationResults';
@@ -117,11 +117,6 @@ export function findInterestLoss(
     remainingFilters,
     reason,
   };
-}
-
-function effectiveFilters(consumer: JsonObject): string[] {
-  const filters = filterSubjectsOf(consumer);
-  return filters.length === 0 ? ['>'] : filters;
 }
 
 /**

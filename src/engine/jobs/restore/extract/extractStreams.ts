@@ -1,11 +1,11 @@
-import { randomBytes } from 'node:crypto';
 import { lstat } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import { removeWithEmptyParents } from '../../../backupSet/write/moveIntoPlace';
 import { assertFieldSpelling } from '../../../config/fields/overrides';
 import { withFileErrors } from '../../../disk/fileError';
 import { flush } from '../../../disk/privateFile';
 import { ifExists } from '../../../disk/readJson';
+import { createTemporaryPath } from '../../../disk/replaceFile';
 import { renameWithRetry } from '../../../disk/retryWhileFileBusy';
 import { BackupError, isCancelled, toPlainError, type PlainError } from '../../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../../model';
@@ -160,7 +160,7 @@ class Extractor {
   private async extract({ name, warnings, task }: Extraction): Promise<ExtractedStream> {
     const { path } = task;
     // The server removes or ignores entries whose names start with a dot.
-    const tempPath = join(dirname(path), `.${randomBytes(6).toString('hex')}.tmp`);
+    const tempPath = createTemporaryPath(path);
     try {
       const onProgress = (progress: TransferProgress) => reportProgress(this.ctx, this.meter.report(progress));
       await this.pool.run({ ...task, path: tempPath }, onProgress, this.ctx.signal);

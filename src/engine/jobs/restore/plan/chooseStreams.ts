@@ -1,6 +1,7 @@
 import type { SourceStream } from '../../../backupSet/read/source';
 import { sortOriginsFirst } from '../../../config/names/origins';
 import { BackupError } from '../../../errors';
+import { formatFirstNames } from '../../../util/text/format';
 import type { OpenedBackup } from '../../source/openBackup';
 import { createRejectedStream, type PlannedStream } from './restorePlan';
 
@@ -80,8 +81,7 @@ function describeUnreadableManifest(problem: BackupError): string {
  */
 function describeMissingData(streams: readonly string[]): string[] {
   if (streams.length === 0) return [];
-  const streamList =
-    streams.length > 10 ? `${streams.slice(0, 10).join(', ')} and ${streams.length - 10} more` : streams.join(', ');
+  const streamList = formatFirstNames(streams, 10);
   return [
     `The backup contains only the configuration of ${streamList}, without data. Restore the configuration separately.`,
   ];

@@ -97,7 +97,7 @@ async function copy(
   const meter = new RunMeter('copy', [[name, bytes]]);
   const onProgress = (copied: number) => {
     const transfer = { bytes: copied, total: bytes, archiveBytes: copied, chunks: 0 };
-    ctx.emit({ kind: 'progress', progress: meter.report({ stream: name, phase: 'copy', ...transfer }) });
+    reportProgress(ctx, meter.report({ stream: name, phase: 'copy', ...transfer }));
   };
   const { signal } = ctx;
   const copyInWorker = async (some: CopiedFile[], folder: string) => {

@@ -16,7 +16,7 @@ import { joinPath } from '../../../storage/address';
 import { WorkerPool } from '../../../transfer/threads/workerPool';
 import { groupBy } from '../../../util/groupBy';
 import { countOf, formatBytes } from '../../../util/text/format';
-import type { OperationContext } from '../../run/operationContext';
+import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
 import { pathInSetOf, recordLinkFailure } from '../../source/combineChain';
 import { describeOmittedBlock } from '../../source/describeOmittedBlock';
@@ -94,10 +94,7 @@ class ArchivesVerifier {
     const total = chainBytesOf(stream);
     const verifyFile = (file: SourceStream, bytesDone: number) => {
       const onProgress = (progress: TransferProgress) =>
-        this.ctx.emit({
-          kind: 'progress',
-          progress: this.meter.report({ ...progress, bytes: bytesDone + progress.bytes, total }),
-        });
+        reportProgress(this.ctx, this.meter.report({ ...progress, bytes: bytesDone + progress.bytes, total }));
       return this.downloads.read(file, onProgress, (local, report) =>
         this.pool.run({ ...buildVerifyTask(local), isIncrement: false, isSmall }, report, this.ctx.signal),
       );
@@ -136,7 +133,7 @@ class ArchivesVerifier {
       const problems = [...inherited, toVerifyProblem(this.source.path, stream.problemPath ?? archiveLocation, error)];
       return { ...base, ...emptyStatistics, problems };
     } finally {
-      this.ctx.emit({ kind: 'progress', progress: this.meter.end(stream.name) });
+      reportProgress(this.ctx, this.meter.end(stream.name));
     }
   }
 

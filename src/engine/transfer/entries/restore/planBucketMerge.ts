@@ -3,6 +3,7 @@ import { createMessageFilter } from '../../../archive/messages/messageFilter';
 import { MessageRecord } from '../../../archive/messages/messageSource';
 import type { MessageFilter, StreamConfig } from '../../../model';
 import type { MergeReport } from '../../../results/runResults';
+import { entryNounOf } from '../../../util/bucketNames';
 import { parseTimeToNanoseconds } from '../../../util/serverTime';
 import type { BucketResultsByKind } from '../../threads/bucketTasks';
 import type { ArchivedBucket } from '../archivedBucket';
@@ -72,7 +73,7 @@ export async function planBucketMerge(
       action !== 'none' && (live === undefined || live.revision === candidates.get(name)),
   );
   const report: MergeReport = {
-    unit: backup.bucket.kind === 'kv' ? 'key' : 'object',
+    unit: entryNounOf(backup.bucket),
     returned: entries.filter(({ action }) => action !== 'reject').length,
     kept: server.info.state.messages,
     omitted,

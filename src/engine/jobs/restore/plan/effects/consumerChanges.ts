@@ -1,6 +1,6 @@
 import type { ConsumerInfo, ConsumerListing, ConsumerPosition, ConsumerSnapshot } from '../../../../model';
 import { minBigint } from '../../../../util/bigintBounds';
-import { countOf } from '../../../../util/text/format';
+import { countOf, formatFirstNames } from '../../../../util/text/format';
 import type { PlannedUpload, PlanWarning } from '../restorePlan';
 
 /** Maximum number of consumers that one warning names. */
@@ -37,11 +37,11 @@ export function describeConsumerChanges(
     ...(unlistedCount > 0 ? [`The position of ${countOf(unlistedCount, 'more consumer')} changes too.`] : []),
     ...(missing.length > 0
       ? [
-          `The stream cannot be backed up or replaced unless these consumers respond before the restore starts: ${formatNameList(missing)}.`,
+          `The stream cannot be backed up or replaced unless these consumers respond before the restore starts: ${formatFirstNames(missing, maxListedConsumers)}.`,
         ]
       : []),
     ...(deleted.length > 0
-      ? [`Consumers that are not in the backup will be deleted: ${formatNameList(deleted)}.`]
+      ? [`Consumers that are not in the backup will be deleted: ${formatFirstNames(deleted, maxListedConsumers)}.`]
       : []),
   ];
   return {
@@ -120,9 +120,4 @@ function describeConsumerReset(
 function countMessagesBetween({ messages, firstSeq, lastSeq }: Archive, after: bigint, last: bigint): number {
   const range = minBigint(last, lastSeq) - (after < firstSeq ? firstSeq - 1n : after);
   return Math.max(0, Math.min(messages, Number(range)));
-}
-
-function formatNameList(names: readonly string[]): string {
-  const named = names.slice(0, maxListedConsumers).join(', ');
-  return names.length > maxListedConsumers ? `${named} and ${names.length - maxListedConsumers} more` : named;
 }

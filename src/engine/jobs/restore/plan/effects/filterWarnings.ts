@@ -1,5 +1,5 @@
 import type { ConsumerSnapshot, MessageFilter, StreamConfig } from '../../../../model';
-import { countOf } from '../../../../util/text/format';
+import { countOf, formatFirstNames } from '../../../../util/text/format';
 import { findStoredBucket } from '../../rewrite/renameBucket';
 import type { RewrittenArchive } from '../../rewrite/rewriteArchive';
 import type { PlannedUpload } from '../restorePlan';
@@ -77,9 +77,8 @@ function describeConsumers({ summary, source }: PlannedUpload, rewritten: Rewrit
   const isPastCut = ({ position }: ConsumerSnapshot) => position.delivered.stream >= firstDroppedSeq;
   const describeGroup = (group: ConsumerSnapshot[], singular: string, plural: string) => {
     if (group.length === 0) return [];
-    const labels = group.slice(0, maxListedConsumers).map(label).join(', ');
-    const others = group.length > maxListedConsumers ? ` and ${group.length - maxListedConsumers} more` : '';
-    return [group.length === 1 ? `Consumer ${labels} ${singular}` : `Consumers ${labels}${others} ${plural}`];
+    const labels = formatFirstNames(group.map(label), maxListedConsumers);
+    return [group.length === 1 ? `Consumer ${labels} ${singular}` : `Consumers ${labels} ${plural}`];
   };
   return [
     ...describeGroup(
