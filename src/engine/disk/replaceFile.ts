@@ -24,19 +24,19 @@ export async function replaceFile(path: string, content: string | Uint8Array, mo
   });
 }
 
-/** Returns an unused hidden path next to `path`. It omits the name of `path`, which may already have the maximum length. */
+/** Returns a random hidden path next to `path`. It omits the name of `path`, which may already have the maximum length. */
 export function createTemporaryPath(path: string): string {
   return join(dirname(path), `.${randomBytes(6).toString('hex')}.tmp`);
 }
 
-/** Has `write` create and flush a temporary file, and renames it to `path`. Removes the temporary file after a failure. */
+/** Calls `write` to create and flush a temporary file, then renames it to `path`. Removes it after a failure. */
 export async function writeThenRename(path: string, write: (temporaryPath: string) => Promise<void>): Promise<void> {
   const temporaryPath = createTemporaryPath(path);
   try {
     await write(temporaryPath);
     await renameWithRetry(temporaryPath, path);
   } catch (error) {
-    await removeWithRetry(temporaryPath, { force: true });
+    await removeWithRetry(temporaryPath, { force: true }).catch(() => undefined);
     throw error;
   }
 }

@@ -22,7 +22,7 @@ export function clipRanges(ranges: readonly SequenceRange[], from: number, to = 
 
 /** Returns whether all sequences from `first` to `last` are in `ranges`. */
 export function containsRange(ranges: readonly SequenceRange[], first: number, last = first): boolean {
-  const range = ranges[countLeading(ranges, (each) => each[1] < last)];
+  const range = ranges.at(countLeading(ranges, (each) => each[1] < last));
   return range !== undefined && range[0] <= first;
 }
 

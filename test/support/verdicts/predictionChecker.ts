@@ -161,8 +161,7 @@ export class PredictionChecker {
     field: string,
     server: RuleContext,
   ): void {
-    const text =
-      kind === 'stream' ? formatConfiguration('stream', live as StreamConfig) : formatConfiguration('consumer', live);
+    const text = formatConfiguration(kind, live);
     const file = parseJson(text) as JsonObject;
     this.storedConfigs.set(caseIndex, { kind, live, file, ...(stream === undefined ? {} : { stream }) });
     for (const equivalentConfig of [live, file]) {

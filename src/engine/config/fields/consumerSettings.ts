@@ -30,7 +30,7 @@ export function filterSubjectsOf({ filter_subject: single, filter_subjects: list
 }
 
 /** Returns a consumer's filter subjects, or the full wildcard if it has none. */
-export function effectiveFilters(consumer: JsonObject): string[] {
+export function effectiveFiltersOf(consumer: JsonObject): string[] {
   const filters = filterSubjectsOf(consumer);
   return filters.length === 0 ? ['>'] : filters;
 }

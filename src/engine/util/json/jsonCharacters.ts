@@ -1,4 +1,4 @@
-/** Codes of the characters that structure JSON. They are the same in UTF-8 and UTF-16. */
+// Codes of the characters that structure JSON. They are the same in UTF-8 and UTF-16.
 export const quote = 0x22;
 export const comma = 0x2c;
 export const backslash = 0x5c;

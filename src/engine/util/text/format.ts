@@ -89,7 +89,7 @@ export function joinFirstNames(names: readonly string[], max: number): string {
   return joinNames(names.length > max ? [...names.slice(0, max), `${names.length - max} more`] : names);
 }
 
-/** Lists at most `max` names with commas, and counts the others: `A, B` or `A, B and 7 more`. */
+/** Lists at most `max` names like {@link joinFirstNames}, but uses only commas if none is omitted: `A, B, C`. */
 export function formatFirstNames(names: readonly string[], max: number): string {
   return names.length > max ? joinFirstNames(names, max) : names.join(', ');
 }

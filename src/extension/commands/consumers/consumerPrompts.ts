@@ -93,7 +93,7 @@ export class ConsumerPrompts {
     const context = await this.contexts.chooseContextToConnect(getSingleContext(selection), title);
     if (context === undefined) return undefined;
     this.writes.assertWritable(context);
-    const stream = selected ?? (await this.contexts.stream(context, title));
+    const stream = selected ?? (await this.contexts.chooseStream(context, title));
     if (stream === undefined) return undefined;
     const { step } = selection;
     if (step?.kind === 'restoreConsumer' && step.until !== undefined)

@@ -95,7 +95,7 @@ export class ContextPrompts {
   }
 
   /** Prompts for one stream of a context. Returns undefined if the user cancels. */
-  async stream(context: string, title: string): Promise<string | undefined> {
+  async chooseStream(context: string, title: string): Promise<string | undefined> {
     const choices = this.access
       .listStreams(context)
       .then((streams) => streams.map(({ config: { name } }) => ({ label: escapeInvisible(name), value: name })));

@@ -12,7 +12,7 @@ import {
   readRequiredString,
   type RawOptions,
 } from '../options/readOptions';
-import { readTargetOptions, targetOptions } from '../options/restoreOptions';
+import { readTargetOptions, restoreAndCopyOptions } from '../options/restoreOptions';
 import type { CopyPrompts } from './copyPrompts';
 
 /** Creates the command that copies streams and their consumers from one context to another without keeping a backup. */
@@ -22,7 +22,7 @@ export function createCopyStreamCommand(
 ): Command<'copyStream'> {
   return {
     run: async (options) => {
-      const raw = checkOptionNames(options, ['from', 'to', ...targetOptions]);
+      const raw = checkOptionNames(options, ['from', 'to', ...restoreAndCopyOptions]);
       const streams = readStreamsOption(raw);
       if (streams === undefined) throw invalidOptionError('streams', t('is missing'));
       const from = readRequiredString(raw, 'from');

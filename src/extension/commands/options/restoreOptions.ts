@@ -23,7 +23,7 @@ import {
 import type { ContextRequest } from '../../services/runs/runner';
 
 /** Names of the options that a restore and a copy have in common. */
-export const targetOptions = [
+export const restoreAndCopyOptions = [
   'streams',
   'existing',
   'nextSequence',
@@ -42,7 +42,7 @@ export const targetOptions = [
 
 /** Reads the options of `jetstream.restoreStream`. */
 export function readRestoreOptions(options: object): ContextRequest<RestoreRequest> {
-  const raw = checkOptionNames(options, ['context', 'source', 'until', 'subjects', ...targetOptions]);
+  const raw = checkOptionNames(options, ['context', 'source', 'until', 'subjects', ...restoreAndCopyOptions]);
   const streams = readStreamsOption(raw);
   const filter = readFilterOptions(raw);
   return {

@@ -17,7 +17,7 @@ import type { Command } from '../options/command';
 import { checkOptionNames, readOptionalStrings, readPermit, readRequiredString } from '../options/readOptions';
 import { getSingleContext, type Selection } from '../options/selection';
 
-/** Maximum number of streams in a text. A prompt names them, because selected rows can be scrolled out of view. */
+/** Maximum number of streams that a prompt or notification names. The selected rows may be scrolled out of view. */
 const maxNamedStreams = 10;
 
 /** The prompts and notifications that the cleanup uses. */

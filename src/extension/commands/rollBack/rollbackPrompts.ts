@@ -85,7 +85,7 @@ export class RollbackPrompts {
     const title = t('Roll Back Stream');
     const context = await this.contexts.chooseContextToConnect(getSingleContext(selection), title);
     if (context === undefined) return undefined;
-    const stream = selected ?? (await this.contexts.stream(context, title));
+    const stream = selected ?? (await this.contexts.chooseStream(context, title));
     return stream === undefined ? undefined : { context, stream };
   }
 

@@ -1,4 +1,4 @@
-import { effectiveFilters } from '../../../config/fields/consumerSettings';
+import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
 import { isSameValue } from '../../../config/fields/differences';
 import { mirrorAndSourcesOf } from '../../../config/names/origins';
 import { filtersOverlap } from '../../../config/names/subjects';
@@ -82,7 +82,7 @@ function describeConsumerConsequences(live: JsonObject | undefined, wanted: Json
         `${formatDuration(threshold)} without activity.`,
     ];
   }
-  if (findUncovered(effectiveFilters(desired), effectiveFilters(live)).length === 0) return [];
+  if (findUncovered(effectiveFiltersOf(desired), effectiveFiltersOf(live)).length === 0) return [];
   return ['The consumer keeps its position. Earlier messages that match only the new filter are not delivered.'];
 }
 

@@ -1,4 +1,4 @@
-import { effectiveFilters } from '../../../config/fields/consumerSettings';
+import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
 import { entityKey } from '../../../config/names/entityKey';
 import { originStreamNamesOf, sortByDependencies } from '../../../config/names/origins';
 import { AccountStreams, reservationOf } from '../../../config/verdict/server/accountStreams';
@@ -108,5 +108,5 @@ function subjectScopeOf({ stream, consumer, liveStream }: OutgoingConfiguration)
 /** Returns a stream's configuration, or models a consumer as a stream whose name is its key. */
 function toSubjectConfig(each: OutgoingConfiguration, config: JsonObject): StreamConfig {
   if (each.consumer === undefined) return config as StreamConfig;
-  return { name: entityKey(each), subjects: effectiveFilters(config) };
+  return { name: entityKey(each), subjects: effectiveFiltersOf(config) };
 }

@@ -1,4 +1,4 @@
-import { effectiveFilters } from '../../../config/fields/consumerSettings';
+import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
 import { subjectsOverlap } from '../../../config/names/subjects';
 import { predictStoredConsumer } from '../../../config/verdict/consumers/storedConsumer';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
@@ -51,7 +51,7 @@ export class StreamInterest {
       .map(({ name }) => name);
     return new StreamInterest(
       totals,
-      new AccountStreams(consumers.map((each) => consumerAsStream(each.name, effectiveFilters(each.config)))),
+      new AccountStreams(consumers.map((each) => consumerAsStream(each.name, effectiveFiltersOf(each.config)))),
       new Set(consumersWithoutAcks),
     );
   }
@@ -98,8 +98,8 @@ export function findInterestLoss(
 ): InterestLoss | undefined {
   const server = { version, clustered: false, streams: new AccountStreams(), stream };
   const after = predictStoredConsumer(desired, live, server).config;
-  const before = effectiveFilters(live);
-  const remainingFilters = effectiveFilters(after);
+  const before = effectiveFiltersOf(live);
+  const remainingFilters = effectiveFiltersOf(after);
   const matchesAny = (filters: string[]) => (subject: string) =>
     filters.some((filter) => subjectsOverlap(filter, subject));
   const previousThreshold = integerField(live, 'inactive_threshold');
