@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setImmediate } from 'node:timers/promises';
 import { commands, Selection, window, type TextEditor, type Uri } from 'vscode';
 import { eventually } from '../../eventually';
 
@@ -13,6 +14,8 @@ export function findPageButton(title: string, uri?: Uri): Promise<{ editor: Text
 
 /** Presses a button of the active page as the Enter key does. Does not wait for the button's command to end. */
 export async function pressPageButton(title: string, uri?: Uri): Promise<void> {
+  // A key press is an event of its own, so the extension has handled an earlier answer to a prompt by then.
+  await setImmediate();
   await eventually(() => {
     const { editor, cursor } = locateButton(title, uri);
     editor.selection = cursor;
