@@ -20,7 +20,6 @@ import { eachCluster } from '../../../support/servers/cluster';
 import { eachServerTiered } from '../../../support/servers/eachServer';
 import { createOrdersWithGarbage } from '../../../support/streams/ordersWithGarbage';
 import { deleteStream, readStream, withClient } from '../../../support/streams/sampleStreams';
-import { waitTimeoutMs } from '../../../support/waitTimeout';
 
 function useRollback(url: () => string) {
   const temp = useTempDir();
@@ -45,18 +44,14 @@ function useRollback(url: () => string) {
   };
 }
 
-/**
- * Receives a consumer's pending messages up to `lastSeq`, and returns their sequences. In a cluster, they arrive only
- * when the consumer's replica of the stream has caught up.
- */
-function receivePending(url: string, name: string, lastSeq: number): Promise<number[]> {
+/** Receives the messages that a consumer has not delivered yet, and returns their sequences. */
+function receivePending(url: string, name: string): Promise<number[]> {
   return withClient(url, async (nc) => {
     const consumer = await nc.jetstream().consumers.get('ORDERS', name);
+    // In a cluster, nothing is pending until the consumer's replica of the stream has caught up.
+    await eventually(async () => assert.ok((await consumer.info()).num_pending > 0, `${name} has nothing pending`));
     const sequences = [];
-    for await (const { seq } of await consumer.fetch({ max_messages: 100, expires: waitTimeoutMs })) {
-      sequences.push(seq);
-      if (seq === lastSeq) break;
-    }
+    for await (const message of await consumer.fetch({ max_messages: 100, expires: 1000 })) sequences.push(message.seq);
     return sequences;
   });
 }
@@ -78,9 +73,9 @@ function itRollsBack(url: () => string, replicas: number, { plan, run, publish }
       before.consumers.map(({ ackFloor }) => ackFloor),
     );
     assert.equal((await publish('next')).seq, 16);
-    assert.deepEqual(await receivePending(url(), 'BEHIND', 16), [4, 5, 6, 7, 8, 9, 10, 16]);
+    assert.deepEqual(await receivePending(url(), 'BEHIND'), [4, 5, 6, 7, 8, 9, 10, 16]);
     assert.deepEqual(
-      (await receivePending(url(), 'AHEAD', 16)).filter((seq) => seq > 10),
+      (await receivePending(url(), 'AHEAD')).filter((seq) => seq > 10),
       [16],
     );
   });
