@@ -17,6 +17,7 @@ const operationNames = [
   'planRestore',
   'pruneSets',
   'removeFromStreams',
+  'repair',
   'restore',
   'runBackupJob',
   'salvageStore',

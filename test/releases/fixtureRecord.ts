@@ -64,6 +64,18 @@ export interface StoredLoss {
   recordedAt: number;
 }
 
+/**
+ * A location with a set from before the stream ORDERS was recreated, a set from after it, and the safety backup and the
+ * records of the merge that repaired it. No backup followed the repair.
+ */
+export interface StoredRepair {
+  path: string;
+  /** Folder names of the two sets, oldest first. */
+  sets: string[];
+  /** Time shortly after the repair, in Unix milliseconds. */
+  recordedAt: number;
+}
+
 /** A location with a backup of the stream ORDERS, and a later set from a store in which message 5 was damaged. */
 export interface StoredSalvage {
   path: string;
@@ -77,7 +89,7 @@ export interface StoredSalvage {
   recordedAt: number;
 }
 
-/** A location in the middle of a replace or deletion of the stream ORDERS. */
+/** A location in the middle of a replace, merge or deletion of the stream ORDERS. */
 export interface StoredOperation {
   path: string;
   /** The server's `host:port` in the operation's record. */
@@ -98,6 +110,7 @@ export interface FixtureRecord extends ServerContents {
   schedule?: StoredSchedule;
   reset?: StoredReset;
   loss?: StoredLoss;
+  repair?: StoredRepair;
   salvage?: StoredSalvage;
   operations?: StoredOperation[];
 }

@@ -13,7 +13,7 @@ import { readServerConfigurations } from './serverConfigurations';
 import { writeEncryptedSet, writeIncrement, writeSafetyBackup, writeSet, writeTgz } from './writeBackups';
 import { writeConfigurationFolder, writeUndoFolders } from './writeConfigurations';
 import { writeAcceptedReset, writeEncryptedChain } from './writeHistories';
-import { writeOpenLoss, writeSalvage } from './writeIncidents';
+import { writeOpenLoss, writeRepairedLoss, writeSalvage } from './writeIncidents';
 import { writeOperations } from './writeOperations';
 import { writeScheduleState } from './writeScheduleState';
 
@@ -50,6 +50,7 @@ export async function writeFixture(release: Release, { url, version }: NatsServe
   const incidents = release.engine.salvageStore && {
     salvage: await writeSalvage(run, version),
     ...(hasAllItems && { loss: await writeOpenLoss(run, version), operations: await writeOperations(run, version) }),
+    ...(hasAllItems && { repair: await writeRepairedLoss(run, version) }),
   };
 
   const record: FixtureRecord = {

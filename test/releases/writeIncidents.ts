@@ -6,7 +6,13 @@ import { withNatsServer } from '../support/servers/natsServer';
 import { damageStoredText } from '../support/streams/damageMessage';
 import { deleteStream, readStream, withClient } from '../support/streams/sampleStreams';
 import type { Release } from './buildRelease';
-import { incidentContext, incidentsFolderName, type StoredLoss, type StoredSalvage } from './fixtureRecord';
+import {
+  incidentContext,
+  incidentsFolderName,
+  type StoredLoss,
+  type StoredRepair,
+  type StoredSalvage,
+} from './fixtureRecord';
 import type { FixtureRun } from './fixtureRun';
 
 /** Number of sets from which a release writes an index. */
@@ -35,6 +41,34 @@ export async function writeOpenLoss({ release, folder }: FixtureRun, version: st
   assert.equal((await release.engine.checkStatus?.({ location, context: incidentContext }))?.status, 'reset');
   assert.ok(existsSync(join(location, incidentContext, '.catalog', 'index.gz')), 'The release wrote no index.');
   return { path, sets, recordedAt: Date.now() };
+}
+
+/** Writes the history that {@link StoredRepair} describes. */
+export async function writeRepairedLoss({ release, folder }: FixtureRun, version: string): Promise<StoredRepair> {
+  const path = `${incidentsFolderName}/repair`;
+  const location = join(folder, path);
+  const { engine, toolVersion } = release;
+  const readStatus = async () => (await engine.checkStatus?.({ location, context: incidentContext }))?.status;
+  return await withNatsServer({ version }, async ({ url }) => {
+    await appendMessages(url, 'ORDERS', 5);
+    const before = await backUp(release, url, location);
+    await deleteStream(url, 'ORDERS');
+    await appendMessages(url, 'ORDERS', 2);
+    const after = await backUp(release, url, location);
+    assert.equal(await readStatus(), 'reset');
+    const request = {
+      settings: plainSettings(url, incidentContext),
+      safetyFolder: location,
+      overrides: {},
+      parallel: 1,
+      toolVersion,
+      readBackups: () => engine.readLocation!(location, incidentContext, {}),
+      approve: () => Promise.resolve(),
+    };
+    const { result } = await finishRun((ctx) => engine.repair!(request, ctx));
+    assert.deepEqual([result.streams[0]?.merged?.returned, await readStatus()], [5, 'ok']);
+    return { path, sets: [basename(before), basename(after)], recordedAt: Date.now() };
+  });
 }
 
 /** Writes the sets that {@link StoredSalvage} describes. */

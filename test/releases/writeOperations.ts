@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { cpSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RestoreRequest } from '../../src/engine';
 import { finishRun, plainSettings, restoreRequest } from '../support/engine/engineRun';
@@ -26,6 +26,8 @@ const scenarios: Scenario[] = [
   { name: 'replace', request: 'RESTORE', replace: { existing: 'replace', overrides: { config: { max_msgs: 77 } } } },
   { name: 'replace-until', request: 'RESTORE', replace: { existing: 'replace', filter: { until: { seq: 2n } } } },
   { name: 'replace-empty', request: 'RESTORE', replace: { existing: 'replace-empty' } },
+  { name: 'merge', request: 'RESTORE', replace: { existing: 'merge' } },
+  { name: 'merge-paused', request: 'DELETE', replace: { existing: 'merge' } },
 ];
 
 /** Writes one location for each kind of interrupted operation. */
@@ -50,7 +52,7 @@ async function writeOperation(
   await appendMessages(url, stream, 3);
   const source = await backUp(release, url, location);
   const isEmpty = scenario.replace?.existing === 'replace-empty';
-  if (isEmpty) await deleteStream(url, stream);
+  if (isEmpty || scenario.replace?.existing === 'merge') await deleteStream(url, stream);
   await appendMessages(url, stream, isEmpty ? 0 : 2);
   const original = await readServerContents(url);
 
@@ -59,6 +61,8 @@ async function writeOperation(
     target: new URL(url).host,
     hold: (bytes) => {
       if (interruption !== undefined || !bytes.includes(`STREAM.${scenario.request}.${stream} `)) return undefined;
+      // A plan sends an invalid restore request to test the user's permissions.
+      if (!existsSync(join(location, '.operations'))) return undefined;
       cpSync(location, join(folder, path), { recursive: true });
       return (interruption = readServerContents(url));
     },

@@ -17,12 +17,12 @@ const fixtures = readFixtures();
 describe('release fixtures @quick', () => {
   it('include every release', () => {
     const commits = new Set(fixtures.map(({ record }) => record.commit));
-    for (const commit of ['066f190', 'fcc6d35', 'fe4dc63', 'fb52ec9'])
+    for (const commit of ['066f190', 'fcc6d35', 'fe4dc63', 'fb52ec9', '20c65a5'])
       assert.ok(commits.has(commit), `Commit ${commit} has no fixture.`);
   });
 
   it('include every kind of incident', () => {
-    for (const kind of ['loss', 'salvage', 'operations'] as const)
+    for (const kind of ['loss', 'repair', 'salvage', 'operations'] as const)
       assert.ok(
         fixtures.some(({ record }) => record[kind] !== undefined),
         kind,

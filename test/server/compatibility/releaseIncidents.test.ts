@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { cpSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { mock } from 'node:test';
 import { checkStatus, planPruning, verifyBackup } from '../../../src/engine';
@@ -13,6 +13,8 @@ import { finishRun, plainSettings, restoreRequest, runRestore } from '../../supp
 import { withNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { readStream } from '../../support/streams/sampleStreams';
+
+const releasesWithEarlierIndex = ['fb52ec9'];
 
 /** Gives each test a copy of a stored location, and reads it as of the time at which it was written. */
 function useLocation(fixture: string, { path, recordedAt }: { path: string; recordedAt: number }) {
@@ -34,7 +36,7 @@ function useLocation(fixture: string, { path, recordedAt }: { path: string; reco
 }
 
 for (const { folder, record } of readFixtures()) {
-  const { commit, serverVersion: version, loss, salvage } = record;
+  const { commit, serverVersion: version, loss, repair, salvage } = record;
 
   if (loss !== undefined) {
     describe(`an open data loss recorded by ${commit} @quick`, () => {
@@ -68,11 +70,18 @@ for (const { folder, record } of readFixtures()) {
         assert.deepEqual(await listKeptSets(), [beforeDeletion, beforePurge, newest]);
       });
 
+      const hasEarlierIndex = releasesWithEarlierIndex.includes(commit);
+      const indexTitle = hasEarlierIndex
+        ? 'has an index in an earlier format, which status ignores and rebuilds from the manifests'
+        : 'has an index whose entries mean the same as the manifests';
       // The entries are compared directly: in a copy, the manifests are new files, so readers would discard them.
-      it('has an index whose entries mean the same as the manifests', async function () {
+      it(indexTitle, async () => {
+        assert.ok(existsSync(pathOf('.catalog', 'index.gz')));
+        if (hasEarlierIndex) {
+          assert.equal((await readSetIndex(pathOf())).size, 0);
+          await readStatus();
+        }
         const index = await readSetIndex(pathOf());
-        // An index in an earlier format is ignored.
-        if (index.size === 0) this.skip();
         assert.deepEqual([...index.keys()].reverse(), loss.sets);
         for (const [name, { summary, encoded }] of index) {
           const set = pathOf(name);
@@ -81,6 +90,22 @@ for (const { folder, record } of readFixtures()) {
           assert.deepEqual(decodeCatalogSet(set, encoded), decodeCatalogSet(set, current));
           assert.deepEqual(summary, JSON.parse(JSON.stringify(summarizeManifest(manifest))));
         }
+      });
+    });
+  }
+
+  if (repair !== undefined) {
+    describe(`a data loss that ${commit} repaired @quick`, () => {
+      const { pathOf, readStatus, listKeptSets } = useLocation(folder, repair);
+
+      it('is closed by the record of its merge', async () => {
+        assert.equal((await readStatus()).status, 'ok');
+        rmSync(pathOf('.catalog'), { recursive: true });
+        assert.equal((await readStatus()).status, 'reset');
+      });
+
+      it('keeps the set with the returned messages from being pruned before the next backup', async () => {
+        assert.deepEqual((await listKeptSets()).slice(0, 2), repair.sets);
       });
     });
   }

@@ -49,6 +49,13 @@ describe('the command line of release fcc6d35', () => {
 
 const common = '--context= --no-context --directory= --name= --allow-programs --json --quiet --no-progress';
 const storage = '--s3-endpoint= --s3-region= --s3-profile= --s3-path-style --no-s3-path-style --s3-instance-metadata';
+const encryption = '--s3-sse= --s3-sse-kms-key-id=';
+const connection = `--server= -s= --user= --password= --password-file= --token= --token-file= --creds= --nkey= --jwt=
+    --seed= --tlscert= --tlskey= --tlsca= --tlsfirst --socks-proxy= --js-domain= --js-api-prefix= --inbox-prefix=`;
+const selection = '--stream=+ --exclude=+';
+const approval = '--dry-run --yes -y';
+const recipients = '--recipient=+ --recipients-file=+';
+const placement = '--replicas= --cluster= --tag=+ --config=';
 
 /** Defines a test for each command. A flag that ends in `=` has a value, and one that ends in `=+` may be repeated. */
 function itKeepsFlags(flagsByCommand: Record<string, string>): void {
@@ -68,12 +75,6 @@ function itKeepsFlags(flagsByCommand: Record<string, string>): void {
 }
 
 describe('the command line of release fe4dc63', () => {
-  const connection = `--server= -s= --user= --password= --password-file= --token= --token-file= --creds= --nkey= --jwt=
-    --seed= --tlscert= --tlskey= --tlsca= --tlsfirst --socks-proxy= --js-domain= --js-api-prefix= --inbox-prefix=`;
-  const selection = '--stream=+ --exclude=+';
-  const approval = '--dry-run --yes -y';
-  const recipients = '--recipient=+ --recipients-file=+';
-  const placement = '--replicas= --cluster= --tag=+ --config=';
   const flagsByCommand: Record<string, string> = {
     backup: `${storage} ${connection} ${selection} ${recipients} --no-data --no-consumers --incremental --memory-streams
       --parallel= --window-size= --check --metrics-file=`,
@@ -104,7 +105,6 @@ describe('the command line of release fe4dc63', () => {
 
 // This release added no exit code.
 describe('the command line of release fb52ec9', () => {
-  const encryption = '--s3-sse= --s3-sse-kms-key-id=';
   itKeepsFlags({
     backup: `${encryption} --expect-resets=+`,
     'restore [source]': `${encryption} --before= --as-of= --consumer=+ --start-sequence --accept-damaged=+`,
@@ -120,5 +120,23 @@ describe('the command line of release fb52ec9', () => {
     assess: encryption,
     'salvage source': `${storage} ${encryption} --stream=+ --exclude=+ --account= --dry-run --store-key-file= --config=
       --recipient=+ --recipients-file=+`,
+  });
+});
+
+// This release added no exit code.
+describe('the command line of release 20c65a5', () => {
+  const output = '--verbose -v -q';
+  const unchanged = `list,verify,drill,get source bucket name,prune,status,copy source target,export,drift,apply,assess,salvage source`;
+  itKeepsFlags({
+    ...Object.fromEntries(unchanged.split(',').map((usage) => [usage, output])),
+    backup: `${output} --dry-run`,
+    'restore [source]': `${output} --key=+ --revision= --next-sequence=`,
+    repair: `${output} ${storage} ${encryption} ${connection} ${selection} ${placement} ${approval} ${recipients}
+      --confirm=+ --next-sequence= --as-of= --identity=+ --safety-directory= --parallel=`,
+  });
+
+  it('keeps the commands that print help topics and completion scripts', () => {
+    assert.match(findRequestedText(['help', 'connection']) ?? '', /--tlscert/);
+    for (const shell of ['bash', 'zsh', 'fish']) assert.match(findRequestedText(['completion', shell]) ?? '', /repair/);
   });
 });
