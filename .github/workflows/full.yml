@@ -4,6 +4,16 @@ on:
   schedule:
     - cron: '17 3 * * *'
   workflow_dispatch:
+  workflow_call:
+    inputs:
+      script:
+        description: The npm script to run, test:full or test:matrix.
+        type: string
+        default: test:full
+      vsix-artifact:
+        description: The artifact with the VSIX to test. By default, each shard builds one.
+        type: string
+        default: ''
 
 permissions:
   contents: read
@@ -15,9 +25,12 @@ jobs:
       matrix:
         shard: [1, 2, 3, 4]
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: ${{ inputs.script == 'test:matrix' && 120 || 60 }}
     steps:
+      # The compatibility tests build earlier releases.
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
           node-version: 20
@@ -36,10 +49,15 @@ jobs:
           sudo apt-get update
           sudo apt-get install --yes --no-install-recommends wine wine64
       - run: npm ci --no-audit --no-fund
-      - run: npm run package
+      - if: ${{ !inputs.vsix-artifact }}
+        run: npm run package
+      - if: inputs.vsix-artifact
+        uses: actions/download-artifact@v4
+        with:
+          name: ${{ inputs.vsix-artifact }}
       # Provide a display, so that the host tests run in desktop VS Code.
       - run: >-
-          xvfb-run --auto-servernum npm run test:full -- --shard ${{ matrix.shard }}/4
+          xvfb-run --auto-servernum npm run ${{ inputs.script || 'test:full' }} -- --shard ${{ matrix.shard }}/4
           --vsix jetstream-backup.vsix --screenshots
       - uses: actions/upload-artifact@v4
         if: always()

@@ -18,7 +18,7 @@ concurrency: release
 jobs:
   build:
     runs-on: ubuntu-latest
-    timeout-minutes: 150
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -35,18 +35,8 @@ jobs:
             echo "::error::$version is published already. Raise the version in package.json."
             exit 1
           fi
-      # MinIO, its client and Garage come only from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
-      # The scripts install Wine only as root.
-      - name: Install Wine
-        run: |
-          sudo apt-get update
-          sudo apt-get install --yes --no-install-recommends wine wine64
       # The channel is written into the VSIX, so the file that is tested is the file that is published.
       - run: xvfb-run --auto-servernum bash .ci/run ${{ inputs.channel == 'pre-release' && '--pre-release' || '' }}
-      - run: xvfb-run --auto-servernum npm run test:full -- --vsix jetstream-backup.vsix
       - uses: actions/upload-artifact@v4
         with:
           name: vsix
@@ -60,10 +50,16 @@ jobs:
           path: jetstream-backup-*.tgz
           if-no-files-found: error
 
+  full:
+    needs: build
+    uses: ./.github/workflows/full.yml
+    with:
+      vsix-artifact: vsix
+
   # One job per marketplace, so that a failed upload can be rerun separately.
   marketplace:
     name: Visual Studio Marketplace
-    needs: build
+    needs: full
     runs-on: ubuntu-latest
     timeout-minutes: 15
     environment: marketplaces
@@ -90,7 +86,7 @@ jobs:
 
   open-vsx:
     name: Open VSX
-    needs: build
+    needs: full
     runs-on: ubuntu-latest
     timeout-minutes: 15
     environment: marketplaces
