@@ -4,13 +4,13 @@
 // unreliable, because a killed extension host exits with 0, so the tests also write their own results. See
 // test/host/index.ts.
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { format, parseArgs } from 'node:util';
-import { root } from './launch.mjs';
 import { messageOf } from './tools/say.mjs';
 import { getVscodeServer } from './tools/vscodeServer.mjs';
 import { openPage, startBrowser } from './vscode/browser.mjs';
+import { logFile } from './vscode/logFile.mjs';
 import { startVscodeServer } from './vscode/server.mjs';
 
 const { values, positionals } = parseArgs({
@@ -28,7 +28,6 @@ const { values, positionals } = parseArgs({
 
 /** Invisible separator that test/host/index.ts puts at the start of every line of test output. */
 const testOutputMark = '\u2063';
-const logFile = join(root, 'test-results', 'served-vscode.log');
 mkdirSync(dirname(logFile), { recursive: true });
 writeFileSync(logFile, '');
 

@@ -11,6 +11,7 @@ import { canRunWine } from '../tools/wine.mjs';
  * Without it, the level runs only in the full tier.
  * @property {number} [concurrentFiles] Maximum number of files that run at once, each in its own process. Without it,
  * one process runs all files of the level.
+ * @property {boolean} [isSplitByFolder] Whether the full tier runs one process for each folder instead, one after another.
  * @property {number} [timeout] Timeout of each test in milliseconds, if the level runs in plain Node.
  * @property {boolean} [usesVscode] Whether the tests use the extension in VS Code, to which `--vsix` applies.
  * @property {boolean} [isSupported] Whether the level can run on this platform. Default: true.
@@ -23,7 +24,7 @@ const ifTaggedQuick = `${unlessTaggedFull}.*@quick`;
 export const levels = [
   { name: 'unit', quickPattern: unlessTaggedFull, ...readMochaSettings('unit') },
   { name: 'server', quickPattern: ifTaggedQuick, ...readMochaSettings('server') },
-  { name: 'host', quickPattern: ifTaggedQuick, usesVscode: true },
+  { name: 'host', quickPattern: ifTaggedQuick, usesVscode: true, isSplitByFolder: true },
   { name: 'clicks', quickPattern: ifTaggedQuick, usesVscode: true, ...readMochaSettings('clicks') },
   { name: 'windows', quickPattern: undefined, isSupported: canRunWine, ...readMochaSettings('windows') },
 ];

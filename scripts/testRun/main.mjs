@@ -77,9 +77,9 @@ function selectRequiredTests({ tier, grep }) {
  * Returns the store for the results, if the run gives the results of whole files on a commit.
  * @param {TestOptions} options
  */
-async function openStore({ tier, grep, resume, vsix }) {
+async function openStore({ tier, isWholeMatrix, grep, resume, vsix }) {
   if (tier !== 'full' || grep !== undefined) return undefined;
-  const store = await ResultStore.ofCheckout(root, vsix);
+  const store = await ResultStore.ofCheckout(root, vsix, isWholeMatrix ? 'matrix' : 'full');
   if (store === undefined && resume)
     throw new Error('--resume needs a git checkout without uncommitted changes, because results belong to a commit');
   logStatus('results', store ? relative(root, store.folder) : 'not stored, because the files differ from the commit');

@@ -7,6 +7,7 @@ import { parseArgs } from 'node:util';
  * @typedef {{ index: number, count: number }} Shard One of `count` parts of a run. The first has index 1.
  * @typedef {object} TestOptions
  * @property {Tier} tier
+ * @property {boolean} isWholeMatrix Whether the full tier repeats every case on every server version.
  * @property {string[]} areas Folders or files under `test`, without the extension. If it is empty, all files run.
  * @property {string | undefined} grep Regular expression that a test's full title must match, in either tier.
  * @property {Shard | undefined} shard
@@ -30,6 +31,7 @@ export function parseTestOptions(args) {
       server: { type: 'boolean', default: false },
       host: { type: 'boolean', default: false },
       full: { type: 'boolean', default: false },
+      matrix: { type: 'boolean', default: false },
       grep: { type: 'string' },
       shard: { type: 'string' },
       resume: { type: 'boolean', default: false },
@@ -41,10 +43,13 @@ export function parseTestOptions(args) {
   const vsix = values.vsix === undefined ? undefined : resolve(values.vsix);
   if (vsix !== undefined && !existsSync(vsix)) throw new Error(`--vsix: ${vsix} does not exist`);
   if (values.resume && !values.full) throw new Error('--resume applies only to "npm run test:full"');
+  if (values.matrix && (!values.full || values['record-timings']))
+    throw new Error('--matrix applies only to "npm run test:full", and cannot be combined with --record-timings');
   if (values.grep !== undefined && (values.resume || values['record-timings']))
     throw new Error('--resume and --record-timings apply to whole files, so they cannot be combined with --grep');
   return {
     tier: values.full ? 'full' : 'quick',
+    isWholeMatrix: values.matrix,
     areas: [
       ...(values.unit ? ['unit'] : []),
       ...(values.server ? ['server'] : []),

@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { levels } from './levels.mjs';
 import { listTestFiles } from './testFiles.mjs';
 
@@ -7,6 +8,7 @@ import { listTestFiles } from './testFiles.mjs';
  * @property {string} title
  * @property {import('./levels.mjs').Level} level
  * @property {import('./options.mjs').Tier} tier
+ * @property {boolean} omitsRepeats Whether a case runs only on the server versions that test/support/serverMatrix.ts selects.
  * @property {string[]} files Names of the test files.
  * @property {string | undefined} grep Regular expression that selects tests by their full title.
  * @property {number} seconds Estimated duration.
@@ -20,21 +22,22 @@ const batchSeconds = 25;
 
 /**
  * Returns the jobs of a run, longest first. Throws if an area has no tests.
- * @param {Pick<import('./options.mjs').TestOptions, 'tier' | 'areas' | 'grep' | 'shard'>} options
+ * @param {Pick<import('./options.mjs').TestOptions, 'tier' | 'isWholeMatrix' | 'areas' | 'grep' | 'shard'>} options
  * @param {Record<string, number>} seconds Recorded duration of each file.
  * @returns {Job[]}
  */
-export function planJobs({ tier, areas, grep, shard }, seconds) {
+export function planJobs({ tier, isWholeMatrix, areas, grep, shard }, seconds) {
   const jobs = levels
     .filter((level) => tier === 'full' || level.quickPattern !== undefined)
     .flatMap((level) => {
       const files = listTestFiles(level.name).filter((name) => areas.length === 0 || areas.some(isAreaOf(name)));
       const pattern = grep ?? (tier === 'quick' ? level.quickPattern : undefined);
-      const processes = splitIntoProcesses(level, files, seconds);
+      const processes = splitIntoProcesses(level, tier, files, seconds);
       return (tier === 'quick' ? batchShortFiles(processes) : processes).map((job) => ({
         ...job,
         level,
         tier,
+        omitsRepeats: level.name === 'server' && tier === 'full' && !isWholeMatrix,
         grep: pattern,
       }));
     })
@@ -51,14 +54,19 @@ function isAreaOf(name) {
 
 /**
  * @param {import('./levels.mjs').Level} level
+ * @param {import('./options.mjs').Tier} tier
  * @param {string[]} files
  * @param {Record<string, number>} seconds
  */
-function splitIntoProcesses(level, files, seconds) {
+function splitIntoProcesses(level, tier, files, seconds) {
   if (level.concurrentFiles !== undefined)
     return files.map((name) => ({ title: name, files: [name], seconds: seconds[name] ?? defaultSeconds }));
-  if (files.length === 0) return [];
-  return [{ title: level.name, files, seconds: files.reduce((sum, name) => sum + (seconds[name] ?? 1), 0) }];
+  const titleOf = (/** @type {string} */ name) =>
+    tier === 'full' && level.isSplitByFolder ? posix.dirname(name) : level.name;
+  return [...new Set(files.map(titleOf))].map((title) => {
+    const names = files.filter((name) => titleOf(name) === title);
+    return { title, files: names, seconds: names.reduce((sum, name) => sum + (seconds[name] ?? 1), 0) };
+  });
 }
 
 /**

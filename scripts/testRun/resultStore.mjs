@@ -24,12 +24,13 @@ export class ResultStore {
    * Returns the store of the checked-out commit, or undefined if the files differ from it or git is unavailable.
    * @param {string} repository
    * @param {string} [vsix]
+   * @param {'full' | 'matrix'} [run] The whole matrix has its own results, because it runs more tests of each file.
    */
-  static async ofCheckout(repository, vsix) {
+  static async ofCheckout(repository, vsix, run = 'full') {
     const status = await runProgram('git', ['status', '--porcelain'], { cwd: repository });
     if (status.code !== 0 || status.output !== '') return undefined;
     const { output: commit } = await runProgram('git', ['rev-parse', 'HEAD'], { cwd: repository });
-    return new ResultStore(join(repository, 'test-results', 'full', commit.trim()), vsix);
+    return new ResultStore(join(repository, 'test-results', run, commit.trim()), vsix);
   }
 
   /** @param {FileResult} result */

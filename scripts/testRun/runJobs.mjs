@@ -41,7 +41,8 @@ export async function runJobs(level, jobs, { scheduler, env, onResult }) {
  */
 async function dropJobsWithoutTests(jobs, env) {
   const [first] = jobs;
-  if (first?.grep === undefined || jobs.length === 1) return [...jobs];
+  // Host tests load only inside VS Code.
+  if (first?.grep === undefined || jobs.length === 1 || first.level.name === 'host') return [...jobs];
   const pattern = new RegExp(first.grep);
   const tests = (await listTests(first.level.name, env)).filter(({ fullTitle }) => pattern.test(fullTitle));
   const filesWithTests = new Set(tests.map(({ file }) => testFileNameOf(file)));
@@ -57,6 +58,7 @@ function runInNode(job, env) {
     ...[join(root, 'node_modules', 'mocha', 'bin', 'mocha.js'), '--no-config'],
     ...['--timeout', String(job.level.timeout), '--reporter', 'out/test/support/tallyReporter.js', '--forbid-only'],
     ...(job.tier === 'quick' ? ['--require', './out/test/support/enlargeYoungGeneration.js'] : []),
+    ...(job.omitsRepeats ? ['--require', './out/test/support/omitRepeats.js'] : []),
     ...(job.grep === undefined ? [] : ['--grep', job.grep]),
     ...job.files.map(compiledPathOf),
   ];
@@ -68,6 +70,10 @@ function runInNode(job, env) {
  * @param {NodeJS.ProcessEnv} env
  */
 function runInVscode(job, env) {
-  const selection = { JETSTREAM_TEST_FILES: job.files.join(','), JETSTREAM_TEST_GREP: job.grep };
+  const selection = {
+    JETSTREAM_TEST_FILES: job.files.join(','),
+    JETSTREAM_TEST_GREP: job.grep,
+    JETSTREAM_TEST_LOG_NAME: job.title.replaceAll('/', '-'),
+  };
   return runTestProcess(job.files, [join(root, 'scripts', 'testRun', 'hostTests.mjs')], { ...env, ...selection });
 }

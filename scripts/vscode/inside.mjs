@@ -7,11 +7,9 @@ import { runProgramOrThrow } from '../tools/runProgram.mjs';
 import { messageOf, logStatus } from '../tools/say.mjs';
 import { getDesktopVscode } from '../tools/vscodeDesktop.mjs';
 import { getVscodeServer } from '../tools/vscodeServer.mjs';
+import { logFile } from './logFile.mjs';
 import { installVsix } from './server.mjs';
 import { writeUserSettings } from './userData.mjs';
-
-/** Log file that servedVscode.mjs writes. */
-const logFile = join(root, 'test-results', 'served-vscode.log');
 
 /**
  * Runs a module in the extension host of a real VS Code: the desktop version if available, otherwise VS Code Server. VS

@@ -24,7 +24,7 @@ for (const origin of natsServerVersions.filter((version) => !hasArchiveV2(versio
       const temp = useSuiteTempDir();
       useKeys(keys, keys);
 
-      it('is restored up to a sequence on every server version, also under a new name', async () => {
+      it('is restored up to a sequence on every server version, also under a new name @versions', async () => {
         const { source, messages } = await withNatsServer({ version: origin }, async ({ url }) => {
           await createLargeStream(url);
           const { result } = await runBackup(backupRequest(plainSettings(url), temp()));

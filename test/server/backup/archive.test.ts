@@ -178,7 +178,7 @@ eachServerTiered('snapshot archives', (server, version) => {
     }
   });
 
-  it('pass verification if messages are published and deleted during the snapshot', async () => {
+  it('pass verification if messages are published and deleted during the snapshot @versions', async () => {
     // nats-server 2.9 aborts a snapshot if an entire message block is removed during the snapshot, so `max_msgs` is not
     // set on that version.
     await addStream(jsm, 'LIVE', version.startsWith('2.9.') ? {} : { max_msgs: 4000 });

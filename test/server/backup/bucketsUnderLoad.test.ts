@@ -87,7 +87,7 @@ eachServer('backups of a bucket that is written all the time', (server, version)
     });
   });
 
-  it('contain every object with all its chunks', async function () {
+  it('contain every object with all its chunks @versions', async function () {
     this.timeout(waitTimeoutMs + backupCount * 10_000);
     const names = Array.from({ length: 30 }, (_, id) => `object ${id}`);
     await withClient(server().url, async (nc) => {

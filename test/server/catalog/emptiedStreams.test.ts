@@ -150,7 +150,7 @@ for (const version of natsServerVersions) {
       await assertQuiet();
     });
 
-    it('raises no alarm if a killed server revives the revisions behind a purge marker', async function () {
+    it('raises no alarm if a killed server revives the revisions behind a purge marker @versions', async function () {
       const readFirstSeq = () =>
         withClient(site.server.url, async (_, jsm) => (await jsm.streams.info('KV_A')).state.first_seq);
       await site.changeKeys('KV_A', 'put', [...Array<string>(8).fill('oldest'), ...namesOf('key', 30)], 5);

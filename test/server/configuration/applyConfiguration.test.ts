@@ -116,7 +116,7 @@ eachServerTiered('applyConfiguration', (server, version) => {
     assert.deepEqual((await withManager((manager) => manager.streams.info('ORDERS'))).config.subjects, ['orders.>']);
   });
 
-  it('reports a field that the server ignores', async () => {
+  it('reports a field that the server ignores @versions', async () => {
     await backUp();
     editConfigFile('ORDERS', { compression: 's2', description: 'compressed' });
     const applyResult = await apply(await plan());

@@ -40,7 +40,7 @@ eachServer('the consequences in a configuration plan', (server, version) => {
     return change;
   }
 
-  it("include the messages that a source's wider filter copies a second time", async () => {
+  it("include the messages that a source's wider filter copies a second time @versions", async () => {
     const change = await createSourcing('WIDE');
     const warnings = await change({ filter_subject: 'WIDE.*' });
     assert.match(warnings, isLegacy ? /Earlier messages .* are not copied/ : /^Messages from WIDE are copied a second/);

@@ -72,7 +72,7 @@ eachServer('the advice of a configuration plan', (server, version) => {
     });
   }
 
-  it('turns a mirror into a regular stream before 2.12', async function () {
+  it('turns a mirror into a regular stream before 2.12 @versions', async function () {
     if (isAtLeast(12)) this.skip();
     const { name } = await createFilled();
     const promoted = newStream();
@@ -104,7 +104,7 @@ eachServer('the advice of a configuration plan', (server, version) => {
     assert.equal(message?.seq, 1);
   });
 
-  it('makes room for a consumer on a stream that has reached max_consumers', async () => {
+  it('makes room for a consumer on a stream that has reached max_consumers @versions', async () => {
     const stream = await createFilled({ max_consumers: 1 });
     const second = { ...consumer, durable_name: 'D' };
     await assertAdvice(isAtLeast(12, 5) ? /Increase max_consumers\./ : /Delete another consumer\./, stream, second);

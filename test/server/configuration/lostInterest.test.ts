@@ -70,7 +70,7 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
     return failed.map(({ consumer: name, error }) => `${name} ${error.code}`);
   }
 
-  it('report how many messages a narrower filter deletes, and require confirmation @quick', async () => {
+  it('report how many messages a narrower filter deletes, and require confirmation @quick @versions', async () => {
     await createFilledStream('C');
     const plan = await planConsumers(createConsumerConfig('C', { filter_subject: 'S.a' }));
     if (isServerVersionAtLeast(version, 10)) {

@@ -31,7 +31,7 @@ eachServer(
       return (await finishRun((ctx) => planConfiguration(request, ctx))).result;
     }
 
-    it('count consumers that other clients created toward the limit', async () => {
+    it('count consumers that other clients created toward the limit @versions', async () => {
       const api = await JetStreamApi.open(await connectForRun(settingsOf('FEW'), neverAborted));
       try {
         await api.createStream({ name: 'S', storage: 'memory' });
@@ -48,7 +48,7 @@ eachServer(
       }
     });
 
-    it('warn about consumers above the default limit of 1,000 on nats-server 2.15 and later', async () => {
+    it('warn about consumers above the default limit of 1,000 on nats-server 2.15 and later @versions', async () => {
       const plan = await planConsumers('MANY', 1002);
       const consumersWithWarnings = plan.items.flatMap(({ change }) =>
         change.warnings.length > 0 ? [change.consumer] : [],

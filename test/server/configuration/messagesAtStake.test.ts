@@ -92,7 +92,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
       it('counts no messages if the new limit is above the current count', () =>
         assertExactPrediction({ storage, max_msgs: 5000 }, { max_msgs: 500 }, 0));
 
-      it('counts the messages above max_msgs only on nats-server 2.9 if the discard policy is "new"', () =>
+      it('counts the messages above max_msgs only on nats-server 2.9 if the discard policy is "new" @versions', () =>
         assertExactPrediction(
           { storage, discard: 'new' },
           { max_msgs: 10 },
@@ -110,7 +110,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
       it('counts the messages above a lowered max_msgs_per_subject', () =>
         assertExactPrediction({ storage, max_msgs_per_subject: 50 }, { max_msgs_per_subject: 2 }, storedCount - 14));
 
-      it('counts the messages above a newly set max_msgs_per_subject, which servers before 2.12 delete on later publishes', async () => {
+      it('counts the messages above a newly set max_msgs_per_subject, which servers before 2.12 delete on later publishes @versions', async () => {
         if (isServerVersionAtLeast(version, 12))
           return await assertExactPrediction({ storage }, { max_msgs_per_subject: 2 }, storedCount - 14);
         await createFilledStream({ storage });
@@ -151,7 +151,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
         assert.ok(removed >= 40, `${removed} removed`);
       });
 
-      it('counts all messages on 2.14 and later if a stream without consumers changes to interest retention (2.9 rejects the change)', async () => {
+      it('counts all messages on 2.14 and later if a stream without consumers changes to interest retention (2.9 rejects the change) @versions', async () => {
         if (isServerVersionAtLeast(version, 10))
           return await assertExactPrediction(
             { storage },
@@ -175,7 +175,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
     });
   }
 
-  it('counts the messages above a newly set max_msgs_per_subject that servers before 2.12 delete on restart', async function () {
+  it('counts the messages above a newly set max_msgs_per_subject that servers before 2.12 delete on restart @versions', async function () {
     if (isServerVersionAtLeast(version, 12)) this.skip();
     const storeDirectory = temp('store');
     const config: StreamConfig = { name: 'S', subjects };
@@ -235,7 +235,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
     );
   });
 
-  it('estimates the messages that all consumers have acknowledged if retention changes to interest', async () => {
+  it('estimates the messages that all consumers have acknowledged if retention changes to interest @versions', async () => {
     await createFilledStream({});
     await withClient(server().url, async (nc, jsm) => {
       await jsm.consumers.add('S', { durable_name: 'C', ack_policy: 'all' as never });

@@ -44,7 +44,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
     assert.match(plan.streams[0].error?.message ?? '', field);
   }
 
-  it('are rejected if a stream republishes sourced messages to an API subject', async () => {
+  it('are rejected if a stream republishes sourced messages to an API subject @versions', async () => {
     const config = { name: 'S', sources: [{ name: 'ORIGIN' }], republish: { src: '>', dest: deleteCommandSubject } };
     await assertRejected(
       { format, config },
@@ -52,13 +52,13 @@ eachServerTiered('backups that would make the server publish commands', (server,
     );
   });
 
-  it('are rejected if a push consumer delivers to an API subject', async () => {
+  it('are rejected if a push consumer delivers to an API subject @versions', async () => {
     const consumers = [{ name: 'C', config: pushConsumerConfig }];
     const config = { name: 'S', subjects: ['s'] };
     await assertRejected({ format, config, subjects: ['s'], consumers }, /Consumer C of stream S: its deliver_subject/);
   });
 
-  it('are rejected if the messages of a push consumer could purge another stream @quick', async () => {
+  it('are rejected if the messages of a push consumer could purge another stream @quick @versions', async () => {
     await withClient(server().url, async (_, jsm) => {
       await jsm.streams.update('VICTIM', { subjects: ['victim'], allow_rollup_hdrs: true });
     });
@@ -81,7 +81,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
     assert.match(consumer.change.error?.message ?? '', /deliver_subject would make the server publish/);
   });
 
-  it('are restored without republish if a sourcing stream republishes to a wildcard destination', async () => {
+  it('are restored without republish if a sourcing stream republishes to a wildcard destination @versions', async () => {
     const config = { name: 'S', sources: [{ name: 'ORIGIN' }], republish: { src: '>', dest: '>' } };
     const source = await writeStreamFolder(folder('S'), { format, config });
     const { plan, result } = await runRestore(restoreRequest(plainSettings(server().url), source));
@@ -91,7 +91,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
     assert.equal(restored.config.republish, undefined);
   });
 
-  it('cause a warning if a push consumer delivers into another stream', async () => {
+  it('cause a warning if a push consumer delivers into another stream @versions', async () => {
     const consumers = [{ name: 'C', config: { ...pushConsumerConfig, deliver_subject: 'victim' } }];
     const config = { name: 'S', subjects: ['s'] };
     const source = await writeStreamFolder(folder('S'), { format, config, subjects: ['s'], consumers });

@@ -89,7 +89,7 @@ eachServer(
       assert.equal(planned.items[0]?.change.error, undefined);
     });
 
-    it('validates consumers on the server only on versions where that cannot create them', async () => {
+    it('validates consumers on the server only on versions where that cannot create them @versions', async () => {
       const files = {
         'stream_ORDERS.json': orders,
         'stream_ORDERS_consumer_NEW.json': { ...consumer, backoff: [5, 6] },

@@ -46,7 +46,7 @@ eachServerTiered('an invalid or malicious name', (server, version) => {
   }
 
   for (const name of [injectionName, 'A.B', 'A.*', 'A B', 'A\tB']) {
-    it(`is rejected as a stream name: ${JSON.stringify(name)}`, async () => {
+    it(`is rejected as a stream name: ${JSON.stringify(name)} @versions`, async () => {
       const source = await writeStreamFolder(folder('S'), { format, config: { name, subjects: ['s'] } });
       const { plan } = await restoreSource(source);
       assert.deepEqual(await listStreamNames(), ['VICTIM']);
@@ -55,7 +55,7 @@ eachServerTiered('an invalid or malicious name', (server, version) => {
     });
   }
 
-  it('is rejected if it appears only inside a standalone archive @quick', async () => {
+  it('is rejected if it appears only inside a standalone archive @quick @versions', async () => {
     const source = folder('stream_S.tgz');
     writeFileSync(
       source,

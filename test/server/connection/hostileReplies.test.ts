@@ -44,7 +44,7 @@ eachServer('a reply that names an API command as the data subject', (server) => 
     });
   }
 
-  it('makes a restore fail without publishing to that subject, even after the reply to a creation', async () => {
+  it('makes a restore fail without publishing to that subject, even after the reply to a creation @versions', async () => {
     const source = { next: () => Promise.resolve(undefined), checkSent: () => undefined };
     const listener = { reached: () => undefined, uploaded: () => undefined, refused: () => undefined };
     await assertStreamSurvives(
@@ -60,7 +60,7 @@ eachServer('a reply that names an API command as the data subject', (server) => 
     );
   });
 
-  it('makes a backup fail without sending an acknowledgment to that subject', async () => {
+  it('makes a backup fail without sending an acknowledgment to that subject @versions', async () => {
     const request = { stream: 'S', noConsumers: true, chunkSize: 1024, idleTimeoutMs: 10_000 };
     const sink = {
       announce: () => undefined,

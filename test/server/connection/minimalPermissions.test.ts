@@ -78,7 +78,7 @@ eachServerTiered(
       assert.ok(existsSync(join(result.directory ?? '', 'config', 'stream_ORDERS_consumer_worker.json')));
     });
 
-    it('gets an incomplete backup if the snapshot omits a consumer', async function () {
+    it('gets an incomplete backup if the snapshot omits a consumer @versions', async function () {
       if (hasArchiveV2(version)) this.skip();
       const inMemory = { durable_name: 'cache', ack_policy: AckPolicy.Explicit, mem_storage: true };
       await withClient(server().url, (_, jsm) => jsm.consumers.add('ORDERS', inMemory));

@@ -114,7 +114,7 @@ for (const version of [...natsServerVersions, ...intermediateServerVersions]) {
       assert.equal((await readStream(url, 'JOBS')).messages.length, 30);
     });
 
-    it('gets a start sequence if its deliver policy is "new"', async function () {
+    it('gets a start sequence if its deliver policy is "new" @versions', async function () {
       if (canReset) this.skip();
       const url = await createIncident('limits', { deliver_policy: 'new' });
       await followAdvice(url, (await run(8, 'assess', ...prod)).out);
@@ -126,7 +126,7 @@ for (const version of [...natsServerVersions, ...intermediateServerVersions]) {
       await followAdvice(url, (await run(8, 'assess', ...prod)).out);
     });
 
-    it('is succeeded by a new consumer in an interest stream if it cannot be reset', async function () {
+    it('is succeeded by a new consumer in an interest stream if it cannot be reset @versions', async function () {
       // Server 2.9 moves an interest stream up to its consumers when it starts.
       if (canReset || version.startsWith('2.9.')) this.skip();
       const url = await createIncident('interest');

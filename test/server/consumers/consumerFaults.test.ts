@@ -23,7 +23,7 @@ eachServerTiered('a backup or restore of a stream with consumers', (server, vers
   const backUp = async (extra: Partial<BackupRequest> = {}) =>
     (await runBackup(backupRequest(plainSettings(url), folder(), { streams: [stream], ...extra }))).result;
 
-  it('still reports a reset if the check for deleted consumers fails', async () => {
+  it('still reports a reset if the check for deleted consumers fails @versions', async () => {
     await createNumberedStream(url, stream, 20);
     await createConsumer(url, stream, 'worker');
     const other = `${stream}_OTHER`;
@@ -42,7 +42,7 @@ eachServerTiered('a backup or restore of a stream with consumers', (server, vers
     );
   });
 
-  it('waits 20 seconds for the reset of a consumer that a stream restore recreates', async function () {
+  it('waits 20 seconds for the reset of a consumer that a stream restore recreates @versions', async function () {
     if (!version.startsWith('2.14.')) this.skip();
     await createNumberedStream(url, stream, 20);
     await createConsumer(url, stream, 'worker', { mem_storage: true });

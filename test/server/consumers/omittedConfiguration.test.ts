@@ -117,7 +117,7 @@ for (const version of [...natsServerVersions, ...intermediateServerVersions])
       .policiesThatSkipOnReplicas.flatMap((policy) => [`unused-${policy}`, `used-${policy}`])
       .sort();
 
-    it('keep their position in a restore, and every configuration that the result does not name', async () => {
+    it('keep their position in a restore, and every configuration that the result does not name @versions', async () => {
       const { url } = cluster;
       const consumers = await createApplication(url, 'RESTORED', 3, { num_replicas: 1 });
       const { result: backup } = await runBackup(
@@ -130,7 +130,7 @@ for (const version of [...natsServerVersions, ...intermediateServerVersions])
       assert.deepEqual([result?.compared, result?.differences, result?.changedConsumers ?? []], ['equal', [], changed]);
     });
 
-    it('are named in the plan if they are in the archive and can skip messages on another replica', async () => {
+    it('are named in the plan if they are in the archive and can skip messages on another replica @versions', async () => {
       const { url } = cluster;
       const consumers = await createApplication(url, 'ARCHIVED', 1, { num_replicas: 1 });
       const request = restoreRequest(plainSettings(url), await backUpStream(url, 'ARCHIVED', folder()));
@@ -141,7 +141,7 @@ for (const version of [...natsServerVersions, ...intermediateServerVersions])
       assert.deepEqual(await restartApplication(url, 'ARCHIVED', consumers), []);
     });
 
-    it('keep their position in a rollback, and every configuration that the result does not name', async () => {
+    it('keep their position in a rollback, and every configuration that the result does not name @versions', async () => {
       const { url } = cluster;
       const consumers = await createApplication(url, 'ROLLED', 3, { num_replicas: 1 });
       const request = buildDeleteStreamRequest(url, 'ROLLED', folder());
@@ -273,7 +273,7 @@ eachServer('consumers that are saved only in the manifest', (server, version) =>
     );
   });
 
-  it('are named in the plan and the result exactly if memory storage forces another deliver policy', async function () {
+  it('are named in the plan and the result exactly if memory storage forces another deliver policy @versions', async function () {
     if (hasArchiveV2(version)) this.skip();
     const { url } = server();
     const consumers = await createApplication(url, 'MEMORY', 1, { mem_storage: true });

@@ -176,7 +176,7 @@ eachServerTiered('restoring consumers', (server, version) => {
     }
   });
 
-  it('positions a consumer just after a time without a backup, and counts only the messages of its filter', async () => {
+  it('positions a consumer just after a time without a backup, and counts only the messages of its filter @versions', async () => {
     await createNumberedStream(url, stream, 20);
     await createConsumer(url, stream, 'worker', { filter_subject: `${stream}.even` });
     await consume(url, stream, 'worker', 9);
@@ -197,7 +197,7 @@ eachServerTiered('restoring consumers', (server, version) => {
     await assert.rejects(plan({ until: { time: '2100-01-01T00:00:00Z' } }), /is in the future/);
   });
 
-  it('gives a consumer a start sequence only on request if it cannot be reset', async () => {
+  it('gives a consumer a start sequence only on request if it cannot be reset @versions', async () => {
     await backUpWorker(canReset ? { deliver_policy: 'new' } : {});
     await deleteConsumer(url, stream, 'worker');
     const refused = await restore();
@@ -338,7 +338,7 @@ eachServerTiered('restoring consumers', (server, version) => {
     await assert.rejects(plan(), /because sequence 1 is now a different message/);
   });
 
-  it('applies the positions to a renamed copy in another deployment', async () => {
+  it('applies the positions to a renamed copy in another deployment @versions', async () => {
     const source = await backUpWorker();
     await withNatsServer({ version }, async (target) => {
       const settings = plainSettings(target.url);

@@ -40,7 +40,7 @@ eachCluster('a drill of replicated streams', (cluster, version) => {
 eachServer('a drill of streams that use every setting', (server, version) => {
   const folder = useTempDir();
 
-  it('passes on their own version and on the newest', async () => {
+  it('passes on their own version and on the newest @versions', async () => {
     await createSampleStreams(server().url);
     await withClient(server().url, (nc) => createRichStreams(nc, minorVersionOf(version)));
     const set = await backUpAll(server().url, folder());

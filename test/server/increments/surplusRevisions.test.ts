@@ -13,7 +13,7 @@ eachServer(
   (server, version) => {
     const { folder, withServer, create, publish, backUp, observe, plan, replaceFrom } = useChain(() => server().url);
 
-    it('keeps its old revision until a restore, which warns about the removal', async function () {
+    it('keeps its old revision until a restore, which warns about the removal @versions', async function () {
       if (!version.startsWith('2.9.')) this.skip();
       await create('DATA', { max_msgs_per_subject: 1 });
       await withServer(async (nc) => {
@@ -39,7 +39,7 @@ eachServer(
 eachServer('the restore of a stream that exceeds max_msgs_per_subject', (server, version) => {
   const { request, create, publish, backUp, observe, replaceFrom } = useChain(() => server().url);
 
-  it('keeps the newest message of a subject after deletes', async function () {
+  it('keeps the newest message of a subject after deletes @versions', async function () {
     if (!version.startsWith('2.9.')) this.skip();
     await create('DATA');
     for (const key of ['first', 'a', 'a', 'a', 'last']) await publish(1, `data.${key}`);

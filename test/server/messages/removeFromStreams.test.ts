@@ -126,7 +126,7 @@ eachServerTiered('removeFromStreams @quick', (server, version) => {
     );
   });
 
-  it('deletes nothing if the stream cannot be backed up first', async () => {
+  it('deletes nothing if the stream cannot be backed up first @versions', async () => {
     await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'QUICK', storage: 'memory' as never }));
     const memoryStreamResult = await remove({ kind: 'stream' }, { streams: ['QUICK'] });
     const isSaved = version.startsWith('2.15');

@@ -35,14 +35,14 @@ for (const version of natsServerVersions) {
       return await finishRun((ctx) => removePeer(request, ctx));
     };
 
-    it('does not promise that a server in an occupied zone takes over', async () => {
+    it('does not promise that a server in an occupied zone takes over @versions', async () => {
       const isRuleReported = !version.startsWith('2.9.');
       const { orders, removal } = await assessOrders(isRuleReported ? 'noFreeServer' : 'waitsForPeerRemoval');
       assert.equal(orders.conditions.freeServer.state, isRuleReported ? 'notMet' : 'notKnown');
       assert.match(removal[0]?.error?.message ?? removal[0]?.cautions.join() ?? '', /az:1/);
     });
 
-    it('reports the true state after a removal that the server could not place, and recovers as advised', async () => {
+    it('reports the true state after a removal that the server could not place, and recovers as advised @versions', async () => {
       const { messages } = await remove(await assessOrders('waitsForPeerRemoval', false));
       assert.match(messages.join(), /10075.* No other server can host the replica/);
       const hasShrunk = !serverRules(version).refusedRemovalKeepsPeer;

@@ -27,7 +27,7 @@ for (const version of natsServerVersions) {
       await cluster.stop();
     });
 
-    it('steps down the leaders of a stream, a consumer and the meta group', async () => {
+    it('steps down the leaders of a stream, a consumer and the meta group @versions', async () => {
       const { settings, systemSettings } = cluster;
       await cluster.createStream('LED', ['n1', 'n2', 'n3']);
       await withClient(cluster.cluster.url, (_, jsm) =>

@@ -109,7 +109,7 @@ eachServer(
       assert.deepEqual([accounts, account], [['APP', 'BILLING'], undefined]);
     });
 
-    it('identifies an account by its public key in operator mode', async () => {
+    it('identifies an account by its public key in operator mode @versions', async () => {
       const operator = createOperatorSetup();
       const { url } = await startServer({ config: operator.config });
       const settingsForUser = ({ jwt, seed }: OperatorUser) => ({ ...plainSettings(url), credentials: { jwt, seed } });

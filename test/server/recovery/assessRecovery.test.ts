@@ -166,7 +166,7 @@ for (const version of natsServerVersions.slice(1)) {
       });
     }
 
-    it('predicts the effects of losing a server and recommends commands that recover the streams', async () => {
+    it('predicts the effects of losing a server and recommends commands that recover the streams @versions', async () => {
       await createStream('THREE', 3);
       await createStream('PAIR', 2, 'pair');
       for (const name of ['SAVED', 'LEFT', 'COPIED', 'UNSAVED']) await createStream(name, 1, 'n3');

@@ -183,7 +183,7 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
 eachServerTiered('promotion of the mirror of a deleted KV bucket', (server, version) => {
   const temp = useTempDir();
 
-  it("produces a working bucket under the origin's name", async () => {
+  it("produces a working bucket under the origin's name @versions", async () => {
     const { url } = server();
     await createSampleStreams(url);
     await withClient(url, async (_, jsm) => {

@@ -23,12 +23,11 @@ const offlineServersOf = ({ servers }: RecoveryReport) => servers.flatMap(({ nam
 const openStepsOf = ({ steps }: Runbook) =>
   steps.flatMap(({ kind, phase, open }) => (phase === 'ifGone' && open.length > 0 ? [kind, ...open].join(' ') : []));
 
-// By default, only the newest server runs on every topology.
-const hasFullMatrix = process.env['JETSTREAM_TEST_ALL_TOPOLOGIES'] !== undefined;
-
 for (const [index, [topology, options]] of Object.entries(topologies).entries()) {
-  for (const version of hasFullMatrix || index === 0 ? natsServerVersions : natsServerVersions.slice(-1)) {
-    describe(`recovery advice for ${topology}, nats-server ${version}`, () => {
+  // The versions differ in the same way in every topology.
+  const tag = index === 0 ? ' @versions' : '';
+  for (const version of natsServerVersions) {
+    describe(`recovery advice for ${topology}, nats-server ${version}${tag}`, () => {
       const folder = useSuiteTempDir();
       const isSupercluster = 'west' in options.clusters;
       /** Server of the R1 stream that stays available. */

@@ -240,7 +240,7 @@ for (const version of natsServerVersions) {
       await assert.rejects(salvage(newFolder()), /contains no stream/);
     });
 
-    it('refuses a store that a server is using', async function () {
+    it('refuses a store that a server is using @versions', async function () {
       if (process.platform !== 'linux') this.skip();
       await withNatsServer({ version, storeDirectory: store }, async ({ url }) => {
         await withClient(url, (nc) => nc.jetstream().publish('orders.1', 'new'));

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { dirname } from 'node:path';
 import type * as ListTests from '../../../scripts/testRun/listTests.mjs';
 import type * as Options from '../../../scripts/testRun/options.mjs';
 import type * as PlanJobs from '../../../scripts/testRun/planJobs.mjs';
@@ -31,6 +32,22 @@ describe('the plan of a test run', () => {
     assert.deepEqual(
       [quick, full].map((jobs) => jobs.some(({ files }) => files.length > 1)),
       [true, false],
+    );
+  });
+
+  it('gives each folder of host tests its own process only in the full tier', async () => {
+    const [quick, full] = await Promise.all([plan('host'), plan('--full', 'host')]);
+
+    assert.deepEqual([quick.length, filesOf(quick)], [1, filesOf(full)]);
+    for (const { title, files } of full) assert.deepEqual([...new Set(files.map((name) => dirname(name)))], [title]);
+  });
+
+  it('omits repeats on other server versions only in the full tier without --matrix', async () => {
+    const plans = await Promise.all([[], ['--full'], ['--full', '--matrix']].map((args) => plan('server', ...args)));
+
+    assert.deepEqual(
+      plans.map(([job]) => job?.omitsRepeats),
+      [false, true, false],
     );
   });
 

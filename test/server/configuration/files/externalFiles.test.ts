@@ -60,7 +60,7 @@ eachServer('configuration files written by a user or another tool', (server, ver
     assert.deepEqual([applyResult.applied.length, applyResult.failed], [1, []]);
   });
 
-  it('show no difference if they omit fields that the server inherits from a stream', async () => {
+  it('show no difference if they omit fields that the server inherits from a stream @versions', async () => {
     const limits = isServerVersionAtLeast(version, 10) ? { consumer_limits: { max_ack_pending: 50 } } : {};
     const files = {
       'stream_LIMITED.json': { name: 'LIMITED', ...limits },

@@ -21,7 +21,7 @@ const chunkSize = 64 * 1024;
 eachServer('an archive that a server cannot read', (server, version) => {
   const temp = useTempDir();
 
-  it("fails with the server's error even if its chunks are acknowledged", async () => {
+  it("fails with the server's error even if its chunks are acknowledged @versions", async () => {
     const settings = plainSettings(server().url);
     await createBigStream(server().url, { name: 'BIG', megabytes: 4 });
     const { result } = await runBackup(backupRequest(settings, temp()));

@@ -63,7 +63,7 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
     }),
   );
 
-  it('warns about each dependent stream that is ahead of the backup, with the consequence and the remedy', async () => {
+  it('warns about each dependent stream that is ahead of the backup, with the consequence and the remedy @versions', async () => {
     const set = await backUp('ORDERS');
     await addStream({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
     await addStream({ name: 'MIRROR', mirror: { name: 'ORDERS' } });
@@ -192,7 +192,7 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
     });
   }
 
-  it('warns if a mirror or sourcing stream in the same restore is ahead of the restored origin', async () => {
+  it('warns if a mirror or sourcing stream in the same restore is ahead of the restored origin @versions', async () => {
     await addStream({ name: 'MIRROR', mirror: { name: 'ORDERS' } });
     await addStream({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
     await waitForOrder('ALL', 5);

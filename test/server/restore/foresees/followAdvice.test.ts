@@ -62,7 +62,7 @@ eachServer('a restore plan', (server, version) => {
     it('for too many replicas', () =>
       assertAdvice('REPLICAS', { num_replicas: 3 }, /replicas set to 1/, { num_replicas: 1 }));
 
-    it('for too many consumers, if the limit cannot be relaxed for the upload', async function () {
+    it('for too many consumers, if the limit cannot be relaxed for the upload @versions', async function () {
       if (isServerVersionAtLeast(version, 12, 5)) this.skip();
       await assertAdvice('COUNT', { max_consumers: 1 }, /Increase max_consumers\. Use the restore option "config"/, {
         max_consumers: 2,

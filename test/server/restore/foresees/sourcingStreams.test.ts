@@ -74,7 +74,7 @@ eachServer('a restored sourcing stream', (server, version) => {
   });
   afterEach(deleteAllStreams);
 
-  it('has every message once if the entire account is restored', async () => {
+  it('has every message once if the entire account is restored @versions', async () => {
     await addStream({ name: 'OTHERS', subjects: ['others.*'] });
     await publish('others', 1, 2);
     const splitSources = isBefore210

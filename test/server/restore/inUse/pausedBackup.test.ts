@@ -147,7 +147,7 @@ eachServerTiered('a stream in use', (server, version) => {
     });
   });
 
-  it('gets its configuration back if the replace is canceled during the pause', async () => {
+  it('gets its configuration back if the replace is canceled during the pause @versions', async () => {
     const planned = await stream.plan(version.startsWith('2.9.') ? {} : { subject_delete_marker_ttl: 60e9 });
     const before = await stream.readConfig();
     const cancel = new AbortController();
@@ -187,7 +187,7 @@ eachServerTiered('a stream in use', (server, version) => {
     });
   });
 
-  it("does not wait for another client's snapshot while it is paused", async function () {
+  it("does not wait for another client's snapshot while it is paused @versions", async function () {
     if (version.startsWith('2.15.')) this.skip();
     const { request, plan } = await stream.plan({}, 30);
     await withClient(url(), async (nc) => {

@@ -129,7 +129,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.deepEqual(await readOrderPayloads(), ['old', 'next']);
   });
 
-  it('can be rolled back if it was killed during the upload', async () => {
+  it('can be rolled back if it was killed during the upload @versions', async () => {
     for (let count = 0; count < 40; count += 1) await publish(randomBytes(150_000).toString('base64'));
     source = await backUpStream(server().url, 'ORDERS', temp('large'));
     await withClient(server().url, (_, jsm) => jsm.streams.purge('ORDERS'));

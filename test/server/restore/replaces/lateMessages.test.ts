@@ -184,7 +184,7 @@ eachServerTiered(
       assert.equal(await isAcknowledged, false);
     });
 
-    it('is reported as possibly lost if the server rejects the placeholder subject because of republish', async function () {
+    it('is reported as possibly lost if the server rejects the placeholder subject because of republish @versions', async function () {
       if (!version.startsWith('2.9.')) this.skip();
       await stream.create({ republish: { src: `${stream.name()}.new`, dest: 'copies' } });
       await assertMessageLossWarning(/rejects the update.*10052/);

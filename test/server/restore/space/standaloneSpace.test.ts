@@ -104,7 +104,7 @@ for (const version of smallStoreVersions) {
       await assertRightlyRejected(await store.backUp(), /max_file_store/);
     });
 
-    it('is rejected by the plan if the messages of another stream use the storage', async function () {
+    it('is rejected by the plan if the messages of another stream use the storage @versions', async function () {
       if (!version.startsWith('2.10.') && !hasArchiveV2(version)) this.skip();
       await store.create(0, 5);
       const source = await store.backUp();
