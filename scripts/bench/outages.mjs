@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { AckPolicy } from 'nats';
 import { measureRestore, startRun } from './comparisons.mjs';
 import { countMessages, listNames } from './streams.mjs';
 
@@ -21,11 +22,15 @@ export async function compareOutages(comparison, existing) {
   const natsFolder = join(folder, nats.name);
   const flags = ['--existing', existing, '--confirm', stream];
   if (existing === 'replace') flags.push('--next-sequence', 'auto');
+  // With a durable consumer, the publisher also waits for the replicas.
+  if (workload.replicas !== undefined)
+    await jsm.consumers.add(stream, { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
   const counts = await countMessages(nc);
   await nats.backup(url, natsFolder);
   for (let run = 1; run <= runs; run++) {
     startRun(comparison, run);
     await measureRestore(comparison, nats, natsFolder, counts, 'outage');
+    await awaitReplicas(jsm, stream);
     await tool.backup(url, ourFolder);
     if (existing === 'merge') await jsm.streams.purge(stream, { seq: Math.floor(workload.messages / 2) + 1 });
     await measure('outage', tool, async () => {
@@ -38,6 +43,16 @@ export async function compareOutages(comparison, existing) {
     });
     rmSync(ourFolder, { recursive: true });
   }
+}
+
+/**
+ * Waits for the catch-up that follows the NATS CLI's restore, which would otherwise slow the next measurement down.
+ * @param {import('nats').JetStreamManager} jsm
+ * @param {string} stream
+ */
+async function awaitReplicas(jsm, stream) {
+  do await delay(1000);
+  while ((await jsm.streams.info(stream)).cluster?.replicas?.some(({ current }) => !current));
 }
 
 /**

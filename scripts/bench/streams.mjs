@@ -18,7 +18,7 @@ const maxConcurrentStreams = 16;
 export async function createStreams(nc, workload) {
   const jsm = await nc.jetstreamManager({ timeout: 60_000 });
   await forEachConcurrently(listNames(workload), (name) =>
-    jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File }),
+    jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File, num_replicas: workload.replicas ?? 1 }),
   );
   return await appendMessages(nc, workload);
 }

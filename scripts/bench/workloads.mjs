@@ -8,6 +8,7 @@
  * @property {number} messageSize Size of each message body in bytes.
  * @property {number} roundTripMs Added round-trip latency. 0 means plain loopback.
  * @property {boolean} cluster Whether to use three servers instead of one.
+ * @property {number} [replicas] Replicas of each stream. Default: 1.
  * @property {boolean} inQuick Whether `--quick` includes the workload.
  * @property {boolean} [onlyByName] Whether the workload runs only if `--only` names it.
  * @property {number} [growth] If set, time increments. Before each, the streams grow by this fraction of their size.
@@ -205,6 +206,19 @@ export const workloads = [
     roundTripMs: 0,
     cluster: false,
     inQuick: false,
+    existing: 'replace',
+  },
+  {
+    id: 'replace-replicated',
+    title: 'one stream of 1.1 GB with three replicas and a consumer that is replaced under a publisher, loopback',
+    streams: 1,
+    messages: 1_000_000,
+    messageSize: 1024,
+    roundTripMs: 0,
+    cluster: true,
+    replicas: 3,
+    inQuick: false,
+    onlyByName: true,
     existing: 'replace',
   },
   {

@@ -73,7 +73,8 @@ const restoreModes: readonly CommandMode[] = [
   },
   {
     flag: 'resolve',
-    description: 'Finishes or rolls back the replaces and deletions that a killed run left unfinished.',
+    description:
+      'Finishes or rolls back the replaces, merges and deletions that a killed run left unfinished, or dismisses their records.',
     acceptsSource: false,
     flags: [...selection, 'next-sequence', 'confirm', 'parallel', ...everyRestoreMode],
     examples: ['restore --resolve finish --dry-run', 'restore --resolve roll-back --stream ORDERS'],

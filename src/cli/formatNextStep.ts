@@ -196,7 +196,7 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
     case 'resolve': {
       const { stream, resolution, location } = step;
       return {
-        goal: `${resolution === 'finish' ? 'finish' : 'roll back'} the operation on ${stream}`,
+        goal: `${resolution.replace('-', ' ')} the operation on ${stream}`,
         words: [
           'restore',
           '--resolve',

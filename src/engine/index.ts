@@ -143,7 +143,7 @@ export { readLiveMessages } from './jobs/messages/liveMessages';
 export { assessCleanUp, assessReplicas, assessResolution, assessStepDown } from './jobs/recovery/assessChanges';
 export { assessRisks, listStreamsNeedingAction, riskOf } from './jobs/recovery/risks/assessRisks';
 export { describeReset } from './jobs/recovery/risks/describeResetBackups';
-export { dismissOperation } from './jobs/recovery/interrupted/dismissOperation';
+export { describeResolution } from './jobs/recovery/interrupted/describeResolution';
 export type { ResolutionPlan } from './jobs/recovery/interrupted/planResolution';
 export type { ResolutionResult } from './jobs/recovery/interrupted/resolveOperation';
 export { listOtherContextsAtRisk } from './jobs/recovery/peers/listOtherContextsAtRisk';

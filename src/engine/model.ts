@@ -435,6 +435,11 @@ export interface StreamListing {
    * assignments. Each has its configuration but appears empty, without messages or consumers.
    */
   offline: StreamInfo[];
+  /**
+   * The fences of replaces that are running or were interrupted, by their own name. One that did not respond has no
+   * configuration. They are not the user's streams, so the other fields omit them.
+   */
+  fences?: ReadonlyMap<string, StreamConfig | undefined>;
   /** Streams that are offline because their server is too old for them (2.12+). Maps each name to the reason. */
   keptOffline?: Readonly<Record<string, string>>;
   /**

@@ -20,7 +20,7 @@ type StepAction =
   /** Writes keys or objects of a backup back to their bucket. Without `keys`, the user selects them. */
   | { kind: 'restoreEntries'; stream: string; source?: string; keys?: string[] }
   /** Resolves an interrupted operation. `location` is the folder with its record, if that is known. */
-  | { kind: 'resolve'; stream: string; resolution: 'finish' | 'roll-back'; location?: string }
+  | { kind: 'resolve'; stream: string; resolution: 'finish' | 'roll-back' | 'dismiss'; location?: string }
   /** Without `streams`, backs up all streams. */
   | { kind: 'backUp'; streams?: string[] }
   /** Replaces the lost origin `stream` with its mirror. */
@@ -96,4 +96,10 @@ export function createRepairStep({
     ...(streams && { streams: [...streams] }),
     ...(exclude.length > 0 && { exclude: [...exclude] }),
   };
+}
+
+/** Returns the step that brings back the messages which a failure has left in a safety backup. */
+export function createSafetyMergeStep(stream: string, source: string): NextStep {
+  const goal = `bring back the messages of ${stream} that only its safety backup has`;
+  return { kind: 'restore', source, streams: [stream], existing: 'merge', goal };
 }

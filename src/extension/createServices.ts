@@ -135,7 +135,7 @@ export function createServices(context: ExtensionContext): Services {
   const undoFolders = new BackupDestinations(settings, context.globalStorageUri.fsPath);
   const failedRestores = new FailedRestores(context.globalState);
   const transfers = new Transfers(settings, runner, requests, settingsOf, version, undoFolders, failedRestores);
-  const operations = new Operations(transfers, requests, settingsOf, undoFolders);
+  const operations = new Operations(transfers, runner, requests, settingsOf, undoFolders);
   // Use the global state in a window without a folder, because its workspace state is lost when the window closes.
   const isEmptyWindow = workspace.workspaceFolders === undefined;
   const openedFolders = new OpenedFolders(isEmptyWindow ? context.globalState : context.workspaceState);

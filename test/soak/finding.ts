@@ -2,6 +2,7 @@
 export type ViolationKind =
   | 'false success'
   | 'lost messages'
+  | 'repeated messages'
   | 'stream of others deleted'
   | 'lost set'
   | 'no result'

@@ -3,8 +3,11 @@ import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { AckPolicy, DeliverPolicy } from 'nats';
 import { findOperations, planResolution, resolveOperation } from '../../src/engine';
+import { isFenceName } from '../../src/engine/config/names/fenceName';
 import { messageOf } from '../../src/engine/errors';
+import { DeclaringApplication } from '../support/application/declaringApplication';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../support/engine/engineRun';
 import { eventually } from '../support/eventually';
 import { startRelay, type Relay } from '../support/servers/network/relay';
@@ -17,13 +20,13 @@ import { OtherClient } from './otherClient';
 import { context, getChainOptions, Run } from './run';
 import type { ScenarioOutcome } from './runScenario';
 import { totalPayloadBytes, type PlannedFault, type Scenario } from './scenario';
-import { SteadyPublisher } from './steadyPublisher';
 import { readAccount, type StreamContents } from './streamContents';
 
 const stream = 'S0';
+const idleConsumer = { durable_name: 'WORKER', ack_policy: AckPolicy.Explicit };
 
 /**
- * Merges a backup into a stream that has lost messages, under faults and a publisher. Then resolves any unfinished
+ * Merges a backup into a stream that has lost messages, under faults and an application. Then resolves any unfinished
  * operation, and merges again. An exception is a problem of the harness.
  */
 export async function runMergeScenario(scenario: Scenario): Promise<ScenarioOutcome> {
@@ -45,7 +48,7 @@ class MergeRunner {
   private readonly runs: Run[] = [];
   private readonly injectedFaults: PlannedFault[] = [];
   private readonly findings: Finding[] = [];
-  private publisher: SteadyPublisher | undefined;
+  private app: DeclaringApplication | undefined;
 
   constructor(
     private readonly scenario: Scenario,
@@ -61,7 +64,8 @@ class MergeRunner {
     await this.loseMessages();
     const live = hashesOf(await this.readStream());
     const both = [...backedUp, ...live];
-    this.publisher = await SteadyPublisher.start(deployment.url, `${stream}.live`);
+    const app = await this.startApplication();
+    const listRepeats = app.watchForRepeats();
 
     const first = this.startMerge(this.relay.url, source);
     await Promise.all([first.ended, ...this.scenario.faults.map((fault) => this.inject(fault, first))]);
@@ -79,6 +83,13 @@ class MergeRunner {
     if (second.summary !== '1 skipped' && (isMerged || !second.hasRestored(stream)))
       findings.push({ broken: 'left-over', text: `the next merge ended with: ${second.summary}` });
     await this.checkStream('lost messages', 'the next merge', both);
+    const undelivered = this.isQueue || findings.length > 0 ? [] : await app.listUndelivered();
+    if (undelivered.length > 0)
+      findings.push({ broken: 'lost messages', text: `never delivered: ${undelivered.join()}` });
+    if (listRepeats().length > 0)
+      findings.push({ broken: 'repeated messages', text: `finished before the merge: ${listRepeats().join()}` });
+    const names = await withClient(deployment.url, (_, jsm) => jsm.streams.names().next());
+    if (names.some(isFenceName)) findings.push({ broken: 'left-over', text: 'the fence remains' });
     return {
       injectedFaults,
       summaries: [first.summary, resolution, second.summary],
@@ -91,7 +102,27 @@ class MergeRunner {
 
   async stop(): Promise<void> {
     for (const { engine } of this.runs) await engine.kill();
-    await this.publisher?.stop();
+    await this.app?.stop();
+  }
+
+  private get isQueue(): boolean {
+    return this.scenario.streams[0]?.kind === 'queue';
+  }
+
+  /** The consumer WORKER stays idle, so that a work queue or an interest stream keeps every message for the checks. */
+  private async startApplication(): Promise<DeclaringApplication> {
+    const { url } = this.deployment;
+    const { habit = 'only retries' } = this.scenario.merge ?? {};
+    const consumer = this.isQueue
+      ? idleConsumer
+      : { ...idleConsumer, durable_name: 'APP', deliver_policy: DeliverPolicy.New, ack_wait: 2e9 };
+    const { config } = await withClient(url, async (_, jsm) => {
+      await jsm.consumers.add(stream, { ...consumer });
+      return await jsm.streams.info(stream);
+    });
+    this.app = await DeclaringApplication.start(url, { stream: config, consumer, habit, isWorkerIdle: this.isQueue });
+    if (!this.isQueue) await this.app.work(3);
+    return this.app;
   }
 
   private async fillAndBackUp(): Promise<string> {
@@ -99,6 +130,13 @@ class MergeRunner {
     const { url } = this.deployment;
     const backUp = () => runBackup(backupRequest(plainSettings(url, context), folder, getChainOptions(scenario)));
     await fillStreams(url, scenario.streams);
+    if (scenario.merge?.hasInterest) {
+      await withClient(url, async (_, jsm) => {
+        await jsm.consumers.delete(stream, 'WORKER');
+        await jsm.consumers.add(stream, { ...idleConsumer });
+        await jsm.streams.update(stream, { retention: 'interest' } as object);
+      });
+    }
     if (scenario.incremental) {
       await backUp();
       await growStreams(url, scenario.streams);
@@ -117,6 +155,7 @@ class MergeRunner {
       } else {
         await jsm.streams.delete(stream);
         await jsm.streams.add(config);
+        if (merge?.hasInterest) await jsm.consumers.add(stream, { ...idleConsumer });
       }
     });
     await publishMoreMessages(this.deployment.url, streams);
@@ -170,7 +209,7 @@ class MergeRunner {
 
   /** Checks that the stream has each expected and each acknowledged message exactly once, and that it is not paused. */
   private async checkStream(broken: Finding['broken'], step: string, expectedHashes: readonly string[]): Promise<void> {
-    const acknowledged = [...(this.publisher?.acknowledgedSubjects ?? [])];
+    const acknowledged = (this.app?.ledger.acknowledged ?? []).map(({ payload }) => `${stream}.${payload}`);
     const contents = await this.readStream();
     if (contents === undefined)
       return void this.findings.push({ broken, text: `after ${step}, the stream is missing` });

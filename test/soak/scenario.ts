@@ -1,3 +1,5 @@
+import { serverRules } from '../../src/engine/nats/api/serverRules';
+import { habits, type Habit } from '../support/application/declaringApplication';
 import { natsServerVersions } from '../support/servers/tools';
 import { Random } from './random';
 
@@ -78,8 +80,8 @@ export interface Scenario {
   version: string;
   clustered: boolean;
   operation: 'backup' | 'restore' | 'replace' | 'merge' | 'consumer restore';
-  /** The loss that a merge repairs, and the way in which the merge is resolved if it is interrupted. */
-  merge?: { loss: 'purge' | 'wipe'; resolution: 'finish' | 'rollBack' };
+  /** The loss that a merge repairs, its resolution after an interruption, and the application that uses the stream. */
+  merge?: { loss: 'purge' | 'wipe'; resolution: 'finish' | 'rollBack'; habit: Habit; hasInterest: boolean };
   hazard?: Hazard | undefined;
   /** Whether the backup that is taken or restored continues a base. */
   incremental?: boolean;
@@ -150,10 +152,17 @@ function withMerge(scenario: Scenario, random: Random): Scenario {
     kind: random.chance(0.5) ? 'engine killed' : random.pick(kinds),
     progressFraction: (start + fault.progressFraction * length) * (incremental ? 2 : 1),
   }));
+  // Without a closed upload, the plan says to stop an application that does more than retry.
+  const { supportsClosedUpload } = serverRules(scenario.version);
   return {
     ...scenario,
     operation: 'merge',
-    merge: { loss, resolution: random.pick(['finish', 'rollBack'] as const) },
+    merge: {
+      loss,
+      resolution: random.pick(['finish', 'rollBack'] as const),
+      habit: supportsClosedUpload ? random.pick(habits) : 'only retries',
+      hasInterest: supportsClosedUpload && stream.kind === 'plain' && random.chance(0.5),
+    },
     hazard: undefined,
     streams: [stream],
     faults,
@@ -294,7 +303,9 @@ export function totalPayloadBytes({ streams }: Pick<Scenario, 'streams'>): numbe
 /** Returns a short description of a scenario for the log line. */
 export function describeScenario(scenario: Scenario): string {
   const { version, clustered, operation: verb, streams, hazard, incremental, merge } = scenario;
-  const condition = hazard?.kind ?? merge?.loss;
+  const condition =
+    hazard?.kind ??
+    (merge && `${merge.loss} of ${merge.hasInterest ? 'interest' : streams[0]?.kind} stream, client ${merge.habit}`);
   const size = `${streams.length} streams, ${(totalPayloadBytes(scenario) / bytesPerMiB).toFixed(1)} MiB`;
   return `${incremental ? 'incremental ' : ''}${verb} ${version}${clustered ? ' cluster' : ''}, ${size}${condition ? `, ${condition}` : ''}`;
 }

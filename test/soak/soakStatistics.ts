@@ -4,6 +4,7 @@ import type { ScenarioOutcome } from './runScenario';
 const violationKinds: readonly ViolationKind[] = [
   'false success',
   'lost messages',
+  'repeated messages',
   'stream of others deleted',
   'lost set',
   'no result',

@@ -1,8 +1,7 @@
 // The full tier preloads this file for the server tests, unless it runs the whole matrix.
 import assert from 'node:assert/strict';
-import { join, relative, sep } from 'node:path';
 import type { Context, RootHookObject, Test } from 'mocha';
-import { findRepeats, groupByCase, type MatrixTest } from './serverMatrix';
+import { findRepeats, groupByCase, serverFileNameOf, type MatrixTest } from './serverMatrix';
 
 /** The remaining tests of each case that has lost a repeat. */
 const reducedCases: Test[][] = [];
@@ -12,11 +11,14 @@ export const mochaHooks: RootHookObject = { beforeAll: omitRepeats, afterAll: as
 /** Removes the repeats from their suites. Mocha runs no hook of a suite without tests, so their servers do not start. */
 function omitRepeats(this: Context): void {
   const tests: (MatrixTest & { test: Test })[] = [];
-  this.runnable().parent?.eachTest((test) => tests.push({ test, file: fileNameOf(test), fullTitle: test.fullTitle() }));
+  this.runnable().parent?.eachTest((test) =>
+    tests.push({ test, file: serverFileNameOf(test.file ?? ''), fullTitle: test.fullTitle() }),
+  );
   for (const group of groupByCase(tests)) {
     const repeats = findRepeats(group);
     for (const { test } of repeats) test.parent?.tests.splice(test.parent.tests.indexOf(test), 1);
-    if (repeats.length > 0) reducedCases.push(group.filter((each) => !repeats.includes(each)).map(({ test }) => test));
+    if (repeats.length > 0 && repeats.length < group.length)
+      reducedCases.push(group.filter((each) => !repeats.includes(each)).map(({ test }) => test));
   }
 }
 
@@ -24,10 +26,4 @@ function assertEveryCaseRan(): void {
   const skipped = reducedCases.filter((tests) => tests.every((test) => test.isPending()));
   const titles = skipped.map(([test]) => test?.fullTitle()).join('\n');
   assert.ok(skipped.length === 0, `These cases ran on no server. Add " @versions" to their titles:\n${titles}`);
-}
-
-function fileNameOf({ file = '' }: Test): string {
-  return relative(join(__dirname, '..', 'server'), file)
-    .replace(/\.test\.js$/, '')
-    .replaceAll(sep, '/');
 }

@@ -1,3 +1,4 @@
+import { join, relative, sep } from 'node:path';
 import { hasArchiveV2 } from './servers/tools';
 
 /** One test of a file in `test/server`. */
@@ -78,7 +79,14 @@ export function findRepeats<Test extends MatrixTest>(tests: readonly Test[]): Te
     isInAreas(test, everyVersionAreas) ||
     test.fullTitle.includes('@versions') ||
     (test.fullTitle.includes('@quick') && !test.fullTitle.includes('@full'));
-  return tests.filter((test) => !hasReason(test));
+  return tests.filter((test) => test.fullTitle.includes('@matrix') || !hasReason(test));
+}
+
+/** @param path Absolute path of a compiled test file. */
+export function serverFileNameOf(path: string): string {
+  return relative(join(__dirname, '..', 'server'), path)
+    .replace(/\.test\.js$/, '')
+    .replaceAll(sep, '/');
 }
 
 function isInAreas({ file }: MatrixTest, areas: readonly string[]): boolean {

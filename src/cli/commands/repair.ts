@@ -14,19 +14,19 @@ import type { Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { readOverrides } from '../readOverrides';
 import { resolveWritableSettings } from '../resolveConnection';
-import { assertCanSaveOriginals, listChangedStreams, listMergedNames } from './runRestorePlan';
+import { assertCanSaveOriginals, listMergedNames } from './runRestorePlan';
 
 export async function runRepair(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { flags, directory, streams, exclude, parallel } = invocation;
   const safetyFolder = findSafetyLocation(invocation);
   const reader = new CatalogReader();
   const shown = new Set<string>();
-  const approve = async ({ lines, restorePlan, toConfirm }: RepairProposal) => {
-    await assertCanSaveOriginals(invocation, safetyFolder, restorePlan);
-    const question = `Repair ${countOf(listChangedStreams(restorePlan).length, 'stream')} in ${restorePlan.context}?`;
+  const approve = async ({ lines, restorePlan, streams: changed, toConfirm }: RepairProposal): Promise<void> => {
+    if (restorePlan) await assertCanSaveOriginals(invocation, safetyFolder, restorePlan);
+    const question = `Repair ${countOf(changed.length, 'stream')} in ${request.settings.context}?`;
     await approvePlan(
       invocation,
-      { lines, question, destroyed: toConfirm, merged: listMergedNames(restorePlan) },
+      { lines, question, destroyed: toConfirm, merged: restorePlan ? listMergedNames(restorePlan) : toConfirm },
       ctx.signal,
     );
     if (!flags.json) for (const line of lines) shown.add(line);

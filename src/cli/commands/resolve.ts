@@ -1,12 +1,18 @@
 import {
   assessResolution,
-  describeKnownServer,
   describeOperation,
-  describeRestorePlan,
+  describeResolution,
+  dismissOperation,
   findOperations,
   parseNextSequenceOption,
   planResolution,
+  reopenStreams,
   resolveOperation,
+  messageOf,
+  collectSteps,
+  type ConnectionSettings,
+  type ResolutionResult,
+  type UnfinishedOperation,
   type OperationContext,
   type Resolution,
   type ResolutionPlan,
@@ -19,7 +25,9 @@ import { warnOfResult, type Outcome } from '../output';
 import { usageError, type Invocation } from '../readArguments';
 import { resolveWritableSettings } from '../resolveConnection';
 
-/** Finishes or rolls back the operations that a killed run left unfinished. */
+type Target = { settings: ConnectionSettings; safetyFolder: string };
+
+/** Finishes, rolls back or dismisses the operations that a killed run left unfinished. */
 export async function runResolve(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const resolution = readResolution(invocation);
   const nextSequence = parseNextSequenceOption(invocation.flags['next-sequence']);
@@ -33,13 +41,18 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
       warnOfResult(invocation, `--exclude ${pattern} matches no stream with an unfinished operation.`);
   }
   const operations = own.filter(({ stream }) => isStreamSelected(stream, invocation));
-  if (operations.length === 0) {
-    const summary = `${safetyFolder} has no unfinished operation of ${settings.context}.`;
-    return { status: 'failed', details: problems, summary, result: { operations: [] } };
-  }
   const request = { settings, safetyFolder, parallel: invocation.parallel, toolVersion: readVersion() };
+  if (resolution === 'dismiss')
+    return operations.length === 0
+      ? reportNoOperation(request, problems)
+      : await dismiss(invocation, request, operations, ctx);
+  if (operations.length === 0) return await reopenWithoutRecord(invocation, request, problems, ctx);
   const plans: ResolutionPlan[] = [];
-  for (const { folder } of operations) {
+  // A resolution changes the stream, which would outdate the plan for an earlier operation on it.
+  const latest = new Map(operations.map((each) => [each.stream, each]));
+  for (const each of operations)
+    if (latest.get(each.stream) !== each) problems.push(`${describeOperation(each)} Resolve or dismiss it next.`);
+  for (const { folder } of latest.values()) {
     plans.push(await planResolution({ ...request, folder, resolution, nextSequence }, ctx));
   }
   const lines = plans.flatMap((plan) => describeResolution(plan, settings.servers));
@@ -55,9 +68,15 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
   await approvePlan(invocation, { lines, question, destroyed }, ctx.signal);
 
   const otherLocations = [findBackupLocation(invocation)];
-  const results = [];
+  const results: (ResolutionResult & { stream: string })[] = [];
   for (const plan of plans) {
-    const result = await resolveOperation({ ...request, otherLocations, confirmed: destroyed }, plan, ctx);
+    const result = await resolveOperation({ ...request, otherLocations, confirmed: destroyed }, plan, ctx).catch(
+      (error: unknown) => {
+        // Once the server has changed, the user needs the result.
+        if (results.length === 0) throw error;
+        return { isResolved: false, warnings: [messageOf(error)] };
+      },
+    );
     results.push({ stream: plan.operation.stream, ...result });
   }
   const reports = results.map((result) => assessResolution(settings.context, result));
@@ -67,35 +86,79 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
     status: ctx.signal.aborted && !isComplete ? 'cancelled' : isComplete ? 'ok' : 'incomplete',
     details: [...reports.flatMap(({ details, summary }) => (summary ? [...details, summary] : details)), ...problems],
     summary: `${resolution === 'finish' ? 'Finished' : 'Rolled back'} ${resolvedCount} of ${countText}.`,
+    steps: collectSteps([...reports, ...results]),
     result: { operations: results },
   };
 }
 
-function readResolution({ flags }: Invocation): Resolution {
-  if (flags.resolve === 'finish') return 'finish';
-  if (flags.resolve === 'roll-back') return 'rollBack';
-  throw usageError('--resolve must be finish or roll-back.');
+/** Reopens the streams that an operation has closed whose record is on another machine. */
+async function reopenWithoutRecord(
+  invocation: Invocation,
+  target: Target,
+  problems: string[],
+  ctx: OperationContext,
+): Promise<Outcome> {
+  const preview: string[] = [];
+  const approve = async (lines: string[], streams: string[]) => {
+    if (invocation.flags['dry-run']) preview.push(...lines);
+    else await approvePlan(invocation, { lines, question: `End ${countOf(streams.length, 'operation')}?` }, ctx.signal);
+    return preview.length === 0;
+  };
+  const { streams, exclude } = invocation;
+  const found = await reopenStreams({ ...target, streams, exclude, approve }, ctx);
+  if (found.length === 0) return reportNoOperation(target, problems);
+  const attempted = found.filter(({ outcome }) => outcome !== 'planned');
+  const operations = attempted.map(({ stream, outcome }) => ({ stream, isResolved: outcome === 'reopened' }));
+  const resolvedCount = operations.filter(({ isResolved }) => isResolved).length;
+  return {
+    status: resolvedCount === operations.length && problems.length === 0 ? 'ok' : 'incomplete',
+    details: [...preview, ...attempted.map(({ text }) => text), ...problems],
+    summary:
+      resolvedCount === 0 ? 'Nothing was changed.' : `Ended ${resolvedCount} of ${countOf(found.length, 'operation')}.`,
+    result: { operations },
+  };
 }
 
-function describeResolution(
-  { operation, original, restore, limitReset, deletesStream, merges, warnings }: ResolutionPlan,
-  addresses: string[],
-): string[] {
-  // The server and the account must be those of the record, but their address may have changed.
-  const server = { ...operation.server, addresses, isUnlisted: true as const };
-  const shown = restore?.plan?.streams.flatMap((stream) => stream.warnings) ?? [];
-  return [
-    describeOperation(operation),
-    ...(restore?.plan === undefined ? [`Plan for ${operation.context} (${describeKnownServer(server)}):`] : []),
-    ...(original?.isPaused ? [`  give ${operation.stream} its own subjects again`] : []),
-    ...(limitReset?.limits ?? []).map(({ field, planned }) => `  set ${field} of ${operation.stream} to ${planned}`),
-    ...(restore?.plan === undefined ? [] : describeRestorePlan(restore.plan)),
-    ...(deletesStream && restore?.plan === undefined && !merges
-      ? [`  delete the existing stream ${operation.stream}`]
-      : []),
-    ...(restore !== undefined && restore.plan === undefined
-      ? [`  restore ${operation.stream} from ${restore.request.source}`]
-      : []),
-    ...warnings.filter((warning) => !shown.includes(warning)).map((warning) => `    ${warning}`),
+async function dismiss(
+  invocation: Invocation,
+  { settings }: Target,
+  operations: UnfinishedOperation[],
+  ctx: OperationContext,
+): Promise<Outcome> {
+  const countText = countOf(operations.length, 'operation');
+  const lines = [
+    ...operations.map(describeOperation),
+    'Dismissing restores nothing, and lets prune delete the safety backups.',
   ];
+  if (invocation.flags['dry-run']) {
+    const summary = `Dry run: ${countText} would be dismissed. Nothing was changed.`;
+    return { status: 'ok', details: lines, summary, result: { operations: [] } };
+  }
+  await approvePlan(invocation, { lines, question: `Dismiss ${countText}?` }, ctx.signal);
+  const details: string[] = [];
+  const results: { stream: string; isResolved: boolean }[] = [];
+  for (const { stream, folder } of operations) {
+    try {
+      details.push(...(await dismissOperation({ folder, settings }, ctx)));
+      results.push({ stream, isResolved: true });
+    } catch (error) {
+      if (results.length === 0) throw error;
+      details.push(messageOf(error));
+      results.push({ stream, isResolved: false });
+    }
+  }
+  const { length } = results.filter(({ isResolved }) => isResolved);
+  const status = length === results.length ? 'ok' : 'incomplete';
+  return { status, details, summary: `Dismissed ${length} of ${countText}.`, result: { operations: results } };
+}
+
+function reportNoOperation({ safetyFolder, settings }: Target, problems: string[]): Outcome {
+  const summary = `${safetyFolder} has no unfinished operation of ${settings.context}.`;
+  return { status: 'failed', details: problems, summary, result: { operations: [] } };
+}
+
+function readResolution({ flags }: Invocation): Resolution | 'dismiss' {
+  if (flags.resolve === 'finish' || flags.resolve === 'dismiss') return flags.resolve;
+  if (flags.resolve === 'roll-back') return 'rollBack';
+  throw usageError('--resolve must be finish, roll-back or dismiss.');
 }

@@ -38,11 +38,19 @@ export interface Heartbeat {
   stop(): Promise<void>;
 }
 
+export function identifyProcess(): Owner {
+  return { host: readHostIdentity(), pid: process.pid };
+}
+
+/** Returns whether a process ran on this machine and has exited. */
+export function hasExited({ host, pid }: Owner): boolean {
+  return host === readHostIdentity() && !isProcessRunning(pid);
+}
+
 /** Marks the folder as owned by this process, and refreshes the heartbeat until it is stopped. */
 export async function claimFolder(folder: string, intervalMs = heartbeatIntervalMs): Promise<Heartbeat> {
   const path = join(folder, ownerFile);
-  const owner: Owner = { host: readHostIdentity(), pid: process.pid };
-  await writePrivateFile(path, `${stringifyJson(owner, 2)}\n`);
+  await writePrivateFile(path, `${stringifyJson(identifyProcess(), 2)}\n`);
   return startHeartbeat(path, intervalMs);
 }
 
@@ -74,7 +82,7 @@ export function startHeartbeat(path: string, intervalMs = heartbeatIntervalMs): 
  */
 export async function isAbandoned(folder: string): Promise<boolean> {
   const owner = await readOwner(folder);
-  if (owner !== undefined && owner.host === readHostIdentity() && !isProcessRunning(owner.pid)) return true;
+  if (owner !== undefined && hasExited(owner)) return true;
   const lastHeartbeat = (await ifExists(stat(join(folder, ownerFile)))) ?? (await ifExists(stat(folder)));
   return lastHeartbeat !== undefined && Date.now() - lastHeartbeat.mtimeMs > heartbeatTimeoutMs;
 }

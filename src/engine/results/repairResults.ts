@@ -12,6 +12,8 @@ export interface RepairResult extends RestoreResult {
   gaps: string[];
   /** The unfinished operations on selected streams. Such a stream is left out. */
   unfinished: Advice[];
+  /** One sentence for each interrupted operation that the repair ended first. Absent if there was none. */
+  finished?: string[];
   /** The lines of the plan. Present only after a dry run, in which `streams` has only the rejected streams. */
   preview?: string[];
 }

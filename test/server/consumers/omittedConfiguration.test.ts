@@ -8,7 +8,6 @@ import { autoNextSequence } from '../../../src/engine/jobs/restore/rewrite/nextS
 import { recreateConsumers } from '../../../src/engine/jobs/restore/upload/recreateConsumers';
 import { withApi } from '../../../src/engine/jobs/server/withApi';
 import { neverAborted } from '../../../src/engine/util/async/abort';
-import { rollBackStream } from '../../../src/engine/jobs/restore/replace/rollback';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
@@ -20,7 +19,13 @@ import {
   runRestore,
 } from '../../support/engine/engineRun';
 import { removeFromStreams } from '../../../src/engine/jobs/delete/removeFromStreams';
-import { backUpStream, buildDeleteStreamRequest, planReplace, runReplace } from '../../support/engine/replaceRun';
+import {
+  backUpStream,
+  buildDeleteStreamRequest,
+  planReplace,
+  runReplace,
+  runRollback,
+} from '../../support/engine/replaceRun';
 import { startCluster, type Cluster } from '../../support/servers/cluster';
 import { eachServer } from '../../support/servers/eachServer';
 import { hasArchiveV2, intermediateServerVersions, natsServerVersions } from '../../support/servers/tools';
@@ -147,10 +152,7 @@ for (const version of [...natsServerVersions, ...intermediateServerVersions])
       const request = buildDeleteStreamRequest(url, 'ROLLED', folder());
       const [removed] = (await finishRun((ctx) => removeFromStreams(request, ctx))).result.streams;
       const savedIn = removed?.savedIn ?? assert.fail(removed?.error?.message);
-      const noLeftover = { upload: undefined, removeLeftover: () => Promise.resolve() };
-      const { result: nextSteps } = await finishRun((ctx) =>
-        rollBackStream(request, savedIn, 'ROLLED', noLeftover, ctx),
-      );
+      const nextSteps = await runRollback(url, 'ROLLED', savedIn);
       assert.deepEqual(await restartApplication(url, 'ROLLED', consumers), changed);
       assert.deepEqual(findConsumerNames(nextSteps.join()), changed);
     });

@@ -1,17 +1,9 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { AckPolicy, headers, nanos, RetentionPolicy, type StreamConfig } from 'nats';
-import { rollBackStream } from '../../../src/engine/jobs/restore/replace/rollback';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
-import {
-  backupRequest,
-  createContext,
-  plainSettings,
-  restoreRequest,
-  runBackup,
-  runRestore,
-} from '../../support/engine/engineRun';
-import { backUpStream } from '../../support/engine/replaceRun';
+import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
+import { backUpStream, runRollback } from '../../support/engine/replaceRun';
 import { useTool } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
 import { eachCluster } from '../../support/servers/cluster';
@@ -168,13 +160,7 @@ eachServerTiered('a stream whose messages have all expired', (server, version) =
 
   it('is rolled back from its safety backup', async () => {
     const set = await backUpAndExpire('UNDONE');
-    await rollBackStream(
-      restoreRequest(plainSettings(url()), set),
-      set,
-      'UNDONE',
-      { upload: undefined, removeLeftover: () => assert.fail('nothing was left') },
-      createContext(),
-    );
+    await runRollback(url(), 'UNDONE', set);
     assert.equal((await readInfo('UNDONE')).state.consumer_count, 1);
   });
 });

@@ -1,15 +1,27 @@
 import assert from 'node:assert/strict';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { ReplaceRequest } from '../../../src/engine/jobs/restore/replace/replaceStream';
 import { restore } from '../../../src/engine/jobs/restore/restore';
 import type { RemoveRequest } from '../../../src/engine/jobs/delete/removeFromStreams';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import type { RestorePlan } from '../../../src/engine/jobs/restore/plan/restorePlan';
+import { rollBackStream } from '../../../src/engine/jobs/restore/replace/rollback';
+import { SwapGuard } from '../../../src/engine/jobs/safety/swapGuard';
+import { identifyServer } from '../../../src/engine/jobs/server/knownServer';
+import { withApi } from '../../../src/engine/jobs/server/withApi';
 import type { StreamRestoreResult } from '../../../src/engine/results/runResults';
 import { withClient } from '../streams/sampleStreams';
-import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup, runRestore } from './engineRun';
+import {
+  backupRequest,
+  createContext,
+  finishRun,
+  plainSettings,
+  restoreRequest,
+  runBackup,
+  runRestore,
+} from './engineRun';
 
 const neverAborted = new AbortController().signal;
 
@@ -121,4 +133,15 @@ export async function readBackupPayloads(url: string, source: string): Promise<s
   const { result } = await runRestore(restoreRequest(plainSettings(url), source, { renameTo: name, overrides }));
   assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
   return await readPayloads(url, name);
+}
+
+/** Restores a missing stream as the rollback of a failed replace does, and returns the next steps. */
+export async function runRollback(url: string, stream: string, savedIn: string): Promise<string[]> {
+  const request = buildDeleteStreamRequest(url, stream, dirname(dirname(savedIn)));
+  const server = await withApi(request, neverAborted, (api) => Promise.resolve(identifyServer(api, [])));
+  const ctx = createContext();
+  const guard = new SwapGuard({ ...request, server }, stream, ctx);
+  await guard.acquireFence({ name: stream, subjects: [stream] }, 'missing');
+  const failed = { upload: undefined, removeLeftover: () => assert.fail('nothing was left') };
+  return await rollBackStream(guard, savedIn, failed, ctx).finally(() => guard.end());
 }

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type * as ListTests from '../../../scripts/testRun/listTests.mjs';
 import { scriptModule } from '../../support/scriptModule';
+import { findRepeats, groupByCase, serverFileNameOf } from '../../support/serverMatrix';
 import { repositoryRoot } from '../../support/servers/tools';
 
 /** An entry of knownFaults.json. Its key is the bold name of a fault in docs/reference/known-faults.md, without the period. */
@@ -40,5 +41,22 @@ describe('docs/reference/known-faults.md', () => {
       ([, { suite, grep }]) => !tests[suite].some(({ fullTitle }) => new RegExp(grep).test(fullTitle)),
     );
     assert.deepEqual(faultsWithoutTest, []);
+  });
+
+  it('has its tests in the full tier on a server that has the fault @full', async () => {
+    const { listTests } = await scriptModule<typeof ListTests>('testRun/listTests.mjs');
+    const tests = (await listTests('server')).map(({ file, fullTitle }) => ({
+      file: serverFileNameOf(file),
+      fullTitle,
+    }));
+    const repeats = new Set(groupByCase(tests).flatMap(findRepeats));
+    const omitted = Object.values(faultTests).flatMap(({ grep, failsWithoutWorkaroundOn, demonstratedOn }) => {
+      const versions = failsWithoutWorkaroundOn ?? demonstratedOn ?? [];
+      const showing = tests.filter(
+        ({ fullTitle }) => new RegExp(grep).test(fullTitle) && versions.some((each) => fullTitle.includes(each)),
+      );
+      return showing.every((test) => repeats.has(test)) ? showing : [];
+    });
+    assert.deepEqual(omitted, []);
   });
 });

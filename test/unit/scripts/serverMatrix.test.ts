@@ -19,6 +19,10 @@ describe('the server versions of a case in the full tier', () => {
     assert.deepEqual(selectVersions('restore/cluster', 'on %'), ['2.14.9', '2.15.2']);
   });
 
+  it('are none if only the whole matrix has the case', () => {
+    assert.deepEqual(selectVersions('restore/cluster', 'on % @matrix'), []);
+  });
+
   for (const [reason, file, title] of [
     ['tests compatibility', 'compatibility/releaseFiles', 'on %'],
     ['differs between versions', 'peers/removePeer', 'on % @versions'],

@@ -8,7 +8,7 @@ import { BackupError, toBackupError } from '../../errors';
 import { traitsOf } from '../../storage/address';
 import { isInsideFolder } from '../../util/paths';
 import { parseRecord, type OperationRecord, type OriginalStream } from './operationRecord';
-import { recordFileName, removeRecord } from './recordedOperation';
+import { isRecordTakenOver, recordFileName, removeRecord } from './recordedOperation';
 
 /** An operation that has a record in a backup location. */
 export interface UnfinishedOperation extends OperationRecord {
@@ -18,6 +18,8 @@ export interface UnfinishedOperation extends OperationRecord {
   isRunning: boolean;
   /** The records that failed or killed resolutions of this operation left, oldest first. They are closed with it. */
   attempts?: UnfinishedOperation[];
+  /** The records of its uploads with temporary limits. */
+  uploads?: UnfinishedOperation[];
 }
 
 export interface FoundOperations {
@@ -48,13 +50,14 @@ function withParts(record: UnfinishedOperation, records: readonly UnfinishedOper
   // An attempt that repeated the operation on the original stream has the newer state and safety backup.
   const current = attempts.findLast(({ kind, resolves }) => kind === record.kind && resolves?.hasOriginal) ?? record;
   const parts = [record, ...attempts];
-  const limits = records.findLast((other) => parts.some((part) => isUploadOf(part, other)))?.limits;
+  const uploads = records.filter((other) => parts.some((part) => isUploadOf(part, other)));
+  const limits = uploads.at(-1)?.limits;
   return {
     ...current,
     folder: record.folder,
     isRunning: parts.some(({ isRunning }) => isRunning),
     ...(attempts.length > 0 && { attempts }),
-    ...(limits && { limits }),
+    ...(limits && { limits, uploads }),
   };
 }
 
@@ -110,23 +113,21 @@ async function readRecords(location: string): Promise<FoundOperations> {
 /**
  * Reads the record in an operation's folder.
  *
- * @throws BackupError if the operation is running or already resolved, or if its record is unreadable.
+ * @throws BackupError if the operation is already resolved, or if its record is unreadable.
  */
-export async function readInterruptedOperation(folder: string): Promise<UnfinishedOperation> {
+export async function readUnfinishedOperation(folder: string): Promise<UnfinishedOperation> {
   const record = await readOperation(folder).catch((error: unknown) => {
     if (systemErrorCodeOf(toBackupError(error).cause) !== 'ENOENT') throw error;
     throw new BackupError('changedMeanwhile', 'This operation has already been resolved.');
   });
-  const operation = withParts(record, (await readRecords(dirname(dirname(folder)))).operations);
-  if (!operation.isRunning) return operation;
-  const text = `The operation on stream ${operation.stream} is still in progress. Wait until it has ended.`;
-  throw new BackupError('changedMeanwhile', text);
+  return withParts(record, (await readRecords(dirname(dirname(folder)))).operations);
 }
 
 async function readOperation(folder: string): Promise<UnfinishedOperation> {
   const file = join(folder, recordFileName);
   const record = parseRecord(await readJsonObject(file, maxRecordBytes), dirname(dirname(folder)), file);
-  return { ...record, folder, isRunning: !record.isInterrupted && !(await isAbandoned(folder)) };
+  const hasEnded = record.isInterrupted || (await isRecordTakenOver(folder)) || (await isAbandoned(folder));
+  return { ...record, folder, isRunning: !hasEnded };
 }
 
 /**

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { relative, resolve, sep, win32 } from 'node:path';
+import type { StreamObservation } from '../../catalog/judgement/records';
 import type { RestoreOverrides } from '../../config/fields/overrides';
 import { isTemporaryValue, type TemporaryValue } from '../../config/fields/temporaryValue';
 import { BackupError } from '../../errors';
@@ -20,7 +21,7 @@ export interface OperationRecord {
   /** Start time in RFC 3339 format, UTC. */
   startedAt: string;
   server: KnownServer;
-  /** The stream before the operation. Undefined for a lost stream, which cannot be backed up. */
+  /** The stream before the operation. Undefined for a missing stream, and for a lost one, which cannot be backed up. */
   original?: OriginalStream;
   /** The backup that replaces the stream. Undefined for a deletion, and for a rollback until it has its safety backup. */
   replacement?: Replacement;
@@ -33,10 +34,16 @@ export interface OperationRecord {
   };
   /** The limits to set back. Stored only for a restore. */
   limits?: TemporaryValue[];
+  /** True if a repair started the operation, so that finishing it must remove no message. */
+  isRepair?: true;
+  /** Present once the replacement has passed its checks, and only needs its subjects and its records in the catalog. */
+  verified?: { closed: ClosedStream; created: string; observations: StreamObservation[] } | undefined;
   /** True once the server has confirmed the deletion. A stream of this name is then no longer the original. */
   isDeleted: boolean;
   /** True if the operation ended without finishing, although its process may still be running. */
   isInterrupted: boolean;
+  /** The owner token that an interrupted operation had in its fence. */
+  fenceToken?: string | undefined;
 }
 
 export interface OriginalStream {
@@ -47,6 +54,15 @@ export interface OriginalStream {
   savedIn?: string;
   /** The subject that temporarily replaces the stream's subjects. */
   pausedSubject: string;
+}
+
+/** A stream with a placeholder subject that may be opened. */
+export interface ClosedStream {
+  /** The stream's name, and the fields that opening it sets back. */
+  config: StreamConfig;
+  pausedSubject: string;
+  /** The state in which an upload was verified. */
+  state?: { lastSeq: string; messages: number };
 }
 
 export interface Replacement {
@@ -117,7 +133,7 @@ function mapPaths(record: OperationRecord, mapLocal: (path: string) => string): 
 }
 
 function isOperationRecord(json: JsonObject): boolean {
-  const { kind, stream, server, original, replacement, limits } = json;
+  const { kind, stream, server, original, replacement, limits, verified } = json;
   const isOriginalValid =
     hasStringFields(original, 'created', 'pausedSubject') &&
     (typeof original['savedIn'] === 'string' || original['savedIn'] === undefined) &&
@@ -146,7 +162,21 @@ function isOperationRecord(json: JsonObject): boolean {
     Array.isArray(server['created']) &&
     server['created'].every(isStringArray) &&
     (json['resolves'] === undefined || hasStringFields(json['resolves'], 'id')) &&
+    (verified === undefined ||
+      (isObject(verified) && isClosedStream(verified['closed'], stream) && Array.isArray(verified['observations']))) &&
     hasValidDetails
+  );
+}
+
+export function isClosedStream(value: unknown, stream: string): value is ClosedStream {
+  if (!hasStringFields(value, 'pausedSubject')) return false;
+  const { config, state } = value;
+  const isStateValid = isObject(state) && (state['lastSeq'] === '0' || isSequenceText(state['lastSeq']));
+  return (
+    isObject(config) &&
+    config['name'] === stream &&
+    isStringArray(config['subjects']) &&
+    (state === undefined || isStateValid)
   );
 }
 

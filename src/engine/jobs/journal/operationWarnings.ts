@@ -27,10 +27,10 @@ export async function findOperationWarnings(
 
 function adviseOn(operation: UnfinishedOperation, location: string): Advice {
   const description = describeOperation(operation);
-  if (operation.isRunning) return { text: `${description} Wait for it to finish.` };
   const resolutions = resolutionsOf(operation).map((each) => (each === 'finish' ? each : 'roll-back'));
-  const advice =
-    resolutions.length > 1
+  const advice = operation.isRunning
+    ? 'Wait for it to finish. If its process has died, resolving it takes over after a minute.'
+    : resolutions.length > 1
       ? 'Roll it back or finish it.'
       : resolutions[0] === 'finish'
         ? 'Finish it.'
@@ -65,7 +65,7 @@ export async function findTemporaryLimitWarnings(
 export function describeOperation(operation: UnfinishedOperation): string {
   const { kind, stream, context, startedAt, original, limits = [], isDeleted, isRunning } = operation;
   const started = startedAt.replace(/\.\d+Z$/, 'Z');
-  const subject = `The ${operationNouns[kind]} of stream ${stream} in ${context}`;
+  const subject = `The ${kind === 'replace' && operation.isRepair ? 'repair' : operationNouns[kind]} of stream ${stream} in ${context}`;
   if (isRunning) return `${subject} has been in progress since ${started}.`;
   const limitNote = limits.length === 0 ? '' : ` The stream may have ${describeTemporaryValues(limits)}.`;
   const opening = `${subject}, started at ${started}, did not finish.${limitNote}`;

@@ -8,3 +8,13 @@ export function resolutionsOf({ kind, original, replacement, isDeleted }: Unfini
   if (kind === 'replace' && replacement === undefined) return ['rollBack'];
   return original === undefined || (isDeleted && original.savedIn === undefined) ? ['finish'] : ['rollBack', 'finish'];
 }
+
+/** Returns whether finishing an operation is a merge, which removes no message. A repair finishes such an operation. */
+export function isFinishedByRepair({ kind, isRepair }: UnfinishedOperation): boolean {
+  return kind === 'merge' || isRepair === true;
+}
+
+/** Returns whether an abandoned operation may have left its stream missing or closed to publishers. */
+export function mayHaveLeftStreamClosed({ kind, isRunning, isDeleted }: UnfinishedOperation): boolean {
+  return !isRunning && kind !== 'restore' && !(kind === 'delete' && isDeleted);
+}

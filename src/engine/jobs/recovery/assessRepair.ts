@@ -18,13 +18,14 @@ const maxListedStreams = 10;
 
 /** Assesses a repair or its dry run. The status is `ok` only if no selected stream still needs a repair. */
 export function assessRepair(context: string, result: RepairResult): Assessment {
-  const { plan, streams, remaining, gaps, unfinished, preview } = result;
+  const { plan, streams, remaining, gaps, unfinished, finished = [], preview } = result;
   const restored = streams.length === 0 ? undefined : assessRestore(context, result);
   const open = new Set(remaining.map(({ name }) => name));
   const others = plan.filter(({ name }) => !open.has(name));
   const leftOut = others.filter(({ action }) => action === 'none');
   const shortfalls = [...findUnchangedBuckets(result), ...plan.flatMap(findFallback)];
   const findings = [
+    ...toFindings('note', finished),
     ...shortfalls,
     ...(restored?.findings ?? []),
     ...unfinished.map((advice): Finding => ({ severity: 'urgent', ...advice })),
@@ -39,7 +40,9 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
     open.size > 0
       ? `Still to be repaired: ${joinFirstNames([...open], maxListedStreams)}.`
       : !isComplete && 'Some messages may still be missing.';
-  const work = preview === undefined ? restored?.summary : summarizeDryRun(result);
+  const ended =
+    finished.length === 0 ? undefined : `Ended ${countOf(finished.length, 'interrupted operation')} in ${context}.`;
+  const work = preview === undefined ? (restored?.summary ?? ended) : summarizeDryRun(result);
   const idle = isComplete
     ? `Nothing was changed, because no selected stream in ${context} needs a repair${leftOut.some(({ reason }) => reason !== 'intact') ? ' by default' : ''}.`
     : 'Nothing was changed.';
@@ -84,6 +87,7 @@ function statusOf(restoreStatus: RunStatus, isComplete: boolean): RunStatus {
 
 function summarizeDryRun({ plan, streams: rejected }: RepairResult): string {
   const count = plan.filter(({ action }) => action !== 'none').length - rejected.length;
+  if (count + rejected.length === 0) return 'Dry run: nothing was changed.';
   return `Dry run: ${countOf(count, 'stream')} would be repaired. Nothing was changed.`;
 }
 

@@ -2,7 +2,7 @@ import { Catalog } from '../../catalog/catalog';
 import type { StreamObservation } from '../../catalog/judgement/records';
 import { describeIgnoredSets } from '../../catalog/queries/explainRestorePoints';
 import type { ContextBackups } from '../../catalog/readLocation';
-import { messageOf } from '../../errors';
+import { messageOf, toBackupError } from '../../errors';
 import type { RepairAction, StreamRepair } from '../../results/recoveryResults';
 import type { RepairResult } from '../../results/repairResults';
 import type { StreamRestoreResult } from '../../results/runResults';
@@ -26,6 +26,7 @@ import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import { readLiveAccount } from '../server/knownServer';
 import { withApi } from '../server/withApi';
 import { describeLeftOut } from './assessRepair';
+import { finishInterrupted, type FinishedWork, type Proposal } from './finishInterrupted';
 
 export interface RepairRequest
   extends RepairTarget, StreamSelection, Pick<ReplaceRequest, 'otherLocations' | 'toolVersion'> {
@@ -40,14 +41,12 @@ export interface RepairRequest
   approve(proposal: RepairProposal): Promise<void>;
 }
 
-export interface RepairProposal {
-  lines: string[];
-  restorePlan: RestorePlan;
-  /** The streams whose names the user must confirm. */
-  toConfirm: string[];
+export interface RepairProposal extends Proposal {
+  /** Absent if the proposal finishes an interrupted operation. */
+  restorePlan?: RestorePlan;
 }
 
-type RepairRun = RepairRequest & { recordedChanges: StreamObservation[] };
+type RepairRun = RepairRequest & Pick<FinishedWork, 'obstacles'> & { recordedChanges: StreamObservation[] };
 
 type Comparison = Pick<RepairResult, 'plan' | 'gaps'>;
 
@@ -55,12 +54,41 @@ type Comparison = Pick<RepairResult, 'plan' | 'gaps'>;
 const escalation: readonly RepairAction[] = ['restore', 'replaceEmpty', 'merge'];
 
 /**
- * Compares a server with its backups, brings the lost messages back, and compares again. Removes no message.
+ * Finishes interrupted merges, compares a server with its backups, brings the lost messages back, and compares again. Removes no message.
  *
  * @throws BackupError if the server or the backups cannot be read, or the first plan is not approved.
  */
 export async function repair(options: RepairRequest, ctx: OperationContext): Promise<RepairResult> {
-  const request: RepairRun = { ...options, recordedChanges: [] };
+  const work: FinishedWork = { streams: [], seconds: 0, finished: [], obstacles: new Map(), preview: [] };
+  const request: RepairRun = { ...options, obstacles: work.obstacles, recordedChanges: [] };
+  let result: RepairResult;
+  try {
+    await finishInterrupted(request, work, ctx);
+    result = await repairLosses(request, ctx);
+  } catch (error) {
+    // A machine without the operation's record may have no backups either.
+    const hasFinding = work.obstacles.size > 0 && toBackupError(error).code === 'notABackup';
+    if (work.finished.length + work.streams.length === 0 && !hasFinding) throw error;
+    const unfinished = [...work.obstacles.values()];
+    result = {
+      plan: [],
+      streams: [],
+      remaining: [],
+      gaps: [`The other streams were not repaired: ${messageOf(error)}`],
+      unfinished,
+      seconds: 0,
+    };
+  }
+  return {
+    ...result,
+    streams: [...result.streams, ...work.streams],
+    seconds: result.seconds + work.seconds,
+    ...(work.finished.length > 0 && { finished: work.finished }),
+    ...(work.preview.length > 0 && { preview: [...work.preview, ...(result.preview ?? [])] }),
+  };
+}
+
+async function repairLosses(request: RepairRun, ctx: OperationContext): Promise<RepairResult> {
   const comparison = await compareWithBackups(request, ctx);
   const remaining = selectRemaining(
     comparison.plan.filter((each) => isLeftOut(each) || hasOtherLoss(each)),
@@ -100,7 +128,7 @@ async function compareWithBackups(
     ([name]) => isStreamSelected(name, request),
   );
   const { streams, exclude = [] } = request;
-  const busy = operations.map(([name]) => name);
+  const busy = [...operations.map(([name]) => name), ...request.obstacles.keys()];
   const plan = await planRepair(catalog, live, { streams, exclude: [...exclude, ...busy] });
   const known = [...catalog.histories.keys()];
   reportUnmatchedSelection({ exclude }, [...known, ...catalog.listFailedStreams(), ...live.streams.keys()], emit);
@@ -117,7 +145,7 @@ async function compareWithBackups(
     ...neverSaved.map((name) => `Stream ${name} no longer exists, and every backup of it failed.`),
     ...unmatched.map((pattern) => `No backup has a stream that matches ${pattern}.`),
   ];
-  return { plan, gaps, unfinished: operations.flatMap(([, advice]) => advice) };
+  return { plan, gaps, unfinished: [...operations.flatMap(([, advice]) => advice), ...request.obstacles.values()] };
 }
 
 /** Adds the records that a read-only location could not store. Only its record shows that a bucket has been merged. */
@@ -143,9 +171,12 @@ async function approveAndRestore(comparison: Comparison, request: RepairRun, ctx
   const { settings, overrides, parallel, safetyFolder, otherLocations = [], toolVersion, recordedChanges } = request;
   const restorePlan = await planRepairRestore(comparison.plan, request, ctx);
   const toConfirm = restorePlan.streams.filter(needsConfirmation).map(({ name }) => name);
+  const streams = restorePlan.streams.flatMap(({ name, action }) =>
+    action === 'refused' || action === 'skip' ? [] : name,
+  );
   try {
-    if (restorePlan.streams.some(({ action }) => action !== 'refused' && action !== 'skip'))
-      await request.approve({ lines: describeRepairPlan(comparison, restorePlan), restorePlan, toConfirm });
+    if (streams.length > 0)
+      await request.approve({ lines: describeRepairPlan(comparison, restorePlan), restorePlan, streams, toConfirm });
   } catch (error) {
     await discardRestorePlan(restorePlan);
     throw error;
@@ -252,5 +283,5 @@ async function planRepairRestore(
       : { name, source: backup.directory, existing: existingModes[action] },
   );
   const request = { settings, overrides, nextSequence, parallel, safetyFolder, sources, confirmedDeletions: [] };
-  return await planRestoreFromSources(request, ctx);
+  return await planRestoreFromSources({ ...request, isRepair: true }, ctx);
 }

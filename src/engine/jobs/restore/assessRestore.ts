@@ -1,6 +1,6 @@
 import { isDamageCode, type ErrorCode, type PlainError } from '../../errors';
-import { collectSteps, stepsFieldOf, type NextStep } from '../../nextStep';
-import type { Difference, ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
+import { collectSteps, createSafetyMergeStep, stepsFieldOf, type NextStep } from '../../nextStep';
+import type { ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { countOf, formatBytes, groupDigits } from '../../util/text/format';
 import { describePlannedChanges } from '../configuration/assessConfiguration';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
@@ -14,6 +14,7 @@ import { describeReusedSequences } from './rewrite/nextSequence';
 import { describeMessageFilter } from './rewrite/parseMessageFilter';
 import { describeLeftBehind } from './upload/cleanUpFailedRestore';
 import { consumerActivity } from './upload/compareConsumers';
+import { describeDifference } from './upload/diffValues';
 
 /** Returns the lines of a restore plan: one for each stream, followed by its warnings. */
 export function describeRestorePlan({ context, server, streams, caution, configuration }: RestorePlan): string[] {
@@ -206,7 +207,7 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
     ]),
     ...findMergeEffects(result),
     ...toFindings('error', [notCompared]),
-    ...(replaced === undefined ? [] : [findOriginal(stream, replaced, formatPath)]),
+    ...(replaced === undefined ? [] : [{ ...findOriginal(stream, replaced, formatPath), ...adviseOnOriginal(result) }]),
     ...toFindings('warning', [replaced?.reusedSequences && describeReusedSequences(stream, replaced.reusedSequences)]),
     ...toFindings('urgent', [...(replaced?.warnings ?? []), leftover]),
     ...toFindings('urgent', result.nextSteps, stepsFieldOf([result])),
@@ -214,8 +215,17 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
   return findings.map((finding) => ({ ...finding, stream }));
 }
 
-function describeDifference(stream: string, { what, actual, expected }: Difference): string {
-  return `${stream}: ${what} is ${actual} instead of ${expected}`;
+/** Returns the steps that bring back the messages which a failure may have left only in the safety backup. */
+function adviseOnOriginal(result: StreamRestoreResult): { steps?: NextStep[] } {
+  const { restoredAs, replaced, merged, outcome, error } = result;
+  const { now, savedIn, unfinished } = replaced ?? {};
+  const isStranded =
+    now === 'replaced' ? merged && outcome === 'failed' : now === 'unknown' && error?.code === 'streamNotFound';
+  // A resolution restores the safety backup, but sets aside the messages of a stream that has taken the name.
+  const isNameTaken = now === 'onlyInBackup' && error?.code === 'streamExists';
+  const steps =
+    savedIn !== undefined && (isStranded || isNameTaken) ? [createSafetyMergeStep(restoredAs, savedIn)] : [];
+  return stepsFieldOf([unfinished && result, { steps }]);
 }
 
 /** Returns one note without figures for the activity of running clients, and one for each other expected difference. */

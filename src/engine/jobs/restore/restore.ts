@@ -7,9 +7,16 @@ import { recordStreamChanges } from '../safety/createSafetyBackup';
 import { omitStreamFromIdentity } from '../server/knownServer';
 import type { LocalArchives } from '../source/fetchArchives';
 import type { OpenedBackup } from '../source/openBackup';
-import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
+import {
+  createFailedResult,
+  createNotRestoredResult,
+  uploadsOf,
+  type PlannedStream,
+  type RestorePlan,
+} from './plan/restorePlan';
 import { recordRestore } from './recordRestore';
 import { replaceStream, type ReplaceRequest } from './replace/replaceStream';
+import { restoreMissingStream } from './replace/restoreMissingStream';
 import { buildRestoreObservations } from './replace/restoreObservations';
 import { runMerge } from './runMerge';
 import { uploadStreams } from './upload/uploadStreams';
@@ -57,27 +64,40 @@ async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: Oper
   // Follow the plan's order, so that origins exist before the streams that mirror or source them.
   for (const batch of splitIntoBatches(plan.streams)) {
     const batchCtx = meter?.startBatch(batch, ctx) ?? ctx;
-    const [first] = batch;
-    if (first === undefined || !runsAlone(first)) {
-      // Take the time before the restore. These streams do not exist yet, so every backup of the restored streams will
-      // be newer.
-      const time = Date.now();
-      const results = (await uploadStreams(request, { ...plan, server, streams: batch }, batchCtx)).streams;
-      await recordStreamChanges(request, plan, buildRestoreObservations(batch, results, time));
-      streams.push(...results);
-      continue;
-    }
-    const current = { ...plan, server };
-    const result = await (first.merge
-      ? runMerge(request, current, first, first.merge, batchCtx)
-      : replaceStream(request, current, first, batchCtx));
-    streams.push(result);
-    if (result.replaced !== undefined && result.replaced.now !== 'asItWas')
-      server = omitStreamFromIdentity(server, first.name);
+    const results = await runBatch(request, { ...plan, server }, batch, batchCtx).catch((thrown: unknown) => {
+      // Once the server may have changed, the caller needs the result.
+      if (streams.length === 0) throw thrown;
+      return batch.map((each) =>
+        each.action === 'skip' || each.action === 'refused'
+          ? createNotRestoredResult(each)
+          : createFailedResult(each, thrown),
+      );
+    });
+    streams.push(...results);
+    for (const { restoredAs, replaced } of results)
+      if (replaced !== undefined && replaced.now !== 'asItWas') server = omitStreamFromIdentity(server, restoredAs);
   }
   const result = { streams, seconds: (performance.now() - startTime) / 1000 };
   await recordRestore(request, plan, result);
   return result;
+}
+
+async function runBatch(
+  request: ReplaceRequest,
+  plan: RestorePlan,
+  batch: PlannedStream[],
+  ctx: OperationContext,
+): Promise<StreamRestoreResult[]> {
+  const [first] = batch;
+  if (first !== undefined && runsAlone(first)) {
+    if (first.merge) return [await runMerge(request, plan, first, first.merge, ctx)];
+    return [await (first.isClosed ? restoreMissingStream : replaceStream)(request, plan, first, ctx)];
+  }
+  // Take the time before the restore. These streams do not exist yet, so every backup of the restored streams will be newer.
+  const time = Date.now();
+  const { streams } = await uploadStreams(request, { ...plan, streams: batch }, ctx);
+  await recordStreamChanges(request, plan, buildRestoreObservations(batch, streams, time));
+  return streams;
 }
 
 /** Turns the progress of each step of a plan, such as a safety backup or an upload, into that of the whole plan. */
@@ -95,7 +115,7 @@ class PlanMeter {
     const { started: done, total } = this;
     const { streams, weight } = measureWorkload(batch);
     this.started = { streams: done.streams + streams, weight: done.weight + weight };
-    const isAlone = batch.some(runsAlone);
+    const isAlone = batch.some((planned) => planned.exists && runsAlone(planned));
     const toPlanProgress = ({ phase, fraction = 0, streamsDone, bytesPerSecond, active }: RunProgress): RunProgress => {
       // The safety backup is the first half of a replacement. Any other step, such as a rollback, holds the bar.
       const isUpload = phase === 'upload' || phase === 'recover';
@@ -135,12 +155,14 @@ function measureWorkload(streams: readonly PlannedStream[]): Workload {
   return { streams: written.length, weight: weights.reduce((sum, weight) => sum + weight, 0) };
 }
 
-function runsAlone({ action, merge }: PlannedStream): boolean {
-  return action === 'replace' || (merge !== undefined && action !== 'refused');
+function runsAlone({ action, merge, isClosed }: PlannedStream): boolean {
+  return (
+    action === 'replace' || (action === 'restore' && isClosed === true) || (merge !== undefined && action !== 'refused')
+  );
 }
 
 /**
- * Splits the streams into batches, in order. Each replacement or merge is a separate batch, and consecutive other streams share
+ * Splits the streams into batches, in order. Each closed swap or merge is a separate batch, and consecutive other streams share
  * one.
  */
 function splitIntoBatches(streams: readonly PlannedStream[]): PlannedStream[][] {

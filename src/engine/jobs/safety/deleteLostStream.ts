@@ -41,6 +41,15 @@ export async function deleteLostStream(
   if (availability.kind === 'deleted') return;
   assertLost(stream, availability, justification);
   throwIfAborted(signal, `Deleting stream ${stream}`);
+  await deleteUnresponsiveStream(api, stream);
+}
+
+/**
+ * Deletes a stream whose servers may not reply, without any check.
+ *
+ * @throws DeletionUnknownError if the effect of the request could not be confirmed.
+ */
+export async function deleteUnresponsiveStream(api: JetStreamApi, stream: string): Promise<void> {
   void api.deleteStream(stream).catch(() => undefined);
   await retryRequest(api.connection, `Deleting stream ${stream}`, neverAborted, async () => {
     if (!(await api.streamNames()).includes(stream)) return;

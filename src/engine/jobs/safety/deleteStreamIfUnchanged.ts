@@ -23,6 +23,7 @@ export async function deleteStreamIfUnchanged(
   target: ServerTarget,
   before: StreamFingerprint,
   pause: IntakePause,
+  assertOwner: (api: JetStreamApi) => Promise<void>,
   ctx: OperationContext,
 ): Promise<boolean> {
   const { name } = before.info.config;
@@ -38,6 +39,7 @@ export async function deleteStreamIfUnchanged(
     if (currentFingerprint.consumers !== before.consumers) return false;
     if (!(await isStreamUnchanged(api, before.info, currentFingerprint.info, pause.config))) return false;
     throwIfAborted(ctx.signal, `Deleting stream ${name}`);
+    await assertOwner(api);
     await deleteStream(api, target, name, ctx.emit);
     return true;
   });

@@ -1,13 +1,16 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { createPlaceholderSubject } from '../../config/names/pausedSubject';
 import { withoutServerMetadata } from '../../config/text/canonicalJson';
-import { type BackupError, toBackupError } from '../../errors';
-import type { StreamConfig, StreamInfo } from '../../model';
+import { BackupError, toBackupError } from '../../errors';
+import type { JsonObject, StreamConfig, StreamInfo } from '../../model';
 import { serverCodes } from '../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { StreamFigures } from '../../results/runResults';
 import { poll } from '../../util/async/retry';
+import type { ClosedStream } from '../journal/operationRecord';
 import { findAssignedStream, leaderlessStreamError } from '../server/findAssignedStream';
 import { acceptsPublishes, buildCopiedMessageWarnings, describeSubjectSwapRejection } from './intakeWarnings';
+import { isSameConfig } from './streamFingerprint';
 
 /**
  * Time in which a paused stream stores the messages that were already in its queue or its Raft log. The server still
@@ -16,6 +19,9 @@ import { acceptsPublishes, buildCopiedMessageWarnings, describeSubjectSwapReject
 const settleDelayMs = 250;
 /** Maximum number of such delays for a stream that is still storing messages. */
 const maxSettleDelays = 20;
+
+/** Maximum number of times that a client may undo the pause before the fence is raised. */
+const maxSwapAttempts = 50;
 
 /** The setting with which a server stores a marker for each subject that expires, even without publishers. */
 const markerField = 'subject_delete_marker_ttl';
@@ -40,6 +46,8 @@ export class IntakePause {
   state: 'open' | 'unconfirmed' | 'paused' = 'open';
   /** Reasons why the stream can still receive messages. */
   readonly warnings: string[];
+  /** Frees the subjects with `swap`, and then keeps clients from setting them back. Returns false if a client came first. */
+  raiseFence: ((api: JetStreamApi, swap: () => Promise<void>) => Promise<boolean>) | undefined;
   /** Value of `performance.now()` at which the update was sent. */
   private startTime: number | undefined;
 
@@ -77,7 +85,7 @@ export class IntakePause {
   async start(api: JetStreamApi): Promise<void> {
     if (this.startTime !== undefined) return;
     this.startTime = performance.now();
-    if (acceptsPublishes(this.original)) await this.swapSubjects(api);
+    if (acceptsPublishes(this.original)) await this.swapBehindFence(api);
     if (this.state === 'paused') await this.awaitQueuedMessages(api);
     const { refuse } = this.options;
     if (refuse !== undefined && this.warnings.length > 0) throw refuse(this.warnings.join(' '));
@@ -91,6 +99,18 @@ export class IntakePause {
       delayMs: settleDelayMs,
       isDone: (count) => lastSeqs.at(-1) === lastSeqs.at(-2) || count > maxSettleDelays,
     });
+  }
+
+  /** A client that declares the stream can undo the swap until the fence is raised, and both requests can succeed. */
+  private async swapBehindFence(api: JetStreamApi): Promise<void> {
+    if (this.raiseFence === undefined) return await this.swapSubjects(api);
+    for (let attempt = 1; attempt <= maxSwapAttempts; attempt += 1) {
+      const isRaised = await this.raiseFence(api, () => this.swapSubjects(api));
+      if (this.state === 'open') return;
+      const { config } = await api.streamInfo(this.original.name);
+      // Another swap would undo any other change, which the caller notices before the deletion.
+      if (config.subjects?.includes(this.subject) ? isRaised : !isSameConfig(config, this.original)) return;
+    }
   }
 
   private async swapSubjects(api: JetStreamApi): Promise<void> {
@@ -114,6 +134,36 @@ export class IntakePause {
  */
 const unavailableCodes = new Set<number | undefined>([serverCodes.noMetaLeader, serverCodes.allPeersOffline]);
 
+/** Returns what another process needs to open a stream. The rest of the configuration stays on the server. */
+export function toClosedStream(config: StreamConfig, pausedSubject: string, state?: StreamFigures): ClosedStream {
+  const { name, subjects = [] } = config;
+  return {
+    config: { name, subjects, ...markersOf(config) },
+    pausedSubject,
+    ...(state && { state: { lastSeq: state.lastSeq, messages: state.messages } }),
+  };
+}
+
+/** Returns whether an upload still has what was verified, as far as its consumers and limits cannot have removed it. */
+export function hasVerifiedState({ config, state }: StreamInfo, { state: verified }: ClosedStream): boolean {
+  if (verified === undefined) return true;
+  if (state.lastSeq !== BigInt(verified.lastSeq)) return state.lastSeq > BigInt(verified.lastSeq);
+  const canShrink = config.retention !== 'limits' || Number(config.max_age) > 0 || config['allow_msg_ttl'] === true;
+  return canShrink || state.messages >= verified.messages;
+}
+
+/** @throws BackupError `streamNotFound` unless the stream exists and {@link hasVerifiedState}. */
+export async function readVerifiedStream(api: JetStreamApi, closed: ClosedStream): Promise<StreamInfo> {
+  const { name } = closed.config;
+  const live = await findStreamWithLeader(api, name);
+  if (live !== undefined && hasVerifiedState(live, closed)) return live;
+  throw new BackupError('streamNotFound', `Stream ${name} was deleted or lost messages before it was opened.`);
+}
+
+function markersOf(config: StreamConfig): JsonObject {
+  return config[markerField] === undefined ? {} : { [markerField]: config[markerField] };
+}
+
 /**
  * Restores a stream's original subjects and markers if it still has the placeholder subject `pausedSubject`. Other
  * changes to its configuration are kept.
@@ -129,8 +179,7 @@ export async function restoreOriginalSubjects(
   if (config?.subjects?.includes(pausedSubject) !== true) return false;
   const addedSubjects = config.subjects.filter((subject) => subject !== pausedSubject);
   const subjects = [...new Set([...(original.subjects ?? []), ...addedSubjects])];
-  const markers = original[markerField] === undefined ? {} : { [markerField]: original[markerField] };
-  await api.updateStream(withoutServerMetadata({ ...markers, ...config, subjects }));
+  await api.updateStream(withoutServerMetadata({ ...markersOf(original), ...config, subjects }));
   return true;
 }
 

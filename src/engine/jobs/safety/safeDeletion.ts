@@ -1,10 +1,10 @@
 import { BackupError, toBackupError, toPlainError } from '../../errors';
-import type { StreamInfo } from '../../model';
+import type { StreamConfig, StreamInfo } from '../../model';
 import type { ReplacedStream, ReplacementStep } from '../../results/runResults';
 import { neverAborted } from '../../util/async/abort';
 import { optionName } from '../../util/userTerms';
 import type { OriginalStream, Replacement } from '../journal/operationRecord';
-import { RecordedOperation } from '../journal/recordedOperation';
+import { TakenOverError } from '../journal/takeover';
 import type { OperationContext } from '../run/operationContext';
 import { isUnusedStream, stopCreatorAdvice } from '../server/emptyStreams';
 import { assertSameServer, type KnownServer } from '../server/knownServer';
@@ -13,8 +13,10 @@ import type { SafetyBackupRequest } from './createSafetyBackup';
 import { deleteLostStream, type LossJustification } from './deleteLostStream';
 import { deleteStreamIfUnchanged, withDeleteLock, withoutStreamIdentity } from './deleteStreamIfUnchanged';
 import { DeletionPendingError, DeletionUnknownError } from './deletionErrors';
-import { IntakePause, restoreOriginalSubjects } from './intakePause';
+import { IntakePause, restoreOriginalSubjects, toClosedStream } from './intakePause';
+import { acceptsPublishes } from './intakeWarnings';
 import type { StreamFingerprint } from './streamFingerprint';
+import { SwapGuard } from './swapGuard';
 
 /**
  * Deletes one stream so that the deletion can be rolled back, even after the process is killed. After
@@ -32,16 +34,23 @@ export class SafeDeletion {
   original: StreamInfo | undefined;
   /** Names of the consumers that clients were reading from before the deletion. */
   consumersInUse: string[] = [];
-  private operation: RecordedOperation | undefined;
+  readonly guard: SwapGuard;
   private pause: IntakePause | undefined;
 
-  /** Prepares the deletion of one stream. Sends no request. */
+  /**
+   * Prepares the deletion of one stream. Sends no request.
+   *
+   * @param successor The stream that takes its place. Its default configuration is the existing one.
+   */
   constructor(
     readonly request: SafetyBackupRequest & { server: KnownServer },
     readonly stream: string,
     readonly kind: 'replace' | 'merge' | 'delete',
     readonly ctx: OperationContext,
-  ) {}
+    private readonly successor: { config?: StreamConfig | undefined; isRepair?: true | undefined } = {},
+  ) {
+    this.guard = new SwapGuard(request, stream, ctx);
+  }
 
   /**
    * Blocks publishers and deletes a stream that has never held a message, without a safety backup. Fails if the stream
@@ -66,18 +75,20 @@ export class SafeDeletion {
   /** Deletes a stream whose servers are lost. It cannot be backed up. */
   async deleteWithoutBackup(justification: LossJustification, replacement: Replacement): Promise<void> {
     const { request, stream, ctx } = this;
-    await this.step('delete', () =>
-      withDeleteLock(request, stream, ctx, async (api) => {
-        await this.beginRecord(replacement);
-        try {
+    await this.step('delete', async () => {
+      try {
+        await withDeleteLock(request, stream, ctx, async (api) => {
+          await this.beginRecord(replacement);
+          // Only a cluster loses a stream, and it has no lock that the fence would wait for.
+          if (api.clustered) await this.guard.acquireFence(this.successor.config ?? { name: stream }, 'lost');
           await deleteLostStream(api, stream, ctx.signal, justification);
-        } catch (thrown) {
-          await (thrown instanceof DeletionUnknownError ? this.interrupt() : this.end());
-          throw thrown;
-        }
-        await this.operation?.markDeleted();
-      }),
-    );
+        });
+      } catch (thrown) {
+        await (thrown instanceof DeletionUnknownError ? this.interrupt() : this.end());
+        throw thrown;
+      }
+      await this.guard.markDeleted();
+    });
   }
 
   /** Runs `work` and adds its outcome to {@link steps}. */
@@ -92,30 +103,36 @@ export class SafeDeletion {
     }
   }
 
-  /** Removes the record of an operation that is finished or rolled back. */
+  /** Removes the record and the fence of an operation that is finished or rolled back. */
   async end(): Promise<void> {
+    this.endPause();
+    const warnings = await this.guard.end();
+    if (warnings.length > 0) this.report.warnings = [...(this.report.warnings ?? []), ...warnings];
+  }
+
+  /** Reports the time for which publishers were rejected. */
+  endPause(): void {
     const { pause, report } = this;
     if (pause?.state === 'paused') report.pausedSeconds = (report.pausedSeconds ?? 0) + pause.seconds;
     this.pause = undefined;
-    await this.operation?.end();
   }
 
   /** Keeps the record of an operation that the user must finish or roll back. */
   async interrupt(): Promise<void> {
     this.report.unfinished = true;
-    await this.operation?.interrupt();
+    await this.guard.interrupt();
   }
 
   /** Adds the safety backup to a record that was written before it. Throws if the record cannot be written. */
   async recordSafetyBackup(replacement: Replacement | undefined): Promise<void> {
-    await this.operation?.addBackups(this.report.savedIn, replacement);
+    await this.guard.recordBackups(this.report.savedIn, replacement);
   }
 
   /** Deletes the stream if it still matches `before`. Call this only within {@link runRecorded}. */
   async deleteIfUnchanged(before: StreamFingerprint, pause: IntakePause): Promise<boolean> {
     this.original = { ...before.info, config: pause.original };
     this.consumersInUse = before.consumersInUse;
-    return await deleteStreamIfUnchanged(this.request, before, pause, this.ctx);
+    return await deleteStreamIfUnchanged(this.request, before, pause, this.guard.assertOwner, this.ctx);
   }
 
   /**
@@ -138,32 +155,42 @@ export class SafeDeletion {
     });
     let isDeleted: boolean;
     try {
+      if (this.kind !== 'delete') await this.acquireFence(pause);
       isDeleted = await attempt();
     } catch (thrown) {
       // A server that has been unreachable for a minute cannot restore the subjects either.
       const isUnreachable = thrown instanceof DeletionUnknownError && !(thrown instanceof DeletionPendingError);
-      await (isUnreachable ? this.interrupt() : this.rollBack(pause, toBackupError(thrown)));
+      await (isUnreachable || thrown instanceof TakenOverError
+        ? this.interrupt()
+        : this.rollBack(pause, toBackupError(thrown)));
       throw thrown;
     }
     if (!isDeleted) {
       await this.rollBack(pause);
       return false;
     }
-    await this.operation?.markDeleted();
+    await this.guard.markDeleted();
+    if (pause.state === 'open' && acceptsPublishes(config)) this.guard.disableClosing();
     if (pause.warnings.length > 0) this.report.warnings = pause.warnings;
     for (const text of pause.warnings) this.ctx.emit({ kind: 'message', level: 'warning', text });
     return true;
   }
 
+  private async acquireFence(pause: IntakePause): Promise<void> {
+    const { guard } = this;
+    await guard.acquireFence(this.successor.config ?? pause.original, toClosedStream(pause.original, pause.subject));
+    const { fence } = guard;
+    if (fence === undefined) return;
+    pause.raiseFence = (api, swap) => fence.raise(api, pause.original, swap);
+    if (this.report.savedIn !== undefined) await this.recordSafetyBackup(undefined);
+  }
+
   private async beginRecord(replacement: Replacement | undefined, original?: OriginalStream): Promise<void> {
-    const { stream } = this;
-    const { safetyFolder, settings, server, resolves } = this.request;
-    this.operation = await RecordedOperation.begin(safetyFolder, {
+    const { isRepair } = this.successor;
+    await this.guard.beginRecord({
       kind: this.kind,
-      context: settings.context,
-      stream,
-      server,
-      ...(resolves && { resolves }),
+      server: this.request.server,
+      ...(isRepair && { isRepair }),
       ...(original && { original }),
       ...(replacement && { replacement }),
     });
@@ -183,6 +210,7 @@ export class SafeDeletion {
     const { server, ...uncheckedTarget } = target;
     const resume = () =>
       withApi(uncheckedTarget, neverAborted, async (api) => {
+        await this.guard.fence?.lower(api);
         // Finding the placeholder subject proves that this is the right server. Its absence is meaningful only on the
         // planned server, so verify the server in that case.
         if (await restoreOriginalSubjects(api, pause.original, pause.subject)) return true;
@@ -201,6 +229,7 @@ export class SafeDeletion {
       await (isSettled ? this.end() : this.interrupt());
     } catch (thrown) {
       await this.interrupt();
+      if (thrown instanceof TakenOverError) throw thrown;
       const { code, message } = toBackupError(thrown);
       const text = [
         `Stream ${stream} may reject publishers, because its subjects could not be restored.`,

@@ -51,8 +51,9 @@ export async function isStreamUnchanged(
 
 /** Returns whether `current` is the same stream as `before`, and has the expected configuration. */
 export function isSameStream(before: StreamInfo, current: StreamInfo, config: StreamConfig): boolean {
-  return (
-    before.created === current.created &&
-    formatConfiguration('stream', config) === formatConfiguration('stream', current.config)
-  );
+  return before.created === current.created && isSameConfig(config, current.config);
+}
+
+export function isSameConfig(a: StreamConfig, b: StreamConfig): boolean {
+  return formatConfiguration('stream', a) === formatConfiguration('stream', b);
 }

@@ -37,6 +37,11 @@ export const serverCodes = {
   invalidStreamConfig: 10052,
   ackPendingAboveLimit: 10121,
   batchAboveLimit: 10125,
+  subjectsOverlap: 10065,
+  maxBytesRequired: 10113,
+  maxBytesAboveLimit: 10122,
+  noLimitsForTier: 10120,
+  accountResourcesExceeded: 10002,
   tooManyStreams: 10027,
   insufficientMemory: 10028,
   insufficientStorage: 10047,
@@ -45,6 +50,20 @@ export const serverCodes = {
 /** Returns whether an `err_code` means that the server or the account has too little memory or file storage. */
 export function isOutOfSpace(serverCode: number | undefined): boolean {
   return serverCode === serverCodes.insufficientStorage || serverCode === serverCodes.insufficientMemory;
+}
+
+/** Returns whether an `err_code` can mean that a restore exceeds a limit of the account. */
+export function isAccountLimit(serverCode: number | undefined): boolean {
+  const names = [
+    'maxBytesRequired',
+    'maxBytesAboveLimit',
+    'noLimitsForTier',
+    'accountResourcesExceeded',
+    'tooManyStreams',
+    'ackPendingAboveLimit',
+    'restoreFailed',
+  ] as const;
+  return isOutOfSpace(serverCode) || names.some((name) => serverCodes[name] === serverCode);
 }
 
 /** Returns whether an `err_code` means that another stream already has the name. */

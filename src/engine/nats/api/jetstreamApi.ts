@@ -1,3 +1,4 @@
+import { isFenceName } from '../../config/names/fenceName';
 import { isBackupError } from '../../errors';
 import type {
   AccountInfo,
@@ -108,9 +109,10 @@ export class JetStreamApi {
     );
     const reasons = pages.flatMap((page) => Object.entries(objectOf(page['offline'])));
     const keptOffline = Object.fromEntries(reasons.map(([name, reason]) => [name, textOf(reason)]));
-    return { streams: entries, ...rest, ...(reasons.length === 0 ? {} : { keptOffline }) };
+    return separateFences({ streams: entries, ...rest, ...(reasons.length === 0 ? {} : { keptOffline }) });
   }
 
+  /** Lists the names of all assigned streams, including fences. */
   async streamNames(): Promise<string[]> {
     return [...(await this.readAllStreamNames()).names].sort(compareNames);
   }
@@ -369,7 +371,24 @@ function withoutEphemeral(missing: string[], offline: readonly ConsumerConfig[])
 function toFirstStreamPage(page: JsonObject): FirstStreamPage {
   const missing = new Set(listOf(page['missing']).map(textOf));
   const listed = listOf(page['streams']).map((each) => toStreamInfo(objectOf(each)));
-  return { streams: listed.filter(({ config }) => !missing.has(config.name)), total: numberOf(page['total']) };
+  const streams = listed.filter(({ config }) => !missing.has(config.name) && !isFenceName(config.name));
+  return { streams, total: numberOf(page['total']) };
+}
+
+function separateFences(listing: StreamListing): StreamListing {
+  const { streams, offline, missing } = listing;
+  const fences = new Map<string, StreamConfig | undefined>(
+    missing.filter(isFenceName).map((name) => [name, undefined]),
+  );
+  for (const { config } of [...streams, ...offline]) if (isFenceName(config.name)) fences.set(config.name, config);
+  if (fences.size === 0) return listing;
+  return {
+    ...listing,
+    streams: streams.filter(({ config }) => !fences.has(config.name)),
+    offline: offline.filter(({ config }) => !fences.has(config.name)),
+    missing: missing.filter((name) => !fences.has(name)),
+    fences,
+  };
 }
 
 /**

@@ -75,6 +75,11 @@ export interface ServerRules {
   updateReservesExtraByte: boolean;
   /** Whether a tier's storage limits apply to one replica (2.10+). Older servers count every replica against them. */
   tierLimitsArePerReplica: boolean;
+  /**
+   * Whether a stream can be restored with a placeholder subject, behind a fence (2.10+). Older servers check the filters of
+   * consumers against the subjects, and store no metadata.
+   */
+  supportsClosedUpload: boolean;
   /** Whether a consumer request can specify create or update (2.10+). Older servers do whichever applies. */
   supportsConsumerActions: boolean;
   /** Whether a consumer can be moved to a sequence without changing its configuration (2.14+). */
@@ -195,6 +200,7 @@ function buildRules(version: string): ServerRules {
     restoreCountsCompressedBytes: isVersionAtLeast(10) && !isVersionAtLeast(12, 6),
     updateReservesExtraByte: !isVersionAtLeast(11, 12) || (isVersionAtLeast(12) && !isVersionAtLeast(12, 4)),
     tierLimitsArePerReplica: isVersionAtLeast(10),
+    supportsClosedUpload: isVersionAtLeast(10),
     supportsConsumerActions: isVersionAtLeast(10),
     supportsConsumerReset: isVersionAtLeast(14),
     policiesThatSkipOnReplicas: [

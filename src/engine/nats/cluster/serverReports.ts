@@ -1,3 +1,4 @@
+import { isFenceName } from '../../config/names/fenceName';
 import type { ClusterInfo, JsonObject, StreamInfo } from '../../model';
 import { listOf, numberOf, objectOf, textOf, toClusterInfo, toStreamInfo } from '../api/replies';
 
@@ -85,7 +86,9 @@ export function toServerReport({ server, data }: JsonObject): ServerReport | und
       return {
         id: textOf(detail['id']),
         name: textOf(detail['name']),
-        streams: listOf(detail['stream_detail']).map((each) => toLocalStreamInfo(objectOf(each), name)),
+        streams: listOf(detail['stream_detail'])
+          .map((each) => toLocalStreamInfo(objectOf(each), name))
+          .filter(({ config }) => !isFenceName(config.name)),
       };
     }),
   };

@@ -69,7 +69,7 @@ export class OperationPrompts {
       ...resolutionsOf(operation).map((value) => ({ ...buildResolutionChoice(operation, value), value })),
       {
         label: t('Dismiss…'),
-        detail: t('Leave the server unchanged and remove the record of the operation.'),
+        detail: t('Leave the stream unchanged and remove the record of the operation.'),
         value: 'dismiss' as const,
       },
     ]);
@@ -84,7 +84,8 @@ export class OperationPrompts {
         ? t('The stream keeps its current limits.')
         : t('Its backups can then be pruned like any other backup.');
     const detail = `${escapeInvisible(describeOperation(operation))}\n\n${effect}`;
-    if (await confirm(question, detail, t('Dismiss'))) await this.operations.dismiss(operation);
+    if (!(await confirm(question, detail, t('Dismiss')))) return;
+    for (const warning of await this.operations.dismiss(operation)) this.notifier.warn(warning);
   }
 
   private async resolve(operation: UnfinishedOperation, resolution: Resolution): Promise<void> {
@@ -125,12 +126,12 @@ export class OperationPrompts {
 }
 
 /** Returns the button or quick pick item for a resolution. */
-function buildResolutionChoice({ kind }: UnfinishedOperation, resolution: Resolution) {
+function buildResolutionChoice({ kind, isRepair }: UnfinishedOperation, resolution: Resolution) {
   if (resolution === 'rollBack') {
     return { label: t('Roll Back…'), detail: t('Return the stream to its state before the operation.') };
   }
   if (kind === 'restore') return { label: t('Finish…'), detail: t('Set back the limits that the restore changed.') };
-  if (kind === 'merge') return { label: t('Finish…'), detail: t('Merge the backup into the stream.') };
+  if (kind === 'merge' || isRepair) return { label: t('Finish…'), detail: t('Merge the backup into the stream.') };
   const detail = kind === 'replace' ? t('Replace the stream with the backup.') : t('Delete the stream.');
   return { label: t('Finish…'), detail };
 }
@@ -151,7 +152,16 @@ function buildResolutionDialog(plan: ResolutionPlan, resolution: Resolution) {
   return { question, detail: [describeResolutionPlan(plan), ...warnings].map(escapeInvisible).join('\n\n'), button };
 }
 
-function describeResolutionPlan({ original, restore, limitReset, merges, deletesStream }: ResolutionPlan): string {
+function describeResolutionPlan({
+  original,
+  restore,
+  limitReset,
+  merges,
+  verified,
+  deletesStream,
+}: ResolutionPlan): string {
+  if (verified !== undefined) return t('The stream has been restored and verified. It will accept messages again.');
+  if (merges !== undefined && !deletesStream) return t('The stream will be restored.');
   if (merges !== undefined)
     return t('The stream will be backed up again, and recreated with the messages of all parts.');
   if (limitReset !== undefined) {

@@ -21,7 +21,8 @@ export function summarizeResolution(
 }
 
 /** Describes the result of a resolution that neither restores nor deletes the stream. */
-function describeResolvedStream({ operation: { stream }, original, limitReset }: ResolutionPlan): string {
+function describeResolvedStream({ operation: { stream }, original, limitReset, verified }: ResolutionPlan): string {
+  if (verified !== undefined) return t('Stream {0} is restored and accepts messages.', stream);
   if (limitReset !== undefined) {
     return limitReset.limits.length > 0
       ? t('The limits of stream {0} were set back.', stream)

@@ -14,6 +14,7 @@ import {
 import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { RefreshRequests } from '../refreshRequests';
+import type { Runner } from './runner';
 import type { ResolveSettings, Transfers } from './transfers';
 import type { BackupDestinations } from './undoFolders';
 
@@ -37,6 +38,7 @@ export class Operations implements Disposable {
 
   constructor(
     private readonly transfers: Transfers,
+    private readonly runner: Runner,
     private readonly requests: RefreshRequests,
     private readonly resolveContext: ResolveSettings,
     private readonly undoFolders: BackupDestinations,
@@ -78,15 +80,19 @@ export class Operations implements Disposable {
   }
 
   /**
-   * Removes the record of an unfinished operation without changing anything on the server.
+   * Removes the record of an unfinished operation without changing its stream, and returns any warnings.
    *
    * @throws BackupError if the stream's subjects are still replaced by a placeholder subject.
    */
-  async dismiss(operation: UnfinishedOperation): Promise<void> {
+  async dismiss(operation: UnfinishedOperation): Promise<string[]> {
     // The context may have been removed since the operation was interrupted.
     const settings = await this.resolveContext(operation.context).catch(() => undefined);
-    await dismissOperation(operation.folder, settings);
+    const title = t('Checking stream {0} in {1}', operation.stream, operation.context);
+    const warnings = await this.runner.run(title, (ctx) =>
+      dismissOperation({ folder: operation.folder, settings }, ctx),
+    );
     await this.reload();
+    return warnings;
   }
 
   dispose(): void {

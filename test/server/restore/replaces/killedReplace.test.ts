@@ -10,7 +10,7 @@ import { resolveOperation } from '../../../../src/engine/jobs/recovery/interrupt
 import { deleteSet } from '../../../../src/engine/jobs/sets/prune/assessSetDeletion';
 import { planPruning } from '../../../../src/engine/jobs/sets/prune/planPruning';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { finishRun, plainSettings } from '../../../support/engine/engineRun';
+import { createContext, finishRun, plainSettings } from '../../../support/engine/engineRun';
 import {
   backUpStream,
   buildDeleteStreamRequest,
@@ -63,7 +63,10 @@ eachServerTiered('an operation that is killed', (server, version) => {
     await killDuring(planned, dropReplyAndAwaitRequest(request));
   };
   const dismissFirstOperation = async () =>
-    dismissOperation((await listOperations())[0]?.folder ?? '', plainSettings(relay.url));
+    dismissOperation(
+      { folder: (await listOperations())[0]?.folder ?? '', settings: plainSettings(relay.url) },
+      createContext(),
+    );
   const resolveFirstOperation = async (resolution: Resolution, confirmed = ['ORDERS'], url = relay.url) => {
     const [operation] = await listOperations();
     assert.ok(operation);

@@ -141,7 +141,13 @@ const defineReplaceTests = (server: () => NatsServer) => {
       ];
       const readStreamFingerprint = () => withApi(request, neverAborted, (api) => readFingerprint(api, 'CHANGING'));
       const deleteIfUnchanged = (before: StreamFingerprint) =>
-        deleteStreamIfUnchanged(request, before, new IntakePause(before.info.config), createContext());
+        deleteStreamIfUnchanged(
+          request,
+          before,
+          new IntakePause(before.info.config),
+          () => Promise.resolve(),
+          createContext(),
+        );
       for (const change of changes) {
         const before = await readStreamFingerprint();
         await change();

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createUploadSubject } from '../../../../src/engine/config/names/pausedSubject';
 import {
   explainMessageDifference,
   type RestoredStream,
@@ -52,6 +53,27 @@ describe('explaining message differences between a restored stream and its archi
     const verdict = explainMessageDifference(stream, expected, { messages: remaining, bytes, lastSeq } as StreamState);
     return verdict.same ? 'same' : (verdict.why ?? 'unexplained');
   };
+
+  it('accepts new messages in a closed stream only if the server itself writes some', () => {
+    const closed = { subjects: [createUploadSubject(200n)] };
+    assert.equal(explain(closed, 201, { lastSeq: 201n }), 'unexplained');
+    assert.equal(
+      explain({ ...closed, allow_msg_schedules: true }, 201, { lastSeq: 201n }),
+      'new messages have arrived',
+    );
+  });
+
+  it('accepts that an interest stream discards new messages only if its consumers may not need them', () => {
+    const explainWithFilter = (filter: string) => {
+      const position = { delivered: { consumer: 0n, stream: 0n }, ackPending: 0 };
+      const saved = [
+        { name: 'W', config: { durable_name: 'W', filter_subject: filter }, position },
+      ] as unknown as ConsumerSnapshot[];
+      return explain({ retention: 'interest', subjects: ['s.*'] }, 200, { lastSeq: 205n, saved });
+    };
+    assert.deepEqual(['', 's.*'].map(explainWithFilter), ['unexplained', 'unexplained']);
+    assert.match(explainWithFilter('s.a'), /no consumer needs the new messages/);
+  });
 
   it('attributes missing messages to a limit only up to the number that the limit can remove', () => {
     assert.equal(explain({}, 200), 'same');

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import type { PlannedUpload } from '../../../../src/engine/jobs/restore/plan/restorePlan';
-import { compareConsumers, compareConsumerStart } from '../../../../src/engine/jobs/restore/upload/compareConsumers';
+import {
+  compareConsumers,
+  compareConsumerStart,
+  findRestartedConsumers,
+} from '../../../../src/engine/jobs/restore/upload/compareConsumers';
 import type { ConsumerInfo, StreamInfo } from '../../../../src/engine/model';
 
 describe('compareStart for a recreated consumer with a filter and start sequence 200', () => {
@@ -47,5 +51,25 @@ describe('compareConsumers for a consumer that was saved with an unset ack floor
 
   it('reports an ack floor that has passed a pending message', () => {
     assert.equal(countDifferences(consumerWith(0n, 1), consumerWith(13n, 1)), 1);
+  });
+});
+
+describe('findRestartedConsumers for a consumer that had finished the last 10 of 100 messages', () => {
+  const consumerAt = (consumer: bigint, stream: bigint) =>
+    ({
+      name: 'C',
+      config: { durable_name: 'C', deliver_policy: 'new' },
+      position: { delivered: { consumer, stream }, ackFloor: { consumer, stream }, ackPending: 0 },
+    }) as unknown as ConsumerInfo;
+  const summary = { consumers: [consumerAt(10n, 100n)], messages: 100, lastSeq: 100n };
+  const isRestarted = (deliveries: bigint, seq: bigint) =>
+    findRestartedConsumers(summary, [consumerAt(deliveries, seq)], 1n).length > 0;
+
+  it('reports it during and after a replay of the stream', () => {
+    assert.deepEqual([isRestarted(40n, 40n), isRestarted(100n, 100n), isRestarted(105n, 105n)], [true, true, true]);
+  });
+
+  it('accepts new messages and their redeliveries', () => {
+    assert.deepEqual([isRestarted(10n, 100n), isRestarted(15n, 105n), isRestarted(500n, 105n)], [false, false, false]);
   });
 });

@@ -1,3 +1,4 @@
+import { isFenceName } from '../../../config/names/fenceName';
 import { readConfigurations } from '../../../backupSet/sources/readConfigurations';
 import { BackupError } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
@@ -52,7 +53,7 @@ async function readSourceStreamNames(
 async function readServerStreamNames(settings: ConnectionSettings, signal: AbortSignal): Promise<string[]> {
   const connection = await connectForRun(settings, signal);
   try {
-    return await (await JetStreamApi.open(connection)).streamNames();
+    return (await (await JetStreamApi.open(connection)).streamNames()).filter((name) => !isFenceName(name));
   } finally {
     await connection.close();
   }

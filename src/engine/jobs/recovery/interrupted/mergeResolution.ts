@@ -1,11 +1,11 @@
-import { BackupError } from '../../../errors';
+import { BackupError, toBackupError } from '../../../errors';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { RestoreResult, StreamRestoreResult } from '../../../results/runResults';
 import { joinNames } from '../../../util/text/format';
 import { findInterruptedUploads, type UnfinishedOperation } from '../../journal/findOperations';
 import { removeRecord } from '../../journal/recordedOperation';
 import { planRestore } from '../../restore/plan/planRestore';
-import type { RestoreRequest } from '../../restore/plan/restorePlan';
+import { createFailedResult, createRejectedStream, type RestoreRequest } from '../../restore/plan/restorePlan';
 import { buildRollbackRequest } from '../../restore/replace/rollback';
 import { restore } from '../../restore/restore';
 import type { OperationContext } from '../../run/operationContext';
@@ -42,7 +42,14 @@ export async function runMerges(
   const results: StreamRestoreResult[] = [];
   for (const request of requests) {
     const merge = { ...request, settings: target.settings };
-    results.push(...(await restore({ ...target, ...merge }, await planRestore(merge, ctx), ctx)).streams);
+    try {
+      results.push(...(await restore({ ...target, ...merge }, await planRestore(merge, ctx), ctx)).streams);
+    } catch (thrown) {
+      // Once the server has changed, the caller needs the result.
+      const [first] = results;
+      if (first === undefined) throw thrown;
+      results.push(createFailedResult(createRejectedStream(first.restoredAs, toBackupError(thrown)), thrown));
+    }
     if (results.at(-1)?.error !== undefined) break;
   }
   const streams = results.length > 0 ? [results.reduce(addMergeResult)] : [];

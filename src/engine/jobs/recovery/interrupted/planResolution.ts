@@ -1,14 +1,15 @@
 import {
   createPlaceholderSubjectError,
   hasPlaceholderSubject as hasPausedSubject,
+  isClosedUpload,
 } from '../../../config/names/pausedSubject';
 import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
 import { joinNames } from '../../../util/text/format';
-import { listPausedStreams, readInterruptedOperation, type UnfinishedOperation } from '../../journal/findOperations';
-import { resolutionsOf, type Resolution } from '../../journal/resolutionsOf';
+import { listPausedStreams, readUnfinishedOperation, type UnfinishedOperation } from '../../journal/findOperations';
+import { isFinishedByRepair, resolutionsOf, type Resolution } from '../../journal/resolutionsOf';
 import { chooseStreams } from '../../restore/plan/chooseStreams';
 import { planRestore } from '../../restore/plan/planRestore';
 import type { RestorePlan, RestoreRequest } from '../../restore/plan/restorePlan';
@@ -18,11 +19,14 @@ import type { NextSequence } from '../../restore/rewrite/nextSequence';
 import { parseMessageFilter } from '../../restore/rewrite/parseMessageFilter';
 import { withoutMessages, type OperationContext } from '../../run/operationContext';
 import type { SafetyBackupRequest } from '../../safety/createSafetyBackup';
-import { findStreamWithLeader } from '../../safety/intakePause';
+import { guardsUpload, type FoundFence } from '../../safety/fenceState';
+import { findStreamWithLeader, hasVerifiedState } from '../../safety/intakePause';
 import { planIntakeWarnings } from '../../safety/intakeWarnings';
 import { assertSameServer, identifyServer, omitStreamFromIdentity, type KnownServer } from '../../server/knownServer';
+import { awaitStreamLeader, isUnreachable, readAvailability } from '../../server/streamAvailability';
 import { withApi } from '../../server/withApi';
 import { openBackup } from '../../source/openBackup';
+import { awaitAbandonedOperation } from './abandonedOperation';
 import { readDeletedLastSequence, warnOfDeletedSequences } from './deletedSequences';
 import { planLimitReset, type LimitReset } from './limitReset';
 import { listSafetyMerges, type MergeResolution } from './mergeResolution';
@@ -47,9 +51,19 @@ export interface ResolutionPlan {
   merges?: MergeResolution;
   /** The only step for an interrupted restore, with either resolution. */
   limitReset?: LimitReset;
+  /** Present if the replacement has passed its checks, so that the stream only has to be opened. */
+  verified?: NonNullable<UnfinishedOperation['verified']>;
+  /** The operation's heartbeat, which must still be the same when the plan runs. */
+  heartbeat: string;
+  /** Whether the stream is missing or is an upload that was never opened, so that its fence must stay raised. */
+  isVacant: boolean;
   /** True if the resolution deletes the existing stream, which requires confirmation. */
   deletesStream: boolean;
   warnings: string[];
+}
+
+interface UploadState extends Pick<ResolutionPlan, 'isVacant'> {
+  hasUpload: boolean;
 }
 
 /**
@@ -59,28 +73,84 @@ export interface ResolutionPlan {
  * rejected.
  */
 export async function planResolution(request: ResolutionRequest, ctx: OperationContext): Promise<ResolutionPlan> {
+  const operation = await readUnfinishedOperation(request.folder);
+  const { heartbeat, verified, ...state } = await withApi(request, ctx.signal, async (api) => {
+    const { fence, ...activity } = await awaitAbandonedOperation(api, operation, ctx);
+    return { ...activity, ...(await inspectUpload(api, operation, fence, request.resolution, ctx.signal)) };
+  });
+  if (verified) return { operation, heartbeat, verified, isVacant: false, deletesStream: false, warnings: [] };
+  const steps = await planSteps(request, operation, state, ctx);
+  const warnings = [...(state.hasUpload ? [discardedUploadWarning] : []), ...steps.warnings];
+  return { ...steps, warnings, heartbeat, isVacant: state.isVacant };
+}
+
+const discardedUploadWarning =
+  'The interrupted upload has accepted no message, and will be deleted. Messages that consumers have read from it are delivered again.';
+
+/** Determines what the interrupted operation has left under the stream's name. */
+async function inspectUpload(
+  api: JetStreamApi,
+  operation: UnfinishedOperation,
+  fence: FoundFence | undefined,
+  resolution: Resolution,
+  signal: AbortSignal,
+): Promise<UploadState & Pick<ResolutionPlan, 'verified'>> {
+  const { stream, verified } = operation;
+  // An unverified upload is deleted whether or not it elects a leader.
+  const found = await (fence && fence.state.phase !== 'uploading'
+    ? awaitStreamLeader(api, stream, signal)
+    : readAvailability(api, stream));
+  const hasUpload = 'info' in found ? isClosedUpload(found.info) : isUnreachable(found) && guardsUpload(fence);
+  const state = { hasUpload, isVacant: hasUpload || found.kind === 'deleted' };
+  if (verified === undefined || found.kind !== 'available' || !hasVerifiedState(found.info, verified.closed))
+    return state;
+  const { config, created } = found.info;
+  const isClosed = config.subjects?.includes(verified.closed.pausedSubject) === true;
+  const isOpened = !hasPausedSubject(config) && created === verified.created;
+  // Rolling back a merge keeps the returned messages too. A replace may have been rolled back to a stream with the same time.
+  const isDone = isFinishedByRepair(operation)
+    ? isClosed || isOpened
+    : resolution === 'finish' &&
+      (isClosed || (isOpened && fence?.state.closed?.pausedSubject === verified.closed.pausedSubject));
+  return isDone ? { ...state, verified } : state;
+}
+
+async function planSteps(
+  request: ResolutionRequest,
+  operation: UnfinishedOperation,
+  state: UploadState,
+  ctx: OperationContext,
+): Promise<Omit<ResolutionPlan, 'heartbeat' | 'isVacant'>> {
   const { resolution } = request;
-  const operation = await readInterruptedOperation(request.folder);
   if (operation.kind === 'restore') {
     const limitReset = await withApi(request, ctx.signal, (api) => planLimitReset(api, operation));
     return { operation, limitReset, deletesStream: false, warnings: limitReset.warnings };
   }
   if (!resolutionsOf(operation).includes(resolution))
     throw resolution === 'finish' ? nothingToFinishError(operation) : noSafetyBackupError(operation);
-  const found = await withApi(request, ctx.signal, (api) => findOriginalStream(api, operation));
+  const found = await withApi(request, ctx.signal, (api) =>
+    findOriginalStream(api, { ...operation, isDeleted: operation.isDeleted || state.isVacant }),
+  );
   const originalField = found && { original: { server: found.server, isPaused: found.isPaused } };
   if (found !== undefined && resolution === 'rollBack')
     return { operation, ...originalField, deletesStream: false, warnings: [] };
   const warnings = found?.warnings ?? [];
   const recorded = buildResolutionRestoreRequest(request, operation);
   if (recorded === undefined) return { operation, ...originalField, deletesStream: found !== undefined, warnings };
-  if (operation.kind === 'merge') {
-    const planned = await planMergeResolution(request, operation, recorded, found === undefined, ctx);
+  if (isFinishedByRepair(operation)) {
+    const planned = await planMergeResolution(
+      request,
+      operation,
+      recorded,
+      { ...state, isOriginalDeleted: found === undefined },
+      ctx,
+    );
     return { operation, ...originalField, ...planned, warnings: [...planned.warnings, ...warnings] };
   }
   const deleted = found === undefined ? await readDeletedLastSequence(operation) : { lastSeq: 0n, warnings: [] };
   const restore = { ...recorded, deletedLastSeq: deleted.lastSeq };
-  const leftover = operation.isDeleted ? await describeLeftover(request, operation.stream, ctx) : undefined;
+  const leftover =
+    operation.isDeleted && !state.isVacant ? await describeLeftover(request, operation.stream, ctx) : undefined;
   if (leftover !== undefined) {
     await assertSourceReadable(restore, ctx);
     return { operation, restore: { request: restore }, deletesStream: true, warnings: [leftover, ...deleted.warnings] };
@@ -107,7 +177,7 @@ async function planMergeResolution(
   request: ResolutionRequest,
   operation: UnfinishedOperation,
   recorded: RestoreRequest,
-  isOriginalDeleted: boolean,
+  { isOriginalDeleted, isVacant }: UploadState & { isOriginalDeleted: boolean },
   ctx: OperationContext,
 ): Promise<Pick<ResolutionPlan, 'merges' | 'deletesStream' | 'warnings'>> {
   const { stream } = operation;
@@ -115,13 +185,15 @@ async function planMergeResolution(
   const requests = isOriginalDeleted ? listSafetyMerges(request, operation) : [];
   if (isFinish) requests.push({ ...recorded, existing: 'merge' });
   for (const each of requests) await assertSourceReadable(each, ctx);
-  const leftover = isOriginalDeleted ? await describeLeftover(request, stream, ctx) : undefined;
+  const leftover = isOriginalDeleted && !isVacant ? await describeLeftover(request, stream, ctx) : undefined;
   const warnings = [
     ...(leftover === undefined ? [] : [leftover]),
     `Stream ${stream} keeps any messages that it has now, and gets the missing ones from ${joinNames(requests.map(({ source }) => source))}. ` +
       'Newer messages may be renumbered, consumers may receive messages again, and jobs that a work queue has finished since the interruption return.',
   ];
-  return { merges: { requests, hasLeftover: leftover !== undefined }, deletesStream: true, warnings };
+  // The first merge into a vacant name is a restore.
+  const deletesStream = !isVacant || requests.length > 1;
+  return { merges: { requests, hasLeftover: leftover !== undefined }, deletesStream, warnings };
 }
 
 /**

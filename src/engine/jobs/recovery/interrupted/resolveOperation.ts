@@ -1,19 +1,24 @@
 import { basename } from 'node:path';
 import { BackupError } from '../../../errors';
+import { orDenial } from '../../../nats/api/orDenial';
+import { createSafetyMergeStep, stepsFieldOf, type Advice, type NextStep } from '../../../nextStep';
 import type { RemoveResult, RestoreResult } from '../../../results/runResults';
 import { removeFromStreams } from '../../delete/removeFromStreams';
 import {
   closeOperation,
   listPausedStreams,
-  readInterruptedOperation,
+  readUnfinishedOperation,
   type UnfinishedOperation,
 } from '../../journal/findOperations';
 import { planRestore } from '../../restore/plan/planRestore';
 import { restore } from '../../restore/restore';
 import type { OperationContext } from '../../run/operationContext';
-import { restoreOriginalSubjects } from '../../safety/intakePause';
+import { recordStreamChanges } from '../../safety/createSafetyBackup';
+import { findFenceOrDeleteLost } from '../../safety/fence';
+import { readVerifiedStream, restoreOriginalSubjects } from '../../safety/intakePause';
 import { omitStreamFromIdentity } from '../../server/knownServer';
-import { withApi } from '../../server/withApi';
+import { withApi, type ServerTarget } from '../../server/withApi';
+import { takeOverOperation } from './abandonedOperation';
 import { warnOfDeletedSequences } from './deletedSequences';
 import { applyLimitReset } from './limitReset';
 import { resetLimitsBeforeMerge, runMerges } from './mergeResolution';
@@ -30,6 +35,7 @@ export interface ResolutionResult {
   removal?: RemoveResult;
   /** Reused sequences of the deleted stream, and the safety backups of earlier attempts. Absent if there are none. */
   warnings?: string[];
+  steps?: NextStep[];
 }
 
 /**
@@ -45,7 +51,7 @@ export async function resolveOperation(
   ctx: OperationContext,
 ): Promise<ResolutionResult> {
   // Fails if another window has resolved the operation since it was planned.
-  const operation = await readInterruptedOperation(plan.operation.folder);
+  const operation = await readUnfinishedOperation(plan.operation.folder);
   const { stream, server, folder } = operation;
   if (plan.deletesStream && !request.confirmed.includes(stream)) {
     const text = `Resolving this operation deletes stream ${stream}. Confirm the deletion by specifying the stream's name.`;
@@ -55,19 +61,16 @@ export async function resolveOperation(
   const target = { ...request, resolves, ...(plan.original && { server: plan.original.server }) };
   const removeLeftover = () =>
     deleteLeftover({ ...request, server: omitStreamFromIdentity(server, stream) }, stream, ctx);
-  if (plan.merges?.hasLeftover === true) await removeLeftover();
-  if (plan.original || plan.merges || plan.restore?.plan?.streams[0]?.replaces) {
-    for (const { config, pausedSubject } of listPausedStreams(operation))
-      await withApi(target, ctx.signal, (api) => restoreOriginalSubjects(api, config, pausedSubject));
-  }
-  const warnings: string[] = [];
+  const warnings = await releaseStream(request, { ...plan, operation }, removeLeftover, ctx);
   let result: ResolutionResult = { isResolved: true };
-  if (plan.limitReset !== undefined) {
+  if (plan.verified !== undefined) {
+    await recordStreamChanges(request, { server, ...operation.replacement }, plan.verified.observations);
+  } else if (plan.limitReset !== undefined) {
     await withApi(request, ctx.signal, (api) =>
       applyLimitReset(api, plan.operation, request.confirmed.includes(stream)),
     );
   } else if (plan.merges !== undefined) {
-    if (operation.limits !== undefined)
+    if (operation.limits !== undefined && !plan.isVacant)
       await withApi(request, ctx.signal, (api) => resetLimitsBeforeMerge(api, operation, request.safetyFolder));
     const merged = await runMerges({ ...request, resolves }, plan.merges.requests, ctx);
     result = { isResolved: merged.streams.every(({ error }) => error === undefined), restore: merged };
@@ -89,17 +92,55 @@ export async function resolveOperation(
   }
   if (!result.isResolved) return result;
   await closeOperation(operation);
-  if (plan.merges === undefined) warnings.push(...describeAttempts(operation));
-  return { ...result, ...(warnings.length > 0 && { warnings }) };
+  const advice = plan.merges === undefined ? describeAttempts(operation) : [];
+  warnings.push(...advice.map(({ text }) => text));
+  return { ...result, ...(warnings.length > 0 && { warnings }), ...stepsFieldOf(advice) };
+}
+
+/**
+ * Takes the operation over, and gives a stream that may be used its subjects. The fence of a vacant name is left for the
+ * restore. Returns a warning if any other fence remains.
+ */
+async function releaseStream(
+  request: ServerTarget,
+  plan: ResolutionPlan,
+  removeLeftover: () => Promise<void>,
+  ctx: OperationContext,
+): Promise<string[]> {
+  const { operation, original, verified } = plan;
+  const fence = await takeOverOperation(request, operation, plan.heartbeat, ctx);
+  if (plan.isVacant) {
+    await fence?.abandon();
+    return [];
+  }
+  try {
+    if (plan.merges?.hasLeftover === true) await removeLeftover();
+    await withApi({ ...request, ...(original && { server: original.server }) }, ctx.signal, async (api) => {
+      if (verified) await readVerifiedStream(api, verified.closed);
+      await (fence ? fence.lower(api) : orDenial(findFenceOrDeleteLost(api, operation.stream)));
+      const isReplaced = original ?? plan.merges ?? plan.restore?.plan?.streams[0]?.replaces;
+      for (const { config, pausedSubject } of verified
+        ? [verified.closed]
+        : isReplaced
+          ? listPausedStreams(operation)
+          : [])
+        await restoreOriginalSubjects(api, config, pausedSubject);
+    });
+  } catch (error) {
+    await fence?.abandon();
+    throw error;
+  }
+  const warning = await fence?.remove();
+  return warning === undefined ? [] : [warning];
 }
 
 /** Names the safety backups of streams that took the original's name. No other backup has their messages. */
-function describeAttempts({ stream, original, attempts = [] }: UnfinishedOperation): string[] {
+function describeAttempts({ stream, original, attempts = [] }: UnfinishedOperation): Advice[] {
   return attempts
     .flatMap((attempt) => attempt.original?.savedIn ?? [])
     .filter((savedIn) => savedIn !== original?.savedIn)
-    .map(
-      (savedIn) =>
-        `An earlier attempt to resolve this operation saved messages that stream ${stream} may no longer have. Its safety backup is ${savedIn}`,
-    );
+    .map((savedIn) => ({
+      text: `An earlier attempt to resolve this operation saved messages that stream ${stream} may no longer have. Its safety backup is ${savedIn}`,
+      steps: [createSafetyMergeStep(stream, savedIn)],
+    }));
 }

@@ -1,4 +1,5 @@
 import { basename, relative } from 'node:path';
+import { isFenceName } from '../../../config/names/fenceName';
 import { readFileOrPipe, UnusableFileError } from '../../../disk/readFileOrPipe';
 import { resolveLinks } from '../../../disk/resolveLinks';
 import { BackupError } from '../../../errors';
@@ -90,7 +91,7 @@ export async function selectStoredStreams(
     const text = `${request.source} has no streams of account ${request.account}. Its accounts are ${joinNames(accounts)}.`;
     throw new BackupError('invalidOption', text, { option: 'account' });
   }
-  const selected = all.filter(({ stream }) => isStreamSelected(stream, request));
+  const selected = all.filter(({ stream }) => isStreamSelected(stream, request) && !isFenceName(stream));
   assertSelection(selected, all, request);
   reportUnmatchedSelection(
     request,

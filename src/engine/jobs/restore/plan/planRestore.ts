@@ -40,6 +40,7 @@ import { findArchiveChanges } from './findArchiveChanges';
 import { planRestoreOverMissingStream } from './lostStreams';
 import { planMerges, prepareMergedUpload } from './merge/planMerges';
 import { resolveNewNames } from './newNames';
+import { planClosedSwaps, withoutClosedUploads } from './planClosedSwap';
 import { prepareUpload, raiseToOriginLimits, type PreparedStream, type PreparedUpload } from './prepareUpload';
 import { probeReplacements } from './probeReplacements';
 import { readTarget } from './readTarget';
@@ -130,7 +131,9 @@ async function createPlan(
       request.existing === 'replace' || isEmptyOnly || isMerge ? chosen.map(restoredNameOf) : [],
     );
     const origins = chosen.flatMap(({ config }) => (config === undefined ? [] : originStreamNamesOf(config)));
-    const found = await readTarget(api, { restored: chosen.map(restoredNameOf), origins }, toReplace, ctx.signal);
+    const restored = chosen.map(restoredNameOf);
+    const target = await readTarget(api, { restored, origins }, toReplace, ctx.signal);
+    const found = request.followsDeletion === true ? withoutClosedUploads(target, restored) : target;
     const { account, listing } = found;
     await api.detectLeaderVersions(listing.streams);
     if (isEmptyOnly) for (const live of listing.streams) if (!isUnusedStream(live)) toReplace.delete(live.config.name);
@@ -194,7 +197,12 @@ async function createPlan(
       const annotated = isFilled ? { ...stream, warnings: [filledByRunWarning, ...stream.warnings] } : stream;
       return await planReplacement(api, annotated, live, listing.streams, request, isEmptyOnly && !isFilled);
     });
-    const probed = await probeReplacements(api, planned, replaced, request);
+    const probed = await planClosedSwaps(
+      api,
+      await probeReplacements(api, planned, replaced, request),
+      listing,
+      request,
+    );
     const streams = (await planServerOwnedObjects(api, probed, request.plannedEarlier ?? [], found)).map((stream) => ({
       ...stream,
       warnings: [...warnings, ...stream.warnings, ...found.unchecked],

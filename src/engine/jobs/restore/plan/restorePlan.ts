@@ -14,6 +14,7 @@ import type {
   StreamInfo,
   StreamState,
 } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamState } from '../../../nats/api/replies';
 import type { NextStep } from '../../../nextStep';
 import type { PlannedEntry } from '../../../results/bucketResults';
@@ -96,6 +97,10 @@ export interface RestoreRequest {
    * may fail, because the stream would otherwise be missing. Default: false.
    */
   followsDeletion?: boolean;
+  /** Whether the restore repairs a loss, so that it must survive an application that is running. Default: false. */
+  isRepair?: boolean;
+  /** Throws if another process has taken over the operation that this upload is a part of. */
+  assertOwner?: (api: JetStreamApi) => Promise<void>;
   /** Absolute path of a current backup of the only stream to merge. Default: the plan takes a temporary one. */
   liveBackup?: string;
   /** `PlannedMerge.verified` from an earlier plan for that stream. */
@@ -133,6 +138,10 @@ export interface PlannedStream {
   exists: boolean;
   /** Set if the existing stream has no leader, so that replacing it deletes it without a safety backup. */
   unanswered?: true;
+  /** Set if a missing stream stays closed until it has been checked, as every replacement does. */
+  isClosed?: true;
+  /** Set for a stream of a repair that is replaced, merged or restored closed. */
+  isRepair?: true;
   /** Evidence that the existing stream is lost. Present if `unanswered` is set. */
   lossEvidence?: LossEvidence;
   /**
@@ -261,6 +270,8 @@ export interface PlannedUpload {
   sha256: string | undefined;
   identity: FileIdentity;
   config: StreamConfig;
+  /** The final configuration, if `config` has a placeholder subject and possibly a single replica. */
+  openConfig?: StreamConfig;
   /**
    * Set if the archive's push consumers get different deliver subjects during the upload. `summary` already contains
    * the new subjects.
@@ -381,6 +392,12 @@ export function createNotRestoredResult(planned: PlannedStream): StreamRestoreRe
     ...(planned.skipWarning !== undefined && { warnings: [planned.skipWarning] }),
     ...(planned.error === undefined ? {} : { error: planned.error }),
   };
+}
+
+/** Returns the result of a planned stream that an error or a cancellation kept from being restored. */
+export function createFailedResult(planned: PlannedStream, thrown: unknown): StreamRestoreResult {
+  const error = toPlainError(thrown);
+  return { ...createNotRestoredResult(planned), outcome: error.code === 'cancelled' ? 'cancelled' : 'failed', error };
 }
 
 /** Returns the uploads of the streams that a plan restores, replaces or merges. */

@@ -3,7 +3,7 @@ import { removeSet } from '../../../backupSet/write/removeSet';
 import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../../config/names/pausedSubject';
 import { BackupError } from '../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../model';
-import { throwIfAborted } from '../../../util/async/abort';
+import { neverAborted, throwIfAborted } from '../../../util/async/abort';
 import { optionName } from '../../../util/userTerms';
 import type { Replacement } from '../../journal/operationRecord';
 import { createSafetyBackup } from '../../safety/createSafetyBackup';
@@ -16,6 +16,7 @@ import type { SafeDeletion } from '../../safety/safeDeletion';
 import { removeUnverifiedCopy, saveUnverifiedCopy } from '../../safety/saveUnverifiedCopy';
 import { isSameStream, readFingerprint, type StreamFingerprint } from '../../safety/streamFingerprint';
 import { watchForCreators } from '../../safety/watchForCreators';
+import { stopCreatorAdvice } from '../../server/emptyStreams';
 import { assertSameStream } from '../../server/knownServer';
 import { withApi } from '../../server/withApi';
 import type { PlannedStream } from '../plan/restorePlan';
@@ -54,8 +55,17 @@ interface DeletionHooks {
  * next attempt then pauses the stream first.
  */
 export async function backUpAndDelete(deletion: SafeDeletion, hooks: DeletionHooks = {}): Promise<void> {
-  const { request, stream, ctx } = deletion;
   const attempts = new DeletionAttempts(deletion, hooks);
+  try {
+    await repeatUntilDeleted(deletion, attempts);
+  } catch (error) {
+    await attempts.reportOutdatedBackup();
+    throw error;
+  }
+}
+
+async function repeatUntilDeleted(deletion: SafeDeletion, attempts: DeletionAttempts): Promise<void> {
+  const { request, stream, ctx } = deletion;
   const log = (text: string) => ctx.emit({ kind: 'message', level: 'info', text });
   let shouldPauseFirst = false;
   let waitCount = 0;
@@ -66,13 +76,13 @@ export async function backUpAndDelete(deletion: SafeDeletion, hooks: DeletionHoo
       if (await (shouldPauseFirst ? attempts.pauseFirst(before.info) : attempts.backUpFirst(before))) return;
     } catch (thrown) {
       if (!(thrown instanceof MustNotWaitError) || deletion.report.unfinished) throw thrown;
-      await discardSafetyBackup(deletion);
+      await attempts.discardBackup();
       if (++waitCount === maxAttempts) throw new BackupError(thrown.code, `${thrown.message} Try again later.`);
       shouldPauseFirst = false;
       log(`${thrown.message} It accepts messages again until the next attempt.`);
       continue;
     }
-    await discardSafetyBackup(deletion);
+    await attempts.discardBackup();
     // The attempt after a wait runs without a pause, so it is expected to see a change.
     if (++changeCount === maxAttempts + waitCount) throw keepsChangingError(config, shouldPauseFirst);
     shouldPauseFirst = await withApi(request, ctx.signal, (api) => canBlockPublishers(api, config));
@@ -103,6 +113,10 @@ async function readStreamToDelete({ request, stream, ctx }: SafeDeletion): Promi
 class DeletionAttempts {
   /** `confirmed` if a safety backup has failed even without publishers, and `accepted` once the user has agreed. */
   private damage: 'unknown' | 'confirmed' | 'accepted' = 'unknown';
+  /** The previous safety backup of a merge. Some applications delete a stream that they cannot update. */
+  private outdated: string | undefined;
+  /** The stream as it was saved last. */
+  private saved: StreamInfo | undefined;
 
   constructor(
     private readonly deletion: SafeDeletion,
@@ -126,9 +140,54 @@ class DeletionAttempts {
     const save = () => this.pauseAndSave(info, pause);
     const saveAndWatch = () => withApi(request, ctx.signal, (api) => watchForCreators(api, stream, save));
     return await deletion.runRecorded(info, pause, this.hooks.replacement, async () => {
-      const paused = await deletion.step('backUp', kind === 'delete' ? save : saveAndWatch);
+      if (this.outdated !== undefined) await deletion.guard.recordBackups(this.outdated, undefined);
+      const paused = await deletion.step('backUp', kind === 'delete' || deletion.guard.fence ? save : saveAndWatch);
       return paused !== undefined && (await deletion.step('delete', () => deletion.deleteIfUnchanged(paused, pause)));
     });
+  }
+
+  /** Discards the safety backup of a failed attempt. A merge keeps it until it has a newer one. */
+  async discardBackup(): Promise<void> {
+    const { kind, report } = this.deletion;
+    if (kind === 'merge' && report.savedIn !== undefined) {
+      await this.removeOutdatedBackup();
+      this.outdated = report.savedIn;
+      delete report.savedIn;
+    }
+    await discardSafetyBackup(this.deletion);
+  }
+
+  /**
+   * Ends a failed merge that has only an outdated backup. Removes that backup if its stream still exists.
+   *
+   * @throws BackupError `streamNotFound` if another client has deleted the stream.
+   */
+  async reportOutdatedBackup(): Promise<void> {
+    const { guard, stream, report } = this.deletion;
+    if (this.outdated === undefined) return;
+    // The record of an unfinished operation refers to the outdated backup.
+    if (report.unfinished) return void (report.savedIn ??= this.outdated);
+    if (report.savedIn !== undefined) return await this.removeOutdatedBackup();
+    const live = await withApi(guard.target, neverAborted, (api) => api.findStream(stream)).catch(
+      () => 'unknown' as const,
+    );
+    if (live !== 'unknown' && live !== undefined && !this.isRecreated(live)) return await this.removeOutdatedBackup();
+    report.savedIn = this.outdated;
+    if (live === 'unknown') return;
+    const text = `Another client deleted stream ${stream} during the merge, so the messages that arrived after its safety backup are lost.`;
+    throw new BackupError('streamNotFound', `${text} ${stopCreatorAdvice}`);
+  }
+
+  /** The replicas of a restored stream report different creation times (2.15.2), so another time alone proves nothing. */
+  private isRecreated({ created }: StreamInfo): boolean {
+    const { saved } = this;
+    if (saved === undefined || created === saved.created) return false;
+    return Date.parse(created) >= Math.max(Date.parse(saved.created), Date.parse(saved.state.lastTime));
+  }
+
+  private async removeOutdatedBackup(): Promise<void> {
+    if (this.outdated !== undefined) await removeSet(this.outdated).catch(() => undefined);
+    this.outdated = undefined;
   }
 
   private createPause({ config }: StreamInfo, coversBackup: boolean): IntakePause {
@@ -150,6 +209,7 @@ class DeletionAttempts {
     const saved = paused && (await this.save({ ...paused.info, config: info.config }, pause.state === 'paused'));
     if (saved === undefined) return undefined;
     await this.deletion.recordSafetyBackup(saved.replacement);
+    await this.removeOutdatedBackup();
     return paused;
   }
 
@@ -159,12 +219,16 @@ class DeletionAttempts {
     isPaused: boolean,
   ): Promise<{ replacement: Replacement | undefined } | undefined> {
     const { request, stream, kind, report, ctx } = this.deletion;
+    if (this.outdated !== undefined && this.isRecreated(info))
+      throw new BackupError('changedMeanwhile', `Stream ${stream} was recreated after its safety backup.`);
     const configBeforePause = isPaused ? info.config : undefined;
     const reason = kind === 'delete' ? kind : 'replace';
     let folder: string;
     let rollback: PlannedStream | undefined;
     try {
       folder = report.savedIn = await createSafetyBackup({ ...request, configBeforePause }, stream, reason, ctx);
+      if (!isPaused) await this.removeOutdatedBackup();
+      this.saved = info;
       rollback = await assertRollbackPossible(request, folder, stream, ctx);
     } catch (thrown) {
       if (thrown instanceof IncompleteBackupError && !isPaused && (await this.mayPauseHelp(info))) return undefined;

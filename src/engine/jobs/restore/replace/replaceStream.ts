@@ -1,5 +1,6 @@
 import { createChangeObservations } from '../../../catalog/recordObservations';
-import { BackupError, toBackupError, toPlainError, type PlainError } from '../../../errors';
+import { BackupError, toBackupError, toPlainError } from '../../../errors';
+import { stepsFieldOf } from '../../../nextStep';
 import type { Emit } from '../../../progress';
 import type { ReplacedStream, StreamRestoreResult } from '../../../results/runResults';
 import { isInsideFolder } from '../../../util/paths';
@@ -7,13 +8,12 @@ import { optionName } from '../../../util/userTerms';
 import type { Replacement } from '../../journal/operationRecord';
 import type { OperationContext } from '../../run/operationContext';
 import { recordStreamChanges, type SafetyBackupRequest } from '../../safety/createSafetyBackup';
-import { withoutStreamIdentity } from '../../safety/deleteStreamIfUnchanged';
 import { SafeDeletion } from '../../safety/safeDeletion';
-import { ServerMismatchError, type KnownServer } from '../../server/knownServer';
+import type { KnownServer } from '../../server/knownServer';
 import { withApi } from '../../server/withApi';
 import { probePlacement } from '../plan/probePlacement';
 import {
-  createNotRestoredResult,
+  createFailedResult,
   createRejectedStream,
   needsConfirmation,
   type PlannedStream,
@@ -21,13 +21,13 @@ import {
   type RestoreRequest,
 } from '../plan/restorePlan';
 import { findReusedSequences } from '../rewrite/nextSequence';
-import { uploadStreams } from '../upload/uploadStreams';
 import { backUpAndDelete, discardSafetyBackup, type SavedOriginal } from './backUpAndDelete';
 import { continueSequences } from './continueSequences';
 import { createStabilityCheck } from './createStabilityCheck';
 import { ReplacementSpace } from './replacementSpace';
 import { buildMergeObservations, buildRestoreObservations, sampleOfUpload } from './restoreObservations';
 import { rollBackReplacement } from './rollBackReplacement';
+import { uploadClosed } from './uploadClosed';
 
 export type ReplaceRequest = RestoreRequest & Omit<SafetyBackupRequest, 'server'>;
 
@@ -75,7 +75,7 @@ export async function replaceStream(
 
 /**
  * Backs a stream up unless it is empty or lost, deletes it, uploads an archive in its place, and rolls the stream back if
- * that fails.
+ * that fails. The stream is closed to publishers from before its deletion until its successor has been checked.
  */
 export async function replaceWithArchive(
   target: Omit<ReplaceRequest, 'source'> & { server: KnownServer },
@@ -83,7 +83,8 @@ export async function replaceWithArchive(
   ctx: OperationContext,
 ): Promise<StreamRestoreResult> {
   const { stream, kind, reviewed, acceptDamage } = source;
-  const deletion = new SafeDeletion(target, stream, kind, ctx);
+  const successor = { config: reviewed?.planned.upload?.config, isRepair: reviewed?.planned.isRepair };
+  const deletion = new SafeDeletion(target, stream, kind, ctx, successor);
   const awaitStableCluster = createStabilityCheck(target, ctx);
   const space = new ReplacementSpace(target, stream, ctx);
   const checkPlacement = async (planned: PlannedStream) => {
@@ -152,7 +153,18 @@ function reportFailedDeletion(
   if (isUnchanged) sentences.push(`Stream ${planned.name} is unchanged.`);
   emit({ kind: 'message', level: 'error', text: sentences.join(' ') });
   const replaced = buildReplacedReport(deletion, isUnchanged ? 'asItWas' : 'unknown');
-  return { ...createNotRestoredResult(planned), outcome: outcomeOf(error), error, replaced };
+  return { ...createFailedResult(planned, thrown), replaced, ...adviseResolution(deletion) };
+}
+
+/** Returns the step that resolves an operation which stays unfinished. */
+function adviseResolution({ stream, report, request, steps }: SafeDeletion): Pick<StreamRestoreResult, 'steps'> {
+  if (report.unfinished === undefined) return {};
+  const isUnsaved = report.savedIn === undefined && steps.some(({ step }) => step === 'restore');
+  return {
+    steps: [
+      { kind: 'resolve', stream, resolution: isUnsaved ? 'finish' : 'roll-back', location: request.safetyFolder },
+    ],
+  };
 }
 
 function buildReplacedReport({ steps, report }: SafeDeletion, now: ReplacedStream['now']): ReplacedStream {
@@ -171,29 +183,34 @@ async function restoreDeletedStream(
   const deletionObservations = createChangeObservations(name, deletion.original);
   const consumersInUse = [...new Set([...(planned.consumersInUse ?? []), ...deletion.consumersInUse])];
   const time = Date.now();
-  const targetAfterDelete = withoutStreamIdentity({ ...request, server: plan.server }, name);
-  const singleStreamPlan = {
-    ...plan,
-    server: targetAfterDelete.server,
-    streams: [{ ...planned, action: 'restore' as const }],
-  };
-  const [result = createNotRestoredResult(planned)] = await tryRestore(request, singleStreamPlan, ctx);
+  const { merge, upload } = planned;
+  const observe = (uploaded: StreamRestoreResult) =>
+    merge && upload
+      ? buildMergeObservations(merge, {
+          before: deletion.original ?? merge.live,
+          after: sampleOfUpload(upload),
+          time,
+          isIntact: uploaded.outcome === 'restored',
+        })
+      : [...deletionObservations, ...buildRestoreObservations([planned], [uploaded], time)];
+  const { guard } = deletion;
+  const result = await uploadClosed(
+    {
+      request: { ...request, followsDeletion: true },
+      plan,
+      planned,
+      guard,
+      observe,
+      canRollBack: deletion.report.savedIn !== undefined,
+    },
+    ctx,
+  );
   deletion.steps.push({ step: 'restore', ...(result.error === undefined ? {} : { error: result.error }) });
   // A stream that the server accepted is kept even if it differs from the backup. The result reports the differences.
-  if (result.outcome === 'restored' || result.actual !== undefined) {
+  if (result.actual !== undefined) {
+    deletion.endPause();
+    await recordStreamChanges(request, plan, observe(result));
     await deletion.end();
-    const { merge, upload } = planned;
-    const isIntact = result.outcome === 'restored';
-    const observations =
-      merge && upload
-        ? buildMergeObservations(merge, {
-            before: deletion.original ?? merge.live,
-            after: sampleOfUpload(upload),
-            time,
-            isIntact,
-          })
-        : [...deletionObservations, ...buildRestoreObservations([planned], [result], time)];
-    await recordStreamChanges(request, plan, observations);
     const ends = { restored: BigInt(planned.expected.lastSeq), live: deletion.original?.state.lastSeq ?? 0n };
     const reusedSequences = planned.upload && findReusedSequences(planned.upload.config, ends);
     const setAsideMessages = countSetAsideMessages(planned, deletion);
@@ -204,18 +221,14 @@ async function restoreDeletedStream(
     };
     return { ...result, consumersInUse, replaced, ...(merge && { merged: merge.report }) };
   }
-  const {
-    now,
-    nextSteps: rollbackSteps,
-    steps,
-  } = await rollBackReplacement(targetAfterDelete, planned, result, deletion, ctx);
+  const { now, nextSteps: rollbackSteps, steps } = await rollBackReplacement(planned, result, deletion, ctx);
   const { nextSteps: leftoverSteps = [], ...failure } = result;
   const nextSteps = now === 'putBack' ? rollbackSteps : [...leftoverSteps, ...rollbackSteps];
   return {
     ...failure,
     ...(now === 'putBack' && { leftBehind: 'nothing', consumersInUse }),
     ...(nextSteps.length > 0 && { nextSteps }),
-    ...(steps && { steps }),
+    ...stepsFieldOf([{ steps }, adviseResolution(deletion)]),
     // A lost or damaged stream has no safety backup, so its only copy is the backup that was to be restored.
     replaced: { ...(now === 'onlyInBackup' && { savedIn: plan.source }), ...buildReplacedReport(deletion, now) },
   };
@@ -228,28 +241,6 @@ function countSetAsideMessages({ replaces }: PlannedStream, { original, report }
   return Math.min(messages, replaces.lostMessages + Math.max(0, Number(lastSeq - replaces.state.lastSeq)));
 }
 
-async function tryRestore(
-  request: ReplaceRequest,
-  plan: RestorePlan,
-  ctx: OperationContext,
-): Promise<StreamRestoreResult[]> {
-  try {
-    return (await uploadStreams({ ...request, followsDeletion: true }, plan, ctx)).streams;
-  } catch (thrown) {
-    const error = toPlainError(thrown instanceof ServerMismatchError ? changedAfterDeleteError(thrown) : thrown);
-    return plan.streams.map((planned) => ({ ...createNotRestoredResult(planned), outcome: outcomeOf(error), error }));
-  }
-}
-
-function changedAfterDeleteError({ difference }: ServerMismatchError): BackupError {
-  const text = `The stream was deleted but not restored, because the context now connects to a different server: ${difference}.`;
-  return new BackupError('changedMeanwhile', text);
-}
-
-function outcomeOf({ code }: PlainError): 'cancelled' | 'failed' {
-  return code === 'cancelled' ? 'cancelled' : 'failed';
-}
-
 export function notConfirmedError(stream: string, kind: ArchiveSource['kind'] = 'replace'): BackupError {
   const text = `${kind === 'merge' ? 'Merging' : 'Replacing'} stream ${stream} deletes it first. To confirm, specify its name in the option ${optionName('confirm')}.`;
   return new BackupError('confirmationRequired', text, { option: 'confirm' });
@@ -258,7 +249,7 @@ export function notConfirmedError(stream: string, kind: ArchiveSource['kind'] = 
 /**
  * Returns the details needed to plan the restore of this stream again. A plan can combine streams from several sources.
  */
-function buildReplacement({ plan, planned }: { plan: RestorePlan; planned: PlannedStream }): Replacement {
+export function buildReplacement({ plan, planned }: { plan: RestorePlan; planned: PlannedStream }): Replacement {
   const { source, backups } = plan;
   const { name, renamedFrom = name, upload, nextSequence, merge } = planned;
   if (upload === undefined) return { source, stream: renamedFrom, overrides: {} };

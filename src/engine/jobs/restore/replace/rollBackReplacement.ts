@@ -1,26 +1,27 @@
 import { BackupError, toPlainError } from '../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import type { NextStep } from '../../../nextStep';
+import { createSafetyMergeStep, type NextStep } from '../../../nextStep';
 import type { ReplacedStream, StreamRestoreResult } from '../../../results/runResults';
 import { neverAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
+import { TakenOverError } from '../../journal/takeover';
 import { withoutCancellation, type OperationContext } from '../../run/operationContext';
-import type { SafetyBackupRequest } from '../../safety/createSafetyBackup';
 import { deleteLostStream } from '../../safety/deleteLostStream';
 import { deleteStream, deleteStreamIfUnchanged, withDeleteLock } from '../../safety/deleteStreamIfUnchanged';
 import { IntakePause, restoreOriginalSubjects } from '../../safety/intakePause';
 import { SafeDeletion } from '../../safety/safeDeletion';
 import { readFingerprint, type StreamFingerprint } from '../../safety/streamFingerprint';
+import type { SwapGuard } from '../../safety/swapGuard';
 import { unavailableStreamError } from '../../server/findAssignedStream';
-import type { KnownServer } from '../../server/knownServer';
 import { awaitStreamLeader } from '../../server/streamAvailability';
-import { withApi, type ServerTarget } from '../../server/withApi';
+import { withApi } from '../../server/withApi';
 import { describeMqttRestart } from '../plan/effects/mqttWarnings';
 import type { EmptyOriginal, PlannedStream, PlannedUpload } from '../plan/restorePlan';
 import { holdsOnlyArchiveData, startsWithArchiveData } from '../upload/classifyLeftover';
-import { FinalStateDetector } from '../upload/finalStateDetector';
+import { FinalStateDetector, finalStatePollIntervalMs } from '../upload/finalStateDetector';
 import { backUpAndDelete } from './backUpAndDelete';
+import { deleteClosedUpload } from './deleteClosedUpload';
 import { recreateEmptyStream, rollBackStream, type FailedUpload } from './rollback';
 
 /**
@@ -29,53 +30,54 @@ import { recreateEmptyStream, rollBackStream, type FailedUpload } from './rollba
  * @returns Where the original stream is now, and what the rollback leaves for the user to do.
  */
 export async function rollBackReplacement(
-  target: SafetyBackupRequest & { server: KnownServer },
   { name, upload, emptyOriginal }: PlannedStream,
   result: StreamRestoreResult,
   deletion: SafeDeletion,
   ctx: OperationContext,
-): Promise<{ now: ReplacedStream['now']; nextSteps: string[]; steps?: NextStep[] }> {
+): Promise<{ now: ReplacedStream['now']; nextSteps: string[]; steps: NextStep[] }> {
+  const { guard } = deletion;
   const nextSteps: string[] = [];
+  const steps: NextStep[] = [];
+  if (await guard.isTakenOver()) {
+    await deletion.interrupt();
+    const { message } = new TakenOverError(name);
+    return { now: 'unknown', nextSteps: result.error?.message === message ? [] : [message], steps };
+  }
   const failed: FailedUpload = {
     upload: result.leftBehind === 'nothing' ? undefined : upload,
     removeLeftover: async (failedUpload) => {
-      const folder = await removeHalfCreatedStream(target, failedUpload, emptyOriginal !== undefined, ctx);
+      const folder = await removeHalfCreatedStream(guard, failedUpload, emptyOriginal !== undefined, ctx);
       if (folder === undefined) return;
       const text = `Stream ${name} was used after its restore failed, and the rollback does not include those changes. They are only in ${folder}`;
       ctx.emit({ kind: 'message', level: 'warning', text });
       nextSteps.push(text);
+      steps.push(createSafetyMergeStep(name, folder));
     },
   };
   if (emptyOriginal !== undefined)
-    return { now: await rollBackEmptyStream(target, emptyOriginal, result, failed, deletion, ctx), nextSteps };
+    return { now: await rollBackEmptyStream(emptyOriginal, result, failed, deletion, ctx), nextSteps, steps };
   const { savedIn } = deletion.report;
   if (savedIn !== undefined) {
     try {
-      const advice = await deletion.step('putBack', () => rollBackStream(target, savedIn, name, failed, ctx));
+      const advice = await deletion.step('putBack', () => rollBackStream(guard, savedIn, failed, ctx));
       await deletion.end();
       ctx.emit({ kind: 'message', level: 'warning', text: `Stream ${name} was rolled back to its safety backup.` });
-      return { now: 'putBack', nextSteps: [...nextSteps, ...advice, ...describeMqttRestart(name)] };
+      return { now: 'putBack', nextSteps: [...nextSteps, ...advice, ...describeMqttRestart(name)], steps };
     } catch (thrown) {
       const text = `The original stream ${name} was deleted and could not be rolled back. Restore it from ${savedIn}.`;
       ctx.emit({ kind: 'message', level: 'error', text: `${text} ${toPlainError(thrown).message}` });
     }
   }
   await deletion.interrupt();
-  if (result.error?.code !== 'streamExists') return { now: 'onlyInBackup', nextSteps };
-  const resolution = savedIn === undefined ? 'finish' : 'roll-back';
-  nextSteps.push(
-    `Stop the client that created stream ${name}, then ${savedIn === undefined ? 'finish' : 'roll back'} the operation.`,
-  );
-  return {
-    now: 'onlyInBackup',
-    nextSteps,
-    steps: [{ kind: 'resolve', stream: name, resolution, location: target.safetyFolder }],
-  };
+  if (result.error?.code === 'streamExists')
+    nextSteps.push(
+      `Stop the client that created stream ${name}, then ${savedIn === undefined ? 'finish' : 'roll back'} the operation.`,
+    );
+  return { now: 'onlyInBackup', nextSteps, steps };
 }
 
 /** Creates an empty stream again after its replacement failed, unless its name is in use. Ends or interrupts `deletion`. */
 async function rollBackEmptyStream(
-  target: ServerTarget,
   original: EmptyOriginal,
   { restoredAs: name, error }: StreamRestoreResult,
   { upload, removeLeftover }: FailedUpload,
@@ -87,7 +89,7 @@ async function rollBackEmptyStream(
     try {
       await deletion.step('putBack', async () => {
         if (upload !== undefined) await removeLeftover(upload);
-        await recreateEmptyStream(target, original, ctx);
+        await recreateEmptyStream(deletion.guard, original, ctx);
       });
       await deletion.end();
       ctx.emit({ kind: 'message', level: 'warning', text: `The empty stream ${name} was created again.` });
@@ -107,15 +109,11 @@ async function rollBackEmptyStream(
   return 'deleted';
 }
 
-type Target = SafetyBackupRequest & { server: KnownServer };
-/** The interval that {@link FinalStateDetector} expects. */
-const pollIntervalMs = 500;
-
 /**
  * Frees the name of a replaced stream for its rollback, after an upload that may have left something under that name.
  * The name was free just before the upload, and the server did not report it as taken. Ignores cancellation.
  *
- * - A name without data, or a stream that holds nothing but data of the archive, is deleted.
+ * - A closed upload, a name without data, or a stream that holds nothing but data of the archive, is deleted.
  * - A stream that starts with data of the archive and has received more is deleted after a safety backup.
  * - So is a stream with the archive's subjects and origins that clients have begun to use, unless the original was empty.
  * - Any other stream may belong to another client, and is kept.
@@ -124,16 +122,18 @@ const pollIntervalMs = 500;
  * @throws BackupError `streamExists` if the stream is kept, `timeout` if no server responds for the stream and the cluster does not report it as lost.
  */
 async function removeHalfCreatedStream(
-  target: Target,
+  guard: SwapGuard,
   upload: PlannedUpload,
   wasOriginalEmpty: boolean,
   cancelableContext: OperationContext,
 ): Promise<string | undefined> {
   const ctx = withoutCancellation(cancelableContext);
   const { name } = upload.config;
-  const found = await withDeleteLock(target, name, ctx, (api) => deleteIfUnavailable(api, target, upload, ctx));
+  const { target } = guard;
+  await deleteClosedUpload(guard, ctx);
+  const found = await withDeleteLock(target, name, ctx, (api) => deleteIfUnavailable(api, guard, upload, ctx));
   if (found === undefined) return undefined;
-  if (isDisposable(found.info, upload) && (await pauseAndDelete(target, found, ctx))) return undefined;
+  if (isDisposable(found.info, upload) && (await pauseAndDelete(guard, found, ctx))) return undefined;
   const { config, state } = await withApi(target, neverAborted, (api) => api.streamInfo(name));
   const isPartialCopy = state.messages > 0 && startsWithArchiveData(state, upload);
   if (!isPartialCopy && (wasOriginalEmpty || !hasInputsOf(upload, config))) {
@@ -147,11 +147,15 @@ async function removeHalfCreatedStream(
 }
 
 /** Deletes a stream that can receive messages. Returns false if it has changed, and then leaves it with its own subjects. */
-async function pauseAndDelete(target: Target, before: StreamFingerprint, ctx: OperationContext): Promise<boolean> {
+async function pauseAndDelete(
+  { target, assertOwner }: SwapGuard,
+  before: StreamFingerprint,
+  ctx: OperationContext,
+): Promise<boolean> {
   const pause = new IntakePause(before.info.config);
   let isDeleted = false;
   try {
-    isDeleted = await deleteStreamIfUnchanged(target, before, pause, ctx);
+    isDeleted = await deleteStreamIfUnchanged(target, before, pause, assertOwner, ctx);
     return isDeleted;
   } finally {
     if (!isDeleted && pause.state !== 'open')
@@ -162,7 +166,7 @@ async function pauseAndDelete(target: Target, before: StreamFingerprint, ctx: Op
 /** Deletes a stream that can neither receive messages nor lose any. Returns any other stream. */
 async function deleteIfUnavailable(
   api: JetStreamApi,
-  target: Target,
+  { target, assertOwner }: SwapGuard,
   upload: PlannedUpload,
   ctx: OperationContext,
 ): Promise<StreamFingerprint | undefined> {
@@ -170,6 +174,7 @@ async function deleteIfUnavailable(
   if (!api.clustered) await awaitEndOfRestore(api, upload);
   const found = await awaitStreamLeader(api, name, neverAborted);
   if (found.kind === 'deleted' || found.kind === 'keptOffline') return undefined;
+  await assertOwner(api);
   if (found.kind === 'available') return await readFingerprint(api, name);
   if ('info' in found && !isDisposable(found.info, upload)) throw unavailableStreamError(name);
   if (found.kind === 'peersOffline' || found.kind === 'noQuorum') {
@@ -186,7 +191,7 @@ async function deleteIfUnavailable(
 async function awaitEndOfRestore(api: JetStreamApi, { config, summary }: PlannedUpload): Promise<void> {
   const detector = new FinalStateDetector(summary);
   await poll(() => api.findStream(config.name), {
-    delayMs: pollIntervalMs,
+    delayMs: finalStatePollIntervalMs,
     // A message that is newer than the archive shows that the stream is live, and it may never stop changing.
     isDone: (info) =>
       info === undefined ||

@@ -1,15 +1,19 @@
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { BackupError, toBackupError } from '../../../errors';
 import { offlineDetectionTimeoutMs } from '../../../nats/cluster/replicaHealth';
+import type { StreamRestoreResult } from '../../../results/runResults';
+import { neverAborted } from '../../../util/async/abort';
 import { retry } from '../../../util/async/retry';
 import { withoutCancellation, type OperationContext } from '../../run/operationContext';
 import { undecryptableSafetyBackupError } from '../../safety/assertKeyAvailable';
 import { withDeleteLock } from '../../safety/deleteStreamIfUnchanged';
 import { unusableSafetyBackupError } from '../../safety/deletionErrors';
+import type { SwapGuard } from '../../safety/swapGuard';
 import { retryWhileUnavailable, type ServerTarget } from '../../server/withApi';
 import { planRestore } from '../plan/planRestore';
 import type { EmptyOriginal, PlannedStream, PlannedUpload, RestoreRequest } from '../plan/restorePlan';
-import { uploadStreams } from '../upload/uploadStreams';
+import { describeDifference } from '../upload/diffValues';
+import { uploadClosed } from './uploadClosed';
 
 /** Connection and upload options for a rollback. */
 type RollbackRequest = ServerTarget & Pick<RestoreRequest, 'parallel' | 'safetyFolder'>;
@@ -46,28 +50,27 @@ export interface FailedUpload {
  * Restores a deleted stream from its safety backup, after removing what a failed upload left. Ignores cancellation, so
  * that the user is not left without the stream, and waits for an unreachable server to return.
  *
- * @returns The next steps of the restore, such as setting a limit back.
+ * @returns The differences from the safety backup, and the next steps of the restore.
  */
 export async function rollBackStream(
-  request: RollbackRequest,
+  guard: SwapGuard,
   source: string,
-  stream: string,
   { upload, removeLeftover }: FailedUpload,
   cancelableContext: OperationContext,
 ): Promise<string[]> {
   const ctx = withoutCancellation(cancelableContext);
+  const { target: request, stream } = guard;
   const restoreRequest = buildRollbackRequest(request, source, stream);
-  const { safetyFolder } = request;
-  const uploadRequest = { ...restoreRequest, ...(safetyFolder !== undefined && { safetyFolder }) };
+  const uploadRequest = { ...restoreRequest, safetyFolder: request.safetyFolder };
   let unfinishedUpload = upload;
   const attempt = async () => {
     if (unfinishedUpload !== undefined) await removeLeftover(unfinishedUpload);
     unfinishedUpload = undefined;
     const plan = await planRestore(restoreRequest, ctx);
-    const [result] = (await uploadStreams(uploadRequest, { ...plan, server: request.server ?? plan.server }, ctx))
-      .streams;
-    if (result?.outcome === 'restored') return result.nextSteps ?? [];
-    if (result?.leftBehind !== 'nothing') unfinishedUpload = plan.streams[0]?.upload;
+    const [planned] = plan.streams;
+    const result = planned && (await uploadClosed({ request: uploadRequest, plan, planned, guard }, ctx));
+    if (result?.outcome === 'restored') return listRollbackProblems(result);
+    if (result?.leftBehind !== 'nothing') unfinishedUpload = planned?.upload;
     const { code = 'internal', message = `Stream ${stream} was not restored.` } = result?.error ?? {};
     throw new BackupError(code, message, result?.error);
   };
@@ -80,20 +83,40 @@ export async function rollBackStream(
   });
 }
 
+function listRollbackProblems({
+  restoredAs: stream,
+  differences,
+  notComparedBecause,
+  nextSteps = [],
+}: StreamRestoreResult): string[] {
+  return [
+    ...differences.map((each) => `The rollback differs from the safety backup. ${describeDifference(stream, each)}.`),
+    ...(notComparedBecause === undefined
+      ? []
+      : [`The rollback of stream ${stream} was not checked. ${notComparedBecause}`]),
+    ...nextSteps,
+  ];
+}
+
 /** Creates a deleted empty stream again, with its durable consumers. Like {@link rollBackStream}, ignores cancellation. */
 export async function recreateEmptyStream(
-  target: ServerTarget,
+  guard: SwapGuard,
   { fingerprint, consumers }: EmptyOriginal,
   ctx: OperationContext,
 ): Promise<void> {
-  const { config } = fingerprint.info;
-  await retryWhileUnavailable(target, `Stream ${config.name} will be rolled back`, ctx.emit, () =>
+  const { config, state } = fingerprint.info;
+  const { target } = guard;
+  const withRetries = <T>(work: () => Promise<T>) =>
+    retryWhileUnavailable(target, `Stream ${config.name} will be rolled back`, ctx.emit, work);
+  const closed = await withRetries(() => guard.close(config, state.lastSeq, false, neverAborted));
+  await withRetries(() =>
     // Creating a stream during a restore endangers a standalone server as much as deleting one.
     withDeleteLock(target, config.name, withoutCancellation(ctx), async (api) => {
-      await api.createStream(withoutServerMetadata(config));
+      await api.createStream(withoutServerMetadata(closed ?? config));
       for (const consumer of consumers) await api.createConsumer(config.name, withoutServerMetadata(consumer));
     }),
   );
+  if (closed !== undefined) await guard.open(config, closed);
 }
 
 /** Returns a request that restores a stream from its safety backup without overrides. */

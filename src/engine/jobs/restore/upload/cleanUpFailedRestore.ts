@@ -33,7 +33,9 @@ export async function cleanUpFailedRestore(
     if (found === undefined) return leftover === 'all' ? 'unknown' : 'nothing';
     if (found !== 'name' && isLoadedFromExistingFiles(found, upload, failure)) return found;
     const isFromThisRestore = leftover === 'part' && (found === 'name' || holdsOnlyArchiveData(found.state, upload));
-    if (!isFromThisRestore) return 'unknown';
+    const isOpened =
+      found !== 'name' && upload.openConfig && String(found.config.subjects) !== String(upload.config.subjects);
+    if (!isFromThisRestore || isOpened) return 'unknown';
     if (!confirmed) return found === 'name' ? 'name' : 'partial';
     await deleteIfExists(api, stream);
     return 'nothing';

@@ -5,6 +5,7 @@ import {
 } from '../../../config/fields/consumerSettings';
 import { isSourcingConsumer, isUsersDurableConsumer } from '../../../config/names/serverOwned';
 import type {
+  ArchiveSummary,
   ConsumerConfig,
   ConsumerInfo,
   ConsumerPosition,
@@ -90,6 +91,29 @@ export function compareConsumers(
     ),
     unsettled: unsettled.length,
   };
+}
+
+/** Returns a difference, by name, for each durable consumer that is delivering messages from before its saved position. */
+export function findRestartedConsumers(
+  summary: Pick<ArchiveSummary, 'consumers' | 'messages' | 'lastSeq'>,
+  consumers: readonly ConsumerInfo[],
+  firstSeq: bigint,
+): [string, Difference][] {
+  const positions = new Map(consumers.map(({ name, position }) => [name, position]));
+  return summary.consumers.flatMap(({ name, config, position: saved }): [string, Difference][] => {
+    const { consumer: count = 0n, stream: seq = 0n } = positions.get(name)?.delivered ?? {};
+    // The stream has no message that the consumer had finished.
+    const hasNoHistory = (saved.ackPending > 0 ? saved.ackFloor : saved.delivered).stream < firstSeq;
+    if (count === 0n || hasNoHistory || !isUsersDurableConsumer(config)) return [];
+    const owedCount = seq - saved.delivered.stream + BigInt(saved.ackPending);
+    const historyCount = BigInt(summary.messages) - (summary.lastSeq - seq);
+    const maxFirstDeliveries = saved.delivered.consumer + owedCount;
+    // Redeliveries raise the count too, but only if a message was owed, and hardly by the stream's whole history.
+    const hasReplayed = count > maxFirstDeliveries && (owedCount === 0n || count === historyCount);
+    if (seq >= saved.delivered.stream && !hasReplayed) return [];
+    const expected = `after sequence ${saved.delivered.stream}`;
+    return [[name, { what: `consumer ${name}: start`, expected, actual: 'the beginning of the stream' }]];
+  });
 }
 
 /** Returns the durable consumers to which the restore has given another start or storage. */

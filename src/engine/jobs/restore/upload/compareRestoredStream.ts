@@ -6,6 +6,7 @@ import { toStreamState } from '../../../nats/api/replies';
 import type { Difference, Explained, StreamFigures } from '../../../results/runResults';
 import { poll } from '../../../util/async/retry';
 import { countOf, groupDigits } from '../../../util/text/format';
+import { findConsumersAhead } from '../../server/consumersAhead';
 import { hasNoConsumers } from '../../server/hasNoConsumers';
 import { statisticsOfState } from '../../sets/verify/archiveStatistics';
 import { countRemovedMessages, hasLostLastSequence } from '../../source/announcedState';
@@ -13,7 +14,7 @@ import type { RelaxedLimit } from '../checks/findRelaxedLimits';
 import { predictLimitRemovals } from '../checks/limitRemovals';
 import type { ChangedConsumer } from '../plan/effects/consumerRecreation';
 import type { PlannedUpload } from '../plan/restorePlan';
-import { compareConsumers, findChangedConsumers } from './compareConsumers';
+import { compareConsumers, findChangedConsumers, findRestartedConsumers } from './compareConsumers';
 import { createRestoredInfoReader } from './createRestoredInfoReader';
 import { diffValues } from './diffValues';
 import { explainMessageDifference, findRollup, type RestoredStream } from './messageCauses';
@@ -35,7 +36,7 @@ export interface RestoreSuccessReply {
   limits?: readonly RelaxedLimit[];
 }
 
-interface RestoreComparison {
+export interface RestoreComparison {
   actual: StreamFigures;
   differences: Difference[];
   explained: Explained[];
@@ -62,11 +63,12 @@ export async function compareRestoredStream(
   let deadline = Infinity;
   let startedAt = 0;
   const readInfo = createRestoredInfoReader(api, upload.config.name, reply.state);
+  const restarts = new Map<string, Difference>();
   const read = () => {
     // Listing consumers waits 4 seconds for a consumer that has no leader yet, so compare the deadline with the start
     // of the read, not its end.
     startedAt = performance.now();
-    return readAndCompareOnce(api, readInfo, expected, upload, reply);
+    return readAndCompareOnce(api, readInfo, expected, upload, reply, restarts);
   };
   const isDone = ({ unsettled }: { unsettled: number }) => {
     if (unsettled === 0 || !api.clustered) return true;
@@ -80,13 +82,18 @@ export async function compareRestoredStream(
   return comparison;
 }
 
-/** Reads and compares the stream once. `unsettled` counts the differences that a cluster may still resolve. */
+/**
+ * Reads and compares the stream once. `unsettled` counts the differences that a cluster may still resolve.
+ *
+ * @param restarts The restarted consumers of all readings, by name. A consumer that has caught up can look as if it had continued.
+ */
 async function readAndCompareOnce(
   api: JetStreamApi,
   readInfo: () => Promise<StreamInfo>,
   expected: StreamFigures,
   upload: PlannedUpload,
   reply: RestoreSuccessReply,
+  restarts: Map<string, Difference>,
 ): Promise<{ comparison: RestoreComparison; unsettled: number }> {
   const { summary, config: sent } = upload;
   // Read the stream before its consumers, so that the consumer positions account for every message that has been
@@ -137,7 +144,12 @@ async function readAndCompareOnce(
     ageMs,
     Date.now() + reply.clockAhead,
   );
-  comparison.differences.push(...differences);
+  for (const [name, difference] of findRestartedConsumers(summary, listed, state.firstSeq))
+    if (!restarts.has(name)) restarts.set(name, difference);
+  const ahead = (await findConsumersAhead(api, info, listed)).flatMap(({ name, deliveredSeq, lastSeq }) =>
+    diffValues(`consumer ${name}: position`, `at most ${lastSeq}`, deliveredSeq),
+  );
+  comparison.differences.push(...differences, ...restarts.values(), ...ahead);
   comparison.explained.push(...explained);
   return { comparison: { ...comparison, earlyConsumers }, unsettled };
 }

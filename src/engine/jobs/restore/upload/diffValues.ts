@@ -4,3 +4,7 @@ import type { Difference } from '../../../results/runResults';
 export function diffValues(what: string, expected: string | number, actual: string | number): Difference[] {
   return expected === actual ? [] : [{ what, expected: String(expected), actual: String(actual) }];
 }
+
+export function describeDifference(stream: string, { what, actual, expected }: Difference): string {
+  return `${stream}: ${what} is ${actual} instead of ${expected}`;
+}

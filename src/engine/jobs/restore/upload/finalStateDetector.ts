@@ -7,6 +7,8 @@ import type { ArchiveSummary, StreamState } from '../../../model';
  */
 const pollsUntilServerAborts = 16;
 
+export const finalStatePollIntervalMs = 500;
+
 /** Number of bytes that a slow server unpacks and recovers between two polls. */
 const bytesRecoveredPerPoll = 10 * 1024 * 1024;
 

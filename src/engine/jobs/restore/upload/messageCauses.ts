@@ -1,4 +1,6 @@
 import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
+import { hasPlaceholderSubject, isWrittenByServer } from '../../../config/names/pausedSubject';
+import { effectiveSubjects } from '../../../config/names/subjects';
 import { isBackupError } from '../../../errors';
 import type { ArchiveSummary, ConsumerInfo, StreamInfo, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
@@ -37,6 +39,9 @@ export function explainMessageDifference(
   const newMessageCount = Number(state.lastSeq - BigInt(expected.lastSeq));
   const removedCount = expected.messages + Math.max(0, newMessageCount) - state.messages;
   if (newMessageCount === 0 && removedCount === 0) return { same: true };
+  // No publisher can reach a closed stream.
+  if (newMessageCount > 0 && hasPlaceholderSubject(stream.sent) && !isWrittenByServer(stream.sent))
+    return { same: false };
   const knownCause =
     removedCount > 0
       ? explainFewerMessages(listRemovalCauses(stream, state, newMessageCount), removedCount)
@@ -109,12 +114,25 @@ function listRemovalCauses(stream: RestoredStream, state: StreamState, newMessag
       cause: 'per-message TTLs have expired',
     },
     { maxRemoved: sent.mirror === undefined ? 0 : newCount, cause: 'the mirror skips sequences that its origin lacks' },
-    { maxRemoved: sent.retention === 'interest' ? newCount : 0, cause: 'no consumer needs the new messages' },
+    { maxRemoved: mayDiscardNewMessages(stream) ? newCount : 0, cause: 'no consumer needs the new messages' },
     {
       maxRemoved: isStored(rollups?.all, state) ? Infinity : 0,
       cause: 'a new message rolled up older ones',
     },
   ];
+}
+
+/** Returns whether an interest stream accepts a subject that no durable consumer of its archive is known to need. */
+function mayDiscardNewMessages({ sent, summary }: RestoredStream): boolean {
+  if (sent.retention !== 'interest') return false;
+  const filters = summary.consumers.flatMap(({ config }) =>
+    config.durable_name === undefined ? [] : [filterSubjectsOf(config)],
+  );
+  if (filters.some((each) => each.length === 0 || each.includes('>'))) return false;
+  const hasOtherSubjects = Boolean(sent.mirror ?? sent.sources ?? sent['subject_transform']);
+  return (
+    hasOtherSubjects || !effectiveSubjects(sent).every((subject) => filters.some((each) => each.includes(subject)))
+  );
 }
 
 /** Returns the maximum number of additional messages that a limit removes because new messages have arrived. */

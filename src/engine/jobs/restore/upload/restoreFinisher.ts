@@ -3,6 +3,7 @@ import type { StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { stepsFieldOf, type Advice } from '../../../nextStep';
 import type { Compared, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
+import { neverAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
 import { countOf } from '../../../util/text/format';
 import type { OperationContext } from '../../run/operationContext';
@@ -11,9 +12,10 @@ import { statisticsOfState } from '../../sets/verify/archiveStatistics';
 import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
 import { predictLimitRemovals } from '../checks/limitRemovals';
 import { withChangedConsumers } from '../plan/effects/consumerRecreation';
-import type { PlannedStream, PlannedUpload } from '../plan/restorePlan';
-import { compareRestoredStream, type RestoreSuccessReply } from './compareRestoredStream';
+import { createFailedResult, type PlannedStream, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
+import { compareRestoredStream, type RestoreComparison, type RestoreSuccessReply } from './compareRestoredStream';
 import { recreateConsumers } from './recreateConsumers';
+import { replicateStream } from './replicateStream';
 import type { TemporaryLimits } from './temporaryLimits';
 
 /** Maximum attempts to create a consumer if it starts at an earlier sequence than expected. */
@@ -30,11 +32,13 @@ export class RestoreFinisher {
     private readonly ctx: OperationContext,
     private readonly querySignal: AbortSignal,
     private readonly cleanupSignal: AbortSignal,
+    private readonly assertOwner: RestoreRequest['assertOwner'],
   ) {}
 
   /**
    * Recreates missing consumers, sets limits back and compares the restored stream with its backup. The server has already confirmed the
-   * restore, so an error during these steps is reported as `notCompared` instead of a failure.
+   * restore, so an error during these steps is reported as `notCompared` instead of a failure. A closed stream is never left
+   * unchecked, so its steps ignore cancellation, and an error fails its restore.
    */
   async finish(
     planned: PlannedStream,
@@ -52,11 +56,12 @@ export class RestoreFinisher {
       leftBehind: 'nothing' as const,
       ...(temporary.limits.length > 0 && { warnings: temporary.limits.map(describeRelaxedLimit) }),
     };
+    const isClosed = upload.openConfig !== undefined;
     const withRetries = <T>(description: string, sendRequest: () => Promise<T>) =>
       retryRequest(
         this.api.connection,
         description,
-        this.ctx.signal.aborted ? this.querySignal : this.ctx.signal,
+        isClosed ? neverAborted : this.ctx.signal.aborted ? this.querySignal : this.ctx.signal,
         sendRequest,
       );
     const recreating = withRetries(`Creating the consumers of stream ${name}`, () =>
@@ -64,7 +69,7 @@ export class RestoreFinisher {
     );
     // The consumers may need a relaxed `max_consumers`, and the limits are set back even if creating them fails.
     const notes = await recreating.catch(() => []);
-    const unreset = withAdvice(await temporary.reset(this.api, this.cleanupSignal), notes);
+    const unreset = withAdvice(await temporary.reset(this.api, isClosed ? neverAborted : this.cleanupSignal), notes);
     try {
       await recreating;
       // The other notes are logged with the next steps of the result.
@@ -73,14 +78,18 @@ export class RestoreFinisher {
       const expired = await withRetries(`Reading stream ${name}`, () =>
         awaitExpiry(this.api, upload, Date.now() + reply.clockAhead),
       );
-      const found = await withRetries(`Comparing stream ${name}`, () =>
-        this.compareAndFixConsumers(planned, upload, reply),
+      const found = await this.compareAndReplicate(upload, () =>
+        withRetries(`Comparing stream ${name}`, () => this.compareAndFixConsumers(planned, upload, reply)),
       );
+      const nextSteps = [...(unreset.nextSteps ?? []), ...found.nextSteps];
       const { actual, explained, lost, notComparedBecause } = found;
       const differences = [...unreset.differences, ...found.differences];
       const compared: Compared = differences.length === 0 ? 'equal' : 'differs';
       const result = {
-        ...withChangedConsumers({ ...baseFields, ...unreset }, found.changedConsumers),
+        ...withChangedConsumers(
+          { ...baseFields, ...unreset, ...(nextSteps.length > 0 && { nextSteps }) },
+          found.changedConsumers,
+        ),
         ...(expired && { expired }),
         actual,
         compared,
@@ -96,6 +105,11 @@ export class RestoreFinisher {
       this.ctx.emit({ kind: 'message', level: 'error', text: error.message });
       return { ...result, outcome: 'failed', leftBehind: 'partial', error };
     } catch (thrown) {
+      if (isClosed) {
+        const text = `The upload of stream ${name} could not be checked. ${toBackupError(thrown).message}`;
+        this.ctx.emit({ kind: 'message', level: 'error', text });
+        return { ...createFailedResult(planned, thrown), leftBehind: 'unknown' };
+      }
       // A cluster creates the consumers after its reply, and can lose their positions if a server fails in between.
       const mayLosePositions = this.api.clustered && expected.consumers > 0;
       const advice = mayLosePositions ? ' Check the positions of its consumers, which a failing server can reset.' : '';
@@ -104,6 +118,22 @@ export class RestoreFinisher {
       const actual = statisticsOfState(reply.state);
       return { ...baseFields, ...unreset, actual, compared: 'notCompared', notComparedBecause, explained: [] };
     }
+  }
+
+  /** Compares a stream. If it was uploaded with one replica, adds the others and compares again, because leaders can change. */
+  private async compareAndReplicate(
+    upload: PlannedUpload,
+    compare: () => Promise<RestoreComparison>,
+  ): Promise<RestoreComparison & { nextSteps: string[] }> {
+    const first = await compare();
+    const { name, num_replicas: replicas = 1 } = upload.openConfig ?? upload.config;
+    if (replicas === (upload.config.num_replicas ?? 1)) return { ...first, nextSteps: [] };
+    const text = `Replicating stream ${name} to ${replicas} servers`;
+    this.ctx.emit({ kind: 'message', level: 'info', text, brief: text });
+    await this.assertOwner?.(this.api);
+    const { differences, nextSteps } = await replicateStream(this.api, upload, replicas);
+    const found = first.differences.length > 0 ? first : await compare();
+    return { ...found, differences: [...found.differences, ...differences], nextSteps };
   }
 
   /**

@@ -15,6 +15,7 @@ import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { onAbort, throwIfAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
 import { countOf, formatBytes, withFinalPeriod } from '../../../util/text/format';
+import { TakenOverError } from '../../journal/takeover';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import type { RunMeter } from '../../run/runMeter';
 import { stopCreatorAdvice } from '../../server/emptyStreams';
@@ -31,6 +32,7 @@ import {
 import type { UploadVariant } from '../checks/listUploadVariants';
 import { buildAddedConsumers } from '../plan/addOmittedConsumers';
 import {
+  createFailedResult,
   createNotRestoredResult,
   type PlannedStream,
   type PlannedUpload,
@@ -70,7 +72,7 @@ export class StreamRestorer {
   ) {
     this.querySignal = createDelayedSignal(ctx.signal, queryGraceMs);
     this.cleanupSignal = createDelayedSignal(ctx.signal, cleanupGraceMs);
-    this.finisher = new RestoreFinisher(api, ctx, this.querySignal, this.cleanupSignal);
+    this.finisher = new RestoreFinisher(api, ctx, this.querySignal, this.cleanupSignal, request.assertOwner);
   }
 
   /**
@@ -90,6 +92,12 @@ export class StreamRestorer {
     const temporary = new TemporaryLimits(config, limits);
     await temporary.record(this.request, this.ctx.emit);
     const uploadResult = withSourceAddress(await this.uploadOncePlaced(planned, upload, limits, lock), upload);
+    // After a takeover, a stream of this name is not from this upload, and must be neither changed nor deleted.
+    const ownership = await this.request.assertOwner?.(this.api).catch((error: unknown) => error);
+    if (ownership instanceof TakenOverError) {
+      await temporary.abandon({ keepsRecord: false });
+      return createFailedResult(planned, ownership);
+    }
     if (uploadResult.error === undefined) {
       await lock.release();
       this.reportUpload(name, uploadResult);
@@ -122,7 +130,9 @@ export class StreamRestorer {
       abortSignal,
     );
     // A replace removes the leftover in its rollback, or else keeps its own record.
-    await temporary.abandon({ keepsRecord: leftBehind !== 'nothing' && this.request.followsDeletion !== true });
+    await temporary.abandon({
+      keepsRecord: leftBehind !== 'nothing' && !this.request.followsDeletion && !upload.openConfig,
+    });
     const variants = this.selectFallbacks(planned, uploadResult);
     if (leftBehind === 'nothing' && variants.length > 0) {
       const text = `${withFinalPeriod(uploadResult.error.serverText ?? '')} Retrying with a temporary max_bytes.`;

@@ -1,4 +1,5 @@
 import { describePlannedValues } from '../../../config/fields/temporaryValue';
+import { hasPlaceholderSubject } from '../../../config/names/pausedSubject';
 import { messageOf, toBackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import { isOutOfSpace } from '../../../nats/api/apiRequest';
@@ -55,7 +56,11 @@ export class TemporaryLimits {
     const { config, limits } = this;
     if (limits.length === 0) return { differences: [] };
     try {
-      await retryRequest(api.connection, `Updating stream ${config.name}`, signal, () => api.updateStream(config));
+      await retryRequest(api.connection, `Updating stream ${config.name}`, signal, async () => {
+        // A client may have opened a closed upload. Closing it again would make it look as if it had accepted no message.
+        const { subjects } = hasPlaceholderSubject(config) ? (await api.streamInfo(config.name)).config : config;
+        await api.updateStream({ ...config, ...(subjects && { subjects }) });
+      });
       await this.operation?.end();
       return { differences: [] };
     } catch (thrown) {

@@ -18,6 +18,7 @@ import { assertSameServer } from '../../server/knownServer';
 import { ServerLock } from '../../server/serverLock';
 import { ServerWatch } from '../../server/serverWatch';
 import {
+  createFailedResult,
   createNotRestoredResult,
   type PlannedStream,
   type RestorePlan,
@@ -150,7 +151,7 @@ async function restoreIfReachable(
   } catch (thrown) {
     const error = toPlainError(thrown);
     if (error.code !== 'cancelled') emit({ kind: 'message', level: 'error', text: error.message });
-    return { ...createNotRestoredResult(planned), outcome: error.code === 'cancelled' ? 'cancelled' : 'failed', error };
+    return createFailedResult(planned, thrown);
   }
 }
 
@@ -174,10 +175,8 @@ async function applyUpdates(
     );
     return planned.map((each) => buildUpdateResult(each, applyResult));
   } catch (thrown) {
-    const error = toPlainError(thrown);
-    ctx.emit({ kind: 'message', level: 'error', text: error.message });
-    const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
-    return planned.map((each) => ({ ...createNotRestoredResult(each), outcome, error }));
+    ctx.emit({ kind: 'message', level: 'error', text: toPlainError(thrown).message });
+    return planned.map((each) => createFailedResult(each, thrown));
   }
 }
 

@@ -54,6 +54,8 @@ export interface BackupStatus {
   failedRuns: OpenFailure[];
   /** Present if the location's disk has no free block or inode, so that a failed run may have left no record. */
   isDiskFull?: true;
+  /** The streams that an abandoned operation may have left missing or closed to publishers. Absent if there are none. */
+  closedStreams?: string[];
   /** Unreadable sets that may hold a stream's newest backup. */
   unreadableSets: UnreadableSet[];
   /** The sets that must be thawed before the latest backups can be restored. Absent if there are none. */

@@ -1,8 +1,11 @@
 import { isOnFullDisk } from '../../../disk/freeSpace';
 import { toPlainError, type PlainError } from '../../../errors';
-import { stepsFieldOf } from '../../../nextStep';
+import { stepsFieldOf, type NextStep } from '../../../nextStep';
 import { traitsOf } from '../../../storage/address';
+import { isStreamSelected } from '../../../util/streamSelection';
+import { findOperations } from '../../journal/findOperations';
 import { findOperationWarnings } from '../../journal/operationWarnings';
+import { mayHaveLeftStreamClosed } from '../../journal/resolutionsOf';
 import { reportError, type RunReport } from '../../run/assessment';
 import type { BackupStatus } from './backupStatus';
 import { addMetricsFailure, writeStatusMetrics } from './metrics';
@@ -39,7 +42,17 @@ async function addDiskState(status: BackupStatus): Promise<BackupStatus> {
 
 async function reportWithOperations(status: BackupStatus, request: StatusRequest): Promise<StatusOutcome> {
   const warnings = [...(await findOperationWarnings(request.location, request.context)).values()].flat();
-  const result = { ...status, notes: [...status.notes, ...warnings.map(({ text }) => text)] };
+  const { location, context } = request;
+  const abandoned = (await findOperations(location)).operations.filter(
+    (each) => each.context === context && isStreamSelected(each.stream, request) && mayHaveLeftStreamClosed(each),
+  );
+  const closedStreams = [...new Set(abandoned.map(({ stream }) => stream))];
+  const dismissals = closedStreams.map((stream): NextStep => {
+    const goal = `dismiss the record, if you have already recovered ${stream} in another way`;
+    return { kind: 'resolve', stream, resolution: 'dismiss', location, goal };
+  });
+  const notes = [...status.notes, ...warnings.map(({ text }) => text)];
+  const result = { ...status, notes, ...(closedStreams.length > 0 && { closedStreams }) };
   const report = reportStatus(result, request);
-  return { ...report, ...stepsFieldOf([...warnings, report]), result };
+  return { ...report, ...stepsFieldOf([...warnings, { steps: dismissals }, report]), result };
 }

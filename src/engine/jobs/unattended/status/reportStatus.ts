@@ -57,6 +57,7 @@ export function reportStatus(status: BackupStatus, selection: StreamSelection = 
     ['incomplete', describeCount(archivedCount, 'backup set', 'with an archived manifest')],
     ['incomplete', describeCount(oversizedCount, 'backup set', 'with a manifest that exceeds a limit')],
     ['incomplete', describeCount(failedRuns.length, 'backup job', 'failed')],
+    ['incomplete', describeCount(status.closedStreams?.length ?? 0, 'stream', 'with an unfinished operation')],
     ['incomplete', status.isDiskFull && 'full disk'],
   ];
   const findings = candidates.filter(([, text]) => text !== undefined);

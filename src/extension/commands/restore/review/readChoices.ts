@@ -79,6 +79,7 @@ export function readChoices(rows: readonly ReviewRow[], existing: ExistingStream
       inactive: row.typed.outputs === undefined ? defaultInactive : row.typed.outputs === 'inactive',
       // A promoted mirror already has the subjects of the bucket whose name it gets.
       renameBuckets: !isFixed,
+      ...(action === row.repair?.action && { isRepair: true }),
       ...(filter && { filter }),
       ...(nextSequence && { nextSequence }),
     };

@@ -1,0 +1,174 @@
+import { fenceNameOf, isFenceName } from '../../../config/names/fenceName';
+import { hasPlaceholderSubject, isClosedUpload } from '../../../config/names/pausedSubject';
+import { BackupError, isBackupError, isCancelled, messageOf } from '../../../errors';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { orDenial } from '../../../nats/api/orDenial';
+import { neverAborted } from '../../../util/async/abort';
+import { isStreamSelected, type StreamSelection } from '../../../util/streamSelection';
+import { findOperations } from '../../journal/findOperations';
+import { deleteClosedUpload } from '../../restore/replace/deleteClosedUpload';
+import type { OperationContext } from '../../run/operationContext';
+import type { SafetyBackupRequest } from '../../safety/createSafetyBackup';
+import { Fence } from '../../safety/fence';
+import { describeFence, guardsUpload, isRaised, parseFence, type FoundFence } from '../../safety/fenceState';
+import { hasVerifiedState, restoreOriginalSubjects } from '../../safety/intakePause';
+import { unavailableStreamError } from '../../server/findAssignedStream';
+import { describeKnownServer, identifyServer } from '../../server/knownServer';
+import { awaitStreamLeader, isUnreachable } from '../../server/streamAvailability';
+import { withApi, type ServerTarget } from '../../server/withApi';
+import { belongsTo } from './abandonedOperation';
+
+interface ReopenRequest extends StreamSelection, Pick<SafetyBackupRequest, 'settings' | 'safetyFolder'> {
+  /** Returns whether to run a plan. */
+  approve(lines: string[], streams: string[]): Promise<boolean>;
+}
+
+/** What became of a stream that an operation without a record here has closed. `planned` means that the plan did not run. */
+export interface ReopenedStream {
+  stream: string;
+  outcome: 'reopened' | 'planned' | 'closed';
+  text: string;
+}
+
+interface Reopening {
+  fence: FoundFence;
+  /** `open` gives the stream its subjects, and `discard` deletes an upload that has nothing but a backup's messages. */
+  action: 'open' | 'discard' | 'removeFence';
+}
+
+/**
+ * Ends the abandoned operations that have a fence on the server, but no record in this location. Opens only an undeleted
+ * original or a verified upload, and changes nothing for a stream whose messages may be only in its safety backup.
+ *
+ * @throws BackupError if the server cannot be read; `cancelled`; the error of `approve`.
+ */
+export async function reopenStreams(request: ReopenRequest, ctx: OperationContext): Promise<ReopenedStream[]> {
+  const results: ReopenedStream[] = [];
+  const plans: Reopening[] = [];
+  const server = await withApi(request, ctx.signal, async (api) => {
+    for (const fence of await findUnrecordedFences(api, request, results)) {
+      const { stream } = fence.state;
+      try {
+        await Fence.awaitAbandoned(api, fence, ctx);
+        const action = await chooseAction(api, fence, ctx.signal);
+        if (action === undefined) results.push({ stream, outcome: 'closed', text: describeMissingBackup(fence) });
+        else plans.push({ fence, action });
+      } catch (error) {
+        if (isCancelled(error)) throw error;
+        results.push({ stream, outcome: 'closed', text: messageOf(error) });
+      }
+    }
+    return identifyServer(api, []);
+  });
+  if (plans.length === 0) return results;
+  const heading = `Plan for ${request.settings.context} (${describeKnownServer({ ...server, isUnlisted: true })}):`;
+  const lines = [
+    heading,
+    ...plans.flatMap((plan) => [`  ${describeAction(plan)}`, `    ${describeFence(plan.fence)}`]),
+  ];
+  const isApproved = await request.approve(
+    lines,
+    plans.map(({ fence }) => fence.state.stream),
+  );
+  for (const plan of plans) {
+    const { fence } = plan;
+    const planned = { outcome: 'planned' as const, text: describeFence(fence) };
+    results.push({ stream: fence.state.stream, ...(isApproved ? await reopen(request, plan, ctx) : planned) });
+  }
+  return results;
+}
+
+/** @param results Receives each fence that cannot be read, under its own name. */
+async function findUnrecordedFences(
+  api: JetStreamApi,
+  request: ReopenRequest,
+  results: ReopenedStream[],
+): Promise<FoundFence[]> {
+  const names = await orDenial(api.streamNames());
+  if (isBackupError(names) || !names.some(isFenceName)) return [];
+  const { operations } = await findOperations(request.safetyFolder);
+  const own = operations.filter(({ context }) => context === request.settings.context);
+  const fences: FoundFence[] = [];
+  for (const name of names.filter(isFenceName)) {
+    try {
+      const found = await awaitStreamLeader(api, name, neverAborted);
+      if (found.kind === 'available') fences.push(parseFence(found.info.config));
+      else if (found.kind !== 'deleted' && !own.some(({ stream }) => fenceNameOf(stream) === name))
+        throw unavailableStreamError(name);
+    } catch (error) {
+      const text = `An operation did not finish, and its safety backup may have newer messages than any other backup. ${messageOf(error)}`;
+      results.push({ stream: name, outcome: 'closed', text });
+    }
+  }
+  return fences.filter(
+    (fence) => isStreamSelected(fence.state.stream, request) && !own.some((each) => belongsTo(fence, each)),
+  );
+}
+
+async function chooseAction(
+  api: JetStreamApi,
+  fence: FoundFence,
+  signal: AbortSignal,
+): Promise<Reopening['action'] | undefined> {
+  const { stream, phase, closed, safetyBackup } = fence.state;
+  const found = await awaitStreamLeader(api, stream, signal);
+  if (isUnreachable(found) && (phase !== 'uploading' || !guardsUpload(fence))) throw unavailableStreamError(stream);
+  if (found.kind === 'available') {
+    const { info } = found;
+    if (closed && info.config.subjects?.includes(closed.pausedSubject) && hasVerifiedState(info, closed)) return 'open';
+    if (!hasPlaceholderSubject(info.config) && (!isRaised(fence) || safetyBackup === undefined)) return 'removeFence';
+    if (!isClosedUpload(info)) return undefined;
+  }
+  return safetyBackup === undefined ? 'discard' : undefined;
+}
+
+/** The unchanged heartbeat of the fence identifies the server, and shows that no other process has acted since the plan. */
+async function reopen(
+  target: ServerTarget,
+  plan: Reopening,
+  ctx: OperationContext,
+): Promise<Omit<ReopenedStream, 'stream'>> {
+  const { stream, closed, phase } = plan.fence.state;
+  let fence: Fence | undefined;
+  try {
+    const taken = (fence = await Fence.takeOver(target, plan.fence, ctx));
+    if (plan.action === 'discard')
+      await deleteClosedUpload({ target, stream, fence, assertOwner: (api) => taken.assertOwned(api) }, ctx);
+    if (plan.action === 'open' && closed !== undefined) {
+      await withApi(target, ctx.signal, async (api) => {
+        if ((await chooseAction(api, plan.fence, ctx.signal)) !== 'open')
+          throw new BackupError('changedMeanwhile', describeMissingBackup(plan.fence));
+        await taken.lower(api);
+        await restoreOriginalSubjects(api, closed.config, closed.pausedSubject);
+      });
+    }
+    const warning = await fence.remove();
+    if (warning !== undefined) return { outcome: 'closed', text: warning };
+    const contents = phase === 'verified' ? 'had restored and verified it' : 'had not deleted it';
+    const texts = {
+      open: `Stream ${stream} accepts messages again. The interrupted operation ${contents}.`,
+      discard: `The interrupted restore of stream ${stream} was discarded.`,
+      removeFence: `The interrupted operation on stream ${stream} was ended. The stream is unchanged.`,
+    };
+    return { outcome: 'reopened', text: texts[plan.action] };
+  } catch (error) {
+    await fence?.abandon();
+    return { outcome: 'closed', text: `Stream ${stream} could not be reopened. ${messageOf(error)}` };
+  }
+}
+
+function describeAction({ fence: { state }, action }: Reopening): string {
+  if (action === 'open') return `give ${state.stream} its own subjects again`;
+  return action === 'discard'
+    ? `discard the interrupted restore of ${state.stream}`
+    : `end the operation on ${state.stream}, which is open`;
+}
+
+function describeMissingBackup(fence: FoundFence): string {
+  const { stream } = fence.state;
+  return (
+    `Stream ${stream} stays closed, because its messages may be only in a safety backup that this location lacks. ` +
+    `${describeFence(fence)} Resolve the operation with that backup's location. If the location is lost, delete the ` +
+    `streams ${stream} and ${fence.config.name} with the NATS CLI, and repair from the last backup.`
+  );
+}

@@ -1,0 +1,81 @@
+import { fenceNameOf } from '../../../config/names/fenceName';
+import { isClosedUpload } from '../../../config/names/pausedSubject';
+import type { StreamListing } from '../../../model';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { inParallel } from '../../../util/async/inParallel';
+import { describeFence, guardsUpload, isRaised, parseFence, type FoundFence } from '../../safety/fenceState';
+import { findClosingObstacle, findFenceObstacle, findSingleReplicaObstacle } from '../../safety/swapObstacles';
+import type { RestoreTarget } from './readTarget';
+import { subtractStreamUsage } from './replacement';
+import type { PlannedStream, PlannedUpload, RestoreRequest } from './restorePlan';
+
+/** Marks the missing streams that are restored closed, and warns about each stream for which a step of that is impossible. */
+export async function planClosedSwaps(
+  api: JetStreamApi,
+  streams: PlannedStream[],
+  listing: StreamListing,
+  { isRepair, followsDeletion, isTrial, liveBackup }: RestoreRequest,
+): Promise<PlannedStream[]> {
+  // These plans are steps of a swap that is already running.
+  if (isTrial === true || liveBackup !== undefined) return streams;
+  return await inParallel(streams, maxConcurrentApiRequests, async (planned) => {
+    const { name, action, upload } = planned;
+    if (upload === undefined || (action !== 'restore' && action !== 'replace' && action !== 'merge')) return planned;
+    const fence = findListedFence(listing, name);
+    const isMissing = action === 'restore';
+    const isAtRisk =
+      needsSingleReplica(upload) || (hasDurableConsumers(upload) && upload.config.retention === 'interest');
+    if (isMissing && !hasFence(listing, name) && !followsDeletion && !(isRepair && isAtRisk)) return planned;
+    const obstacle =
+      (await findClosingObstacle(api, upload.config)) ??
+      (fence ? undefined : await findFenceObstacle(api, upload.config, isMissing)) ??
+      (needsSingleReplica(upload) ? await findSingleReplicaObstacle(api) : undefined);
+    const warnings = [
+      ...(isMissing && !followsDeletion && fence && isRaised(fence) ? [describeFence(fence)] : []),
+      ...(fence === undefined && hasFence(listing, name) && !followsDeletion
+        ? [`An operation on stream ${name} did not finish, and its safety backup may have newer messages.`]
+        : []),
+      ...planned.warnings,
+      ...(obstacle === undefined ? [] : [`Stop the applications that use ${name} first, because ${obstacle}.`]),
+    ];
+    return { ...planned, warnings, ...(isMissing && { isClosed: true }), ...(isRepair && { isRepair }) };
+  });
+}
+
+/**
+ * Returns whether a stream is uploaded with one replica first. Its followers would get the consumers last, and a client that
+ * declares one before that makes it start again from the beginning (2.15) or stall (2.12 and 2.14).
+ */
+export function needsSingleReplica(upload: PlannedUpload): boolean {
+  return (upload.config.num_replicas ?? 1) > 1 && hasDurableConsumers(upload);
+}
+
+/** Returns the account without what a failed swap has uploaded under these names. The next upload deletes that first. */
+export function withoutClosedUploads(target: RestoreTarget, names: readonly string[]): RestoreTarget {
+  const { listing, account } = target;
+  const uploads = listing.streams.filter((info) => names.includes(info.config.name) && isClosedUpload(info));
+  const silent = listing.missing.filter((name) => names.includes(name) && guardsUpload(findListedFence(listing, name)));
+  return {
+    ...target,
+    account: subtractStreamUsage({ ...account, streams: account.streams - silent.length }, uploads),
+    listing: {
+      ...listing,
+      streams: listing.streams.filter((info) => !uploads.includes(info)),
+      missing: listing.missing.filter((name) => !silent.includes(name)),
+      offline: listing.offline.filter(({ config }) => !silent.includes(config.name)),
+    },
+  };
+}
+
+function hasDurableConsumers({ summary, source }: PlannedUpload): boolean {
+  return [...summary.consumers, ...source.missingConsumers].some(({ config }) => config.durable_name !== undefined);
+}
+
+function hasFence({ fences }: StreamListing, stream: string): boolean {
+  return fences?.has(fenceNameOf(stream)) === true;
+}
+
+function findListedFence({ fences }: StreamListing, stream: string): FoundFence | undefined {
+  const config = fences?.get(fenceNameOf(stream));
+  return config && parseFence(config);
+}

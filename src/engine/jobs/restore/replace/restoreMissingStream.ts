@@ -1,0 +1,80 @@
+import { BackupError } from '../../../errors';
+import { assertWritable } from '../../../nats/connection/readOnly';
+import { createSafetyMergeStep } from '../../../nextStep';
+import type { StreamRestoreResult } from '../../../results/runResults';
+import { neverAborted } from '../../../util/async/abort';
+import { isInsideFolder } from '../../../util/paths';
+import type { OperationContext } from '../../run/operationContext';
+import { recordStreamChanges } from '../../safety/createSafetyBackup';
+import { describeFence, type FoundFence } from '../../safety/fenceState';
+import { SwapGuard } from '../../safety/swapGuard';
+import { withApi } from '../../server/withApi';
+import { findAssignedStream } from '../../server/findAssignedStream';
+import { createFailedResult, type PlannedStream, type RestorePlan } from '../plan/restorePlan';
+import { deleteClosedUpload } from './deleteClosedUpload';
+import { buildReplacement, type ReplaceRequest } from './replaceStream';
+import { buildRestoreObservations } from './restoreObservations';
+import { uploadClosed } from './uploadClosed';
+
+/** Restores a missing stream with the second half of the closed swap. */
+export async function restoreMissingStream(
+  request: ReplaceRequest,
+  plan: RestorePlan,
+  planned: PlannedStream,
+  ctx: OperationContext,
+): Promise<StreamRestoreResult> {
+  assertWritable(request.settings);
+  const { name, upload, isRepair } = planned;
+  const { server } = plan;
+  // The guard accepts any server at the same address, as after a deletion.
+  await withApi({ ...request, server }, ctx.signal, () => Promise.resolve());
+  const guard = new SwapGuard({ ...request, server }, name, ctx);
+  const time = Date.now();
+  const observe = (uploaded: StreamRestoreResult) => buildRestoreObservations([planned], [uploaded], time);
+  /** The earlier operation whose safety backup has messages that this restore may lack. */
+  let stranded: FoundFence | undefined;
+  let result: StreamRestoreResult;
+  try {
+    if (isRepair) {
+      const replacement = buildReplacement({ plan, planned });
+      // A repair must also work from a read-only location.
+      await guard.beginRecord({ kind: 'replace', server, replacement, isRepair }).catch(() => undefined);
+      await guard.markDeleted();
+    }
+    await guard.acquireFence(upload?.config ?? { name }, 'missing');
+    if (request.followsDeletion === true) await deleteClosedUpload(guard, ctx);
+    else if (guard.isFenceInherited && guard.fence?.current?.state.safetyBackup) stranded = guard.fence.current;
+    if (stranded && isRepair) throw new BackupError('notSupported', `${describeFence(stranded)} Resolve it first.`);
+    result = await uploadClosed({ request, plan, planned, guard, observe }, ctx);
+  } catch (thrown) {
+    result = createFailedResult(planned, thrown);
+  }
+  if (result.actual === undefined) return await endFailedRestore(guard, result, ctx);
+  await recordStreamChanges(request, plan, observe(result));
+  const nextSteps = [...(result.nextSteps ?? []), ...(await guard.end())];
+  const savedIn = stranded?.state.safetyBackup?.path;
+  if (stranded && savedIn !== undefined && !isInsideFolder(savedIn, upload?.source.archivePath ?? '')) {
+    nextSteps.push(`${describeFence(stranded)} That backup may have messages that the stream lacks.`);
+    result = { ...result, steps: [...(result.steps ?? []), createSafetyMergeStep(name, savedIn)] };
+  }
+  return { ...result, ...(nextSteps.length > 0 && { nextSteps }) };
+}
+
+async function endFailedRestore(
+  guard: SwapGuard,
+  result: StreamRestoreResult,
+  ctx: OperationContext,
+): Promise<StreamRestoreResult> {
+  let { leftBehind } = result;
+  try {
+    if (leftBehind !== 'nothing') {
+      await deleteClosedUpload(guard, ctx);
+      if (!(await withApi(guard.target, neverAborted, (api) => findAssignedStream(api, guard.stream))))
+        leftBehind = 'nothing';
+    }
+    await guard.end({ keepsFence: guard.isFenceInherited });
+  } catch {
+    await guard.interrupt();
+  }
+  return { ...result, leftBehind };
+}

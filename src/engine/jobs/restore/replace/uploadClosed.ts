@@ -1,0 +1,110 @@
+import type { StreamObservation } from '../../../catalog/judgement/records';
+import { BackupError, toPlainError } from '../../../errors';
+import type { StreamConfig } from '../../../model';
+import { isAccountLimit } from '../../../nats/api/apiRequest';
+import type { StreamRestoreResult } from '../../../results/runResults';
+import type { OperationContext } from '../../run/operationContext';
+import type { SwapGuard } from '../../safety/swapGuard';
+import { ServerMismatchError } from '../../server/knownServer';
+import { needsSingleReplica } from '../plan/planClosedSwap';
+import {
+  createFailedResult,
+  createNotRestoredResult,
+  type PlannedStream,
+  type RestorePlan,
+  type RestoreRequest,
+} from '../plan/restorePlan';
+import { describeDifference } from '../upload/diffValues';
+import { uploadStreams } from '../upload/uploadStreams';
+import { deleteClosedUpload } from './deleteClosedUpload';
+
+interface ClosedUpload {
+  request: RestoreRequest;
+  plan: RestorePlan;
+  planned: PlannedStream;
+  guard: SwapGuard;
+  /** Whether a safety backup can take the place of an upload that would lose messages. Default: false. */
+  canRollBack?: boolean;
+  /** Returns the catalog's records of the result. Absent if the upload does not complete the guarded operation. */
+  observe?: (result: StreamRestoreResult) => StreamObservation[];
+}
+
+/**
+ * Uploads a missing stream with a placeholder subject, checks and replicates it, and only then gives it its subjects. The
+ * result has `actual` only if the stream is open. Never throws.
+ */
+export async function uploadClosed(upload: ClosedUpload, ctx: OperationContext): Promise<StreamRestoreResult> {
+  const { planned, guard } = upload;
+  try {
+    const first = await uploadAndOpen(upload, planned.upload !== undefined && needsSingleReplica(planned.upload), ctx);
+    const { error, leftBehind } = first.result;
+    // Some applications delete a stream that they cannot update.
+    const hasVanished = error?.code === 'streamNotFound';
+    // The account's tier for one replica can have lower limits.
+    const isRejected = first.hadSingleReplica && isAccountLimit(error?.serverCode) && leftBehind === 'nothing';
+    if (!hasVanished && !isRejected) return first.result;
+    const text = hasVanished
+      ? `Stream ${planned.name} was deleted before it could be opened. Uploading it again.`
+      : `Uploading stream ${planned.name} with all its replicas instead. Stop the applications that declare its consumers.`;
+    ctx.emit({ kind: 'message', level: 'warning', text });
+    await deleteClosedUpload(guard, ctx);
+    return (await uploadAndOpen(upload, first.hadSingleReplica && hasVanished, ctx)).result;
+  } catch (thrown) {
+    return createFailedResult(
+      planned,
+      thrown instanceof ServerMismatchError ? serverChangedError(planned.name, thrown) : thrown,
+    );
+  }
+}
+
+async function uploadAndOpen(
+  { request, plan, planned, guard, canRollBack, observe }: ClosedUpload,
+  prefersSingleReplica: boolean,
+  ctx: OperationContext,
+): Promise<{ result: StreamRestoreResult; hadSingleReplica: boolean }> {
+  const { upload } = planned;
+  if (upload === undefined || planned.action === 'refused')
+    return { result: createNotRestoredResult(planned), hadSingleReplica: false };
+  const { config } = upload;
+  const closed = await guard.close(config, upload.summary.lastSeq, prefersSingleReplica, ctx.signal);
+  const sent = closed === undefined ? upload : { ...upload, config: closed, openConfig: config };
+  const hadSingleReplica = sent.config.num_replicas !== config.num_replicas;
+  const { streams } = await uploadStreams(
+    { ...request, assertOwner: guard.assertOwner },
+    { ...plan, server: guard.target.server, streams: [{ ...planned, action: 'restore', upload: sent }] },
+    ctx,
+  );
+  const [result = createNotRestoredResult(planned)] = streams;
+  const { actual, compared } = result;
+  if (closed === undefined || actual === undefined) return { result, hadSingleReplica };
+  try {
+    if (canRollBack === true) assertKeepsMessages(result, config);
+    await guard.open(
+      config,
+      closed,
+      compared === 'equal' ? { state: actual, observations: observe?.(result) } : undefined,
+    );
+    return { result, hadSingleReplica };
+  } catch (thrown) {
+    ctx.emit({ kind: 'message', level: 'error', text: toPlainError(thrown).message });
+    return { result: { ...createFailedResult(planned, thrown), leftBehind: 'unknown' }, hadSingleReplica };
+  }
+}
+
+/** @throws BackupError `restoredDiffers` if an upload lacks messages, or would discard new ones once it is open. */
+function assertKeepsMessages({ error, differences }: StreamRestoreResult, { name, retention }: StreamConfig): void {
+  const harmful = differences.filter(
+    ({ actual }) => error !== undefined || (retention === 'interest' && actual === 'missing'),
+  );
+  if (harmful.length === 0) return;
+  const text = `The upload of stream ${name} was not opened, because it differs from its archive.`;
+  throw new BackupError(
+    'restoredDiffers',
+    [text, ...harmful.map((each) => `${describeDifference(name, each)}.`)].join(' '),
+  );
+}
+
+function serverChangedError(stream: string, { difference }: ServerMismatchError): BackupError {
+  const text = `Stream ${stream} was not restored, because the context now connects to a different server: ${difference}.`;
+  return new BackupError('changedMeanwhile', text);
+}

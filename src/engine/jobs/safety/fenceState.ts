@@ -1,0 +1,91 @@
+import { fenceNameOf } from '../../config/names/fenceName';
+import { hasExited, type Owner } from '../../disk/owner';
+import { BackupError } from '../../errors';
+import type { StreamConfig } from '../../model';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { isObject } from '../../util/isObject';
+import { parseReplyJson, stringifyJson } from '../../util/json/losslessJson';
+import { isClosedStream, type ClosedStream } from '../journal/operationRecord';
+
+/** The progress of a swap, as its fence stores it for the machines that lack the operation's record. Contains no secrets. */
+export interface FenceState {
+  stream: string;
+  /** Name of the folder of the operation's record. */
+  operation: string;
+  /** The process that holds the fence. Each acquisition has its own `token`. Absent once that process has given up. */
+  owner?: (Owner & { token: string }) | undefined;
+  /** Number that rises with every write. */
+  heartbeat: number;
+  /** `original` until the first upload starts, and `verified` once an upload has passed its checks. */
+  phase: 'original' | 'uploading' | 'verified';
+  /** The paused original or the verified upload. */
+  closed?: ClosedStream | undefined;
+  /** Absolute path of the safety backup, and the machine that wrote it. */
+  safetyBackup?: { path: string; host: string };
+}
+
+/** A fence as the server has it. */
+export interface FoundFence {
+  config: StreamConfig;
+  state: FenceState;
+}
+
+const stateKey = 'jetstream-backup.swap';
+
+export function toFenceConfig({ config, state }: FoundFence): StreamConfig {
+  return { ...config, metadata: { [stateKey]: stringifyJson(state) } };
+}
+
+/** @throws BackupError `notSupported` if another client has changed the state. */
+export function parseFence(config: StreamConfig): FoundFence {
+  try {
+    const state: unknown = parseReplyJson(config.metadata?.[stateKey] ?? '');
+    if (isFenceState(state) && fenceNameOf(state.stream) === config.name) return { config, state };
+  } catch {
+    // The error below also applies to invalid JSON.
+  }
+  const text = `Stream ${config.name} guards an operation of JetStream Backup, but its metadata is invalid. If no operation is running, delete that stream with the NATS CLI.`;
+  throw new BackupError('notSupported', text);
+}
+
+/** Reads the fence of a stream. Returns undefined if it has none. */
+export async function findFence(api: JetStreamApi, stream: string): Promise<FoundFence | undefined> {
+  const info = await api.findStream(fenceNameOf(stream));
+  return info && parseFence(info.config);
+}
+
+/** Returns whether a fence overlaps the subjects of its stream. Its first subject is its own name. */
+export function isRaised({ config: { subjects = [] } }: FoundFence): boolean {
+  return subjects.length > 1;
+}
+
+/** Returns whether a stream of the guarded name can only be an upload, even if it does not respond. */
+export function guardsUpload(fence: FoundFence | undefined): boolean {
+  return fence !== undefined && isRaised(fence) && fence.state.phase !== 'original';
+}
+
+/** Returns whether the owner of a fence has ended, as far as that is known without watching its heartbeat. */
+export function isKnownAbandoned({ state: { owner } }: FoundFence): boolean {
+  return owner === undefined || hasExited(owner);
+}
+
+/** Returns a text that changes whenever a fence is written or deleted. */
+export function heartbeatOf(fence: FoundFence | undefined): string {
+  return fence === undefined ? '' : `${fence.state.owner?.token} ${fence.state.heartbeat}`;
+}
+
+/** Describes the operation that has left a fence, and names its safety backup. */
+export function describeFence({ state: { stream, safetyBackup } }: FoundFence): string {
+  const backup = safetyBackup && ` Its safety backup is ${safetyBackup.path} on ${safetyBackup.host}.`;
+  return `An operation on stream ${stream} did not finish.${backup ?? ''}`;
+}
+
+function isFenceState(value: unknown): value is FenceState {
+  return (
+    isObject(value) &&
+    typeof value['stream'] === 'string' &&
+    typeof value['heartbeat'] === 'number' &&
+    isObject(value['owner'] ?? {}) &&
+    (value['closed'] === undefined || isClosedStream(value['closed'], value['stream']))
+  );
+}

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { RetentionPolicy } from 'nats';
+import { habits, type DeclaringApplication } from '../../../support/application/declaringApplication';
+import {
+  backlog,
+  describeServers,
+  history,
+  mergeCommand,
+  swapServers,
+  useSwapSite,
+} from '../../../support/application/useSwapSite';
+import { deleteStream } from '../../../support/streams/sampleStreams';
+
+/** The cases of the full tier: for each habit, the servers and the stream on which it does the most harm. */
+const mainCases: Record<string, string> = {
+  'merge 2.14.9 1 interest only retries': '@versions',
+  'merge 2.15.2 3 limits declares its consumer again': '@versions',
+  'merge 2.15.2 1 workqueue declares its stream again': '@quick',
+  'repair 2.14.9 3 limits': '@versions',
+};
+const tagOf = (...parts: unknown[]) => mainCases[parts.join(' ')] ?? '@matrix';
+
+for (const { version, replicas } of swapServers) {
+  describe(`an application that interferes at every step of a swap on ${describeServers(version, replicas)}`, () => {
+    const site = useSwapSite(version, replicas);
+
+    async function assertSurvives(app: DeclaringApplication, command: string[]) {
+      const listRepeats = app.watchForRepeats(history);
+      const { reached, ended } = site.start(command, () => app.interfere());
+      const { code, out, log } = await ended;
+      assert.equal(code, 0, out + log);
+      assert.ok(reached.has('in the middle of the upload'));
+      await app.work(5);
+      assert.deepEqual([await app.listUndelivered(backlog), listRepeats()], [[], []]);
+      await site.assertOpen();
+    }
+
+    for (const retention of Object.values(RetentionPolicy)) {
+      for (const habit of habits) {
+        it(`gets every message of a merged ${retention} stream if it ${habit} ${tagOf('merge', version, replicas, retention, habit)}`, async () => {
+          await site.loseBacklog({ retention });
+          const app = await site.startApplication(habit);
+          await app.work(5);
+          await assertSurvives(app, mergeCommand);
+        });
+      }
+
+      it(`gets every message of a missing ${retention} stream that repair restores ${tagOf('repair', version, replicas, retention)}`, async () => {
+        await site.loseBacklog({ retention });
+        await deleteStream(site.url(), 'ORDERS');
+        await assertSurvives(await site.startApplication('declares its consumer again'), [
+          'repair',
+          '--stream',
+          'ORDERS',
+        ]);
+      });
+    }
+  });
+}

@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
+import { RetentionPolicy } from 'nats';
+import { backlog, history, mergeCommand, useSwapSite } from '../../../support/application/useSwapSite';
+import { eventually } from '../../../support/eventually';
+import { repositoryRoot } from '../../../support/servers/tools';
+
+// Only the whole matrix needs Go.
+describe('a nats.go worker that restarts after every failure @matrix', () => {
+  const site = useSwapSite('2.15.2', 3);
+
+  it('receives every acknowledged and every returned message of a merge', async () => {
+    const program = site.tool.folder('worker');
+    const cwd = join(repositoryRoot, 'test', 'support', 'application', 'natsGo');
+    await promisify(execFile)('go', ['build', '-o', program], { cwd, env: { ...process.env, GOTOOLCHAIN: 'auto' } });
+    await site.loseBacklog({ retention: RetentionPolicy.Interest });
+    const worker = spawn(program, [site.url()]);
+    const exited = once(worker, 'exit');
+    const lines: string[] = [];
+    createInterface(worker.stdout).on('line', (line) => lines.push(line));
+    const list = (event: string) =>
+      lines.flatMap((line) => (line.startsWith(event) ? line.slice(event.length + 1) : []));
+    const awaitMore = async (event: string, count: number) => {
+      const total = list(event).length + count;
+      await eventually(() => assert.ok(list(event).length >= total, lines.at(-1)));
+    };
+    try {
+      await awaitMore('received', 5);
+      const run = site.start(mergeCommand, (step) =>
+        step.endsWith('the upload') ? awaitMore('restart', 1) : undefined,
+      );
+      const { code, out, log } = await run.ended;
+      assert.equal(code, 0, out + log);
+      await awaitMore('sent', 5);
+      const owed = [...backlog, ...list('sent')];
+      await eventually(() =>
+        assert.deepEqual(
+          owed.filter((payload) => !list('received').includes(payload)),
+          [],
+        ),
+      );
+      assert.deepEqual(
+        list('received').filter((payload) => history.includes(payload)),
+        [],
+      );
+      await site.assertOpen();
+    } finally {
+      worker.kill('SIGKILL');
+      await exited;
+    }
+  });
+});

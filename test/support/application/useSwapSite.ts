@@ -1,0 +1,155 @@
+import assert from 'node:assert/strict';
+import { AckPolicy, DeliverPolicy, RetentionPolicy, type ConsumerConfig, type StreamConfig } from 'nats';
+import { findOperations } from '../../../src/engine/jobs/journal/findOperations';
+import { numbered } from '../engine/useMergeSite';
+import { useTool } from '../engine/useTool';
+import { startCluster } from '../servers/cluster';
+import { startNatsServer } from '../servers/natsServer';
+import { startRelay, type Relay } from '../servers/network/relay';
+import { useServerVersion } from '../servers/useServerVersion';
+import { withClient } from '../streams/sampleStreams';
+import { DeclaringApplication, type Declarations, type Habit } from './declaringApplication';
+
+/** The traffic that marks each step of a swap, in order. A test acts before that traffic is forwarded. */
+export const swapSteps = {
+  'before the pause': /STREAM\.UPDATE\.ORDERS [^]*"name":"ORDERS".*_JETSTREAM_BACKUP_PAUSED_/,
+  'before the fence is raised': /STREAM\.UPDATE\._JETSTREAM_BACKUP_FENCE_[^]*ORDERS\._fence/,
+  'during the safety backup': /STREAM\.SNAPSHOT\.ORDERS/,
+  'before the deletion': /STREAM\.DELETE\.ORDERS/,
+  'before the upload': /STREAM\.RESTORE\.ORDERS \S+ [1-9]/,
+  // The server has received the archive's data, but not the empty message that ends it.
+  'in the middle of the upload': /PUB \$JS\.SNAPSHOT\.RESTORE\.ORDERS\.\S+ \S+ 0\r\n/,
+  'directly after the upload': /stream_create_response[^\n]*"name": ?"ORDERS"/,
+  'before the comparison': /CONSUMER\.LIST\.ORDERS/,
+  'before the replication': /STREAM\.UPDATE\.ORDERS [^]*_UPLOAD_.*"num_replicas":3/,
+  'after the comparison': /stream_update_response.*phase\\":\\"verified/,
+  'before the opening': /STREAM\.UPDATE\.ORDERS [^]*"ORDERS\.\*"/,
+  'before the fence is deleted': /STREAM\.DELETE\._JETSTREAM_BACKUP_FENCE_/,
+};
+export type SwapStep = keyof typeof swapSteps;
+
+/** Steps whose traffic also occurs earlier, and the step that they follow. */
+const predecessors: Partial<Record<SwapStep, SwapStep>> = {
+  'during the safety backup': 'before the pause',
+  'in the middle of the upload': 'before the upload',
+  'before the comparison': 'before the upload',
+  'before the opening': 'before the upload',
+};
+
+/** Payloads that the worker had finished or skipped at the backup. */
+export const history = numbered('old', 20);
+/** Payloads that were waiting for the worker at the backup. */
+export const backlog = numbered('lost', 10);
+
+export const mergeCommand = ['restore', '--existing', 'merge'];
+
+/** Gives each test its own servers with the stream ORDERS, and the tool behind a relay. Call this inside a `describe`. */
+export function useSwapSite(version: string, replicas: number, serverConfig = '') {
+  useServerVersion(version);
+  const tool = useTool();
+  let servers: { url: string; stop(): Promise<void> };
+  let relay: Relay;
+  let app: DeclaringApplication | undefined;
+  let declarations: Omit<Declarations, 'habit'>;
+  let hold: ((bytes: Buffer) => Promise<unknown> | undefined) | undefined;
+  beforeEach(async () => {
+    const options = { version, config: serverConfig };
+    servers = await (replicas > 1 ? startCluster(options) : startNatsServer(options));
+    relay = await startRelay({ target: new URL(servers.url).host, hold: (bytes) => hold?.(bytes) });
+  });
+  afterEach(async () => {
+    await app?.stop();
+    app = undefined;
+    hold = undefined;
+    await relay.cut();
+    await servers.stop();
+  });
+
+  const location = () => ['--name', 'test', '--directory', tool.folder('sets')];
+  const target = () => ['--server', relay.url, ...location()];
+  const approved = (args: string[]) => [...args, ...target(), '--yes', '--confirm', 'ORDERS'];
+  const site = {
+    tool,
+    location,
+    target,
+    url: () => servers.url,
+    stopServers: () => servers.stop(),
+    run: (exitCode: number, ...args: string[]) => tool.run(exitCode, ...approved(args)),
+    readInfo: () => withClient(servers.url, (_, jsm) => jsm.streams.info('ORDERS')),
+    listStreams: () => withClient(servers.url, (_, jsm) => jsm.streams.names().next()),
+
+    /** Backs up a stream with its history and its backlog, and then purges the backlog. */
+    async loseBacklog(config: Partial<StreamConfig> = {}, consumerConfig: Partial<ConsumerConfig> = {}) {
+      const stream = { name: 'ORDERS', subjects: ['ORDERS.*'], num_replicas: replicas, ...config };
+      const isQueue = stream.retention === RetentionPolicy.Workqueue;
+      const consumer = {
+        durable_name: 'worker',
+        ack_policy: AckPolicy.Explicit,
+        deliver_policy: isQueue ? DeliverPolicy.All : DeliverPolicy.New,
+        ack_wait: 2e9,
+        ...consumerConfig,
+      };
+      declarations = { stream, consumer };
+      await withClient(servers.url, async (nc, jsm) => {
+        const js = nc.jetstream();
+        await jsm.streams.add({ ...stream });
+        for (const payload of history.slice(0, 10)) await js.publish('ORDERS.old', payload);
+        await jsm.consumers.add('ORDERS', { ...consumer });
+        for (const payload of history.slice(10)) await js.publish('ORDERS.old', payload);
+        const worker = await js.consumers.get('ORDERS', 'worker');
+        for await (const message of await worker.fetch({ max_messages: isQueue ? 20 : 10 })) await message.ackAck();
+        for (const payload of backlog) await js.publish('ORDERS.lost', payload);
+        await tool.run(0, 'backup', ...target());
+        await jsm.streams.purge('ORDERS', { filter: 'ORDERS.lost' });
+      });
+    },
+
+    startApplication: async (habit: Habit) =>
+      (app = await DeclaringApplication.start(servers.url, { ...declarations, habit })),
+
+    /** Starts the tool, and holds it the first time that it reaches each step until `onStep` resolves. */
+    start(args: string[], onStep: (step: SwapStep) => Promise<unknown> | undefined) {
+      const reached = new Set<SwapStep | undefined>([undefined]);
+      hold = (bytes) => {
+        const text = bytes.toString('latin1');
+        const step = (Object.keys(swapSteps) as SwapStep[]).find(
+          (each) => !reached.has(each) && reached.has(predecessors[each]) && swapSteps[each].test(text),
+        );
+        reached.add(step);
+        return step && onStep(step);
+      };
+      const { child, ended } = tool.start(...approved(args));
+      return { child, reached, ended: ended.finally(() => (hold = undefined)) };
+    },
+
+    async kill(args: string[], step: SwapStep) {
+      const { child, ended } = site.start(args, (reached) => {
+        if (reached !== step) return undefined;
+        child.kill('SIGKILL');
+        return new Promise(() => undefined);
+      });
+      const { code, out, log } = await ended;
+      assert.equal(code, null, out + log);
+      relay.dropConnections();
+    },
+
+    /** Asserts that the stream has its own configuration, and that neither a fence nor a record remains. */
+    async assertOpen() {
+      const { config, cluster } = await site.readInfo();
+      assert.deepEqual(config, { ...config, ...declarations.stream });
+      assert.equal(1 + (cluster?.replicas?.length ?? 0), replicas);
+      assert.deepEqual(await site.listStreams(), ['ORDERS']);
+      assert.deepEqual(await findOperations(tool.folder('sets')), { operations: [], problems: [] });
+    },
+  };
+  return site;
+}
+
+export function describeServers(version: string, replicas: number): string {
+  return `${replicas > 1 ? 'a cluster of ' : ''}nats-server ${version}`;
+}
+
+/** The servers that support the closed swap, each standalone and as a cluster. */
+export const swapServers = ['2.10.29', '2.12.15', '2.14.9', '2.15.2'].flatMap((version) =>
+  [1, 3].map((replicas) => ({ version, replicas })),
+);
