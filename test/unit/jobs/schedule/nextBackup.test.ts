@@ -41,11 +41,11 @@ describe('computeNextBackup', () => {
   });
 
   describe('with a time of day', () => {
-    const originalTimeZone = process.env['TZ'];
+    const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
     before(() => (process.env['TZ'] = 'Europe/Berlin'));
     after(() => {
-      if (originalTimeZone === undefined) delete process.env['TZ'];
-      else process.env['TZ'] = originalTimeZone;
+      // On Windows, deleting the variable leaves its time zone in effect for all later tests.
+      process.env['TZ'] = timeZone;
     });
 
     const cases: [title: string, hours: number, lastSet: string, due: string][] = [
