@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
 import { plainSettings } from '../support/engine/engineRun';
-import { backUpStream, killDuring, planReplace, readPayloads } from '../support/engine/replaceRun';
+import { backUpStream, killDuring, markerOf, planReplace, readPayloads } from '../support/engine/replaceRun';
 import { eventually } from '../support/eventually';
 import { startNatsServer } from '../support/servers/natsServer';
 import { startRelay } from '../support/servers/network/relay';
@@ -31,7 +31,7 @@ describe('Replace operations whose process was killed', () => {
           const names = await jsm.streams.names(request === 'UPDATE' ? name : undefined).next();
           assert.ok(!names.includes(name));
         });
-      const repliesDropped = relay.dropRepliesAfter(`STREAM.${request}.${name}`);
+      const repliesDropped = relay.dropRepliesAfter(markerOf(request, name));
       await killDuring(
         planned,
         repliesDropped.then(() => eventually(assertNotListed)),

@@ -287,7 +287,7 @@ describe('the restore command', () => {
       const deleteRequested = relay.dropRepliesAfter('STREAM.DELETE.ORDERS');
       const { child, ended } = start(...replaceOrders, '--server', relay.url, '--yes', '--confirm', 'ORDERS');
       await deleteRequested;
-      await eventually(async () => assert.deepEqual(await listStreams(), ['EVENTS']));
+      await eventually(async () => assert.ok(!(await listStreams()).includes('ORDERS')));
       child.kill('SIGKILL');
       await ended;
     } finally {

@@ -2,16 +2,17 @@ import assert from 'node:assert/strict';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { dirname, join } from 'node:path';
-import type { ReplaceRequest } from '../../../src/engine/jobs/restore/replace/replaceStream';
-import { restore } from '../../../src/engine/jobs/restore/restore';
 import type { RemoveRequest } from '../../../src/engine/jobs/delete/removeFromStreams';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import type { RestorePlan } from '../../../src/engine/jobs/restore/plan/restorePlan';
+import type { ReplaceRequest } from '../../../src/engine/jobs/restore/replace/replaceStream';
 import { rollBackStream } from '../../../src/engine/jobs/restore/replace/rollback';
+import { restore } from '../../../src/engine/jobs/restore/restore';
 import { SwapGuard } from '../../../src/engine/jobs/safety/swapGuard';
 import { identifyServer } from '../../../src/engine/jobs/server/knownServer';
 import { withApi } from '../../../src/engine/jobs/server/withApi';
 import type { StreamRestoreResult } from '../../../src/engine/results/runResults';
+import { fenceNameOf } from '../../../src/engine/util/fenceName';
 import { withClient } from '../streams/sampleStreams';
 import {
   backupRequest,
@@ -144,4 +145,18 @@ export async function runRollback(url: string, stream: string, savedIn: string):
   await guard.acquireFence({ name: stream, subjects: [stream] }, 'missing');
   const failed = { upload: undefined, removeLeftover: () => assert.fail('nothing was left') };
   return await rollBackStream(guard, savedIn, failed, ctx).finally(() => guard.end());
+}
+
+/** Deletes any fence of a stream, so that a client can take the stream's subjects, as it can if no fence is possible. */
+export async function deleteFence(url: string, stream: string): Promise<void> {
+  await withClient(url, async (_, jsm) => {
+    if ((await jsm.streams.names().next()).includes(fenceNameOf(stream))) await jsm.streams.delete(fenceNameOf(stream));
+  });
+}
+
+/** Returns text that only the traffic of a request contains. For `UPDATE`, that is the pause, and not the dry run before it. */
+export function markerOf(request: string, stream: string): string {
+  return request === 'UPDATE'
+    ? `"name":"${stream}","subjects":["_JETSTREAM_BACKUP_PAUSED_`
+    : `STREAM.${request}.${stream}`;
 }

@@ -1,5 +1,4 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { fenceNameOf } from '../../config/names/fenceName';
 import { hasPlaceholderSubject } from '../../config/names/pausedSubject';
 import { heartbeatIntervalMs, identifyProcess } from '../../disk/owner';
 import { messageOf, toBackupError } from '../../errors';
@@ -8,6 +7,7 @@ import { serverCodes } from '../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { neverAborted } from '../../util/async/abort';
 import { Semaphore } from '../../util/async/semaphore';
+import { fenceNameOf } from '../../util/fenceName';
 import { withFinalPeriod } from '../../util/text/format';
 import { awaitSilence, inProgressError, TakenOverError } from '../journal/takeover';
 import { withoutCancellation, type OperationContext } from '../run/operationContext';

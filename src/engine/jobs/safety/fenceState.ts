@@ -1,8 +1,8 @@
-import { fenceNameOf } from '../../config/names/fenceName';
 import { hasExited, type Owner } from '../../disk/owner';
 import { BackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { fenceNameOf } from '../../util/fenceName';
 import { isObject } from '../../util/isObject';
 import { parseReplyJson, stringifyJson } from '../../util/json/losslessJson';
 import { isClosedStream, type ClosedStream } from '../journal/operationRecord';

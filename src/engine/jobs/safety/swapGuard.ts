@@ -1,6 +1,5 @@
 import { hostname } from 'node:os';
 import type { StreamObservation } from '../../catalog/judgement/records';
-import { fenceNameOf } from '../../config/names/fenceName';
 import { createUploadSubject } from '../../config/names/pausedSubject';
 import { isBackupError, toBackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
@@ -8,6 +7,7 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
 import type { StreamFigures } from '../../results/runResults';
 import { neverAborted } from '../../util/async/abort';
+import { fenceNameOf } from '../../util/fenceName';
 import type { ClosedStream, OperationRecord, Replacement } from '../journal/operationRecord';
 import { RecordedOperation } from '../journal/recordedOperation';
 import { TakenOverError } from '../journal/takeover';

@@ -1,5 +1,4 @@
 /** The reasons why a step of the closed swap is impossible. Each is a clause that continues "because". No function changes anything. */
-import { fenceNameOf } from '../../config/names/fenceName';
 import { subjectsOverlap } from '../../config/names/subjects';
 import { tierNameOf } from '../../config/verdict/server/accountRules';
 import { isBackupError } from '../../errors';
@@ -9,6 +8,7 @@ import { assertMayDelete, dryRunReservation, dryRunStream } from '../../nats/api
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
 import { generateUnusedName } from '../../nats/connection/readOnly';
+import { fenceNameOf } from '../../util/fenceName';
 import { acceptsPublishes, buildCopiedMessageWarnings, canBlockPublishers } from './intakeWarnings';
 
 /** Returns why a stream cannot be uploaded with a placeholder subject. The fence and the single replica depend on that. */

@@ -1,4 +1,3 @@
-import { isFenceName } from '../../config/names/fenceName';
 import { isBackupError } from '../../errors';
 import type {
   AccountInfo,
@@ -12,6 +11,7 @@ import type {
 } from '../../model';
 import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { inParallel } from '../../util/async/inParallel';
+import { isFenceName } from '../../util/fenceName';
 import { isBackupConsumerName, withoutBackupConsumers } from '../connection/readOnly';
 import type { ServerConnection, ServerFacts } from '../connection/serverConnection';
 import { apiRequest, sendChangeRequest, serverCodes } from './apiRequest';

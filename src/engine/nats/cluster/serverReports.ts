@@ -1,5 +1,5 @@
-import { isFenceName } from '../../config/names/fenceName';
 import type { ClusterInfo, JsonObject, StreamInfo } from '../../model';
+import { isFenceName } from '../../util/fenceName';
 import { listOf, numberOf, objectOf, textOf, toClusterInfo, toStreamInfo } from '../api/replies';
 
 interface MetaGroupSize {

@@ -57,3 +57,18 @@ for (const { version, replicas } of swapServers) {
     }
   });
 }
+
+describe('a plain restore to a cluster of nats-server 2.15.2', () => {
+  const site = useSwapSite('2.15.2', 3);
+
+  it('reports a consumer that its application has restarted from the beginning', async () => {
+    await site.loseBacklog();
+    await deleteStream(site.url(), 'ORDERS');
+    const app = await site.startApplication('declares its consumer again');
+    const listRepeats = app.watchForRepeats(history);
+    const { code, out } = await site.start(['restore'], () => app.interfere()).ended;
+    await app.work(5);
+    assert.deepEqual([code, listRepeats().length > 0], [3, true], out);
+    assert.match(out, /consumer worker: start is the beginning of the stream/);
+  });
+});

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
-import { fenceNameOf } from '../../../../src/engine/config/names/fenceName';
+import { fenceNameOf } from '../../../../src/engine/util/fenceName';
 import { backlog, history, mergeCommand, useSwapSite, type SwapStep } from '../../../support/application/useSwapSite';
 import { readPayloads } from '../../../support/engine/replaceRun';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';

@@ -3,7 +3,7 @@ import type { RestoreResult } from '../../../../src/engine';
 import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import { TestApplication } from '../../../support/application/testApplication';
 import { readSafetyBackups, useApplicationTool } from '../../../support/application/useApplicationTool';
-import { readPayloads } from '../../../support/engine/replaceRun';
+import { readPayloads, deleteFence } from '../../../support/engine/replaceRun';
 import { numbered } from '../../../support/engine/useMergeSite';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay } from '../../../support/servers/network/relay';
@@ -102,6 +102,7 @@ describe('a replace or merge of a stream in use that is killed', () => {
         await tool.backUp(url);
         await withClient(url, (_, jsm) => jsm.streams.purge('ORDERS', { seq: 9 }));
         await killRestore(url, 'merge', steps['directly after the deletion'], async (relayUrl) => {
+          await deleteFence(url, 'ORDERS');
           await app.createStreams(limits);
           await app.ledgers.ORDERS.awaitWrites(10);
           await tool.run(0, ...tool.restoreArguments(relayUrl, '--resolve', 'finish'));

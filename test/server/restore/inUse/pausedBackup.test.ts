@@ -158,8 +158,8 @@ eachServerTiered('a stream in use', (server, version) => {
     assert.deepEqual((await readOperations()).operations, []);
   });
 
-  it('is kept if its application tries to create it during the pause', async () => {
-    const planned = await stream.plan();
+  it('is kept if it has no fence and its application tries to create it during the pause', async () => {
+    const planned = await stream.plan({ sources: [{ name: 'IDLE' }] });
     const create: Activity = (nc) => nc.request('$JS.API.STREAM.CREATE.S', '{"name":"S","subjects":["s.*"]}');
     const { error, replaced } = await whileInUse(url(), [create], () => runReplace(planned));
     assert.match(error?.message ?? '', /tried to create it.*Stop the application/);

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { exitCodes } from '../../../../src/engine';
 import { readSafetyBackups, useApplicationTool } from '../../../support/application/useApplicationTool';
-import { readPayloads } from '../../../support/engine/replaceRun';
+import { readPayloads, deleteFence } from '../../../support/engine/replaceRun';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay } from '../../../support/servers/network/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
@@ -12,7 +12,7 @@ const replace = ['--existing', 'replace'];
 const finish = ['--resolve', 'finish'];
 const rollBack = ['--resolve', 'roll-back'];
 const beforeDeletion = 'STREAM.DELETE.ORDERS';
-const afterDeletion = 'stream_delete_response';
+const afterDeletion = 'stream_delete_response","success"';
 
 describe('an unfinished replace', () => {
   const tool = useApplicationTool();
@@ -24,6 +24,7 @@ describe('an unfinished replace', () => {
     withClient(url, async (nc) => (await nc.jetstream().publish('orders', Buffer.from(text))).seq);
 
   async function create(url: string, text: string): Promise<void> {
+    await deleteFence(url, 'ORDERS');
     await withClient(url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
     await publish(url, text);
   }
@@ -86,6 +87,7 @@ describe('an unfinished replace', () => {
 
   it('is rolled back to the newer safety backup if a killed resolution deleted the original stream', () =>
     withKilledReplace(beforeDeletion, async (url) => {
+      await deleteFence(url, 'ORDERS');
       await withClient(url, (_, jsm) => jsm.streams.update('ORDERS', { subjects: ['orders'] }));
       await publish(url, 'newest');
       await interrupt(url, finish, afterDeletion);
@@ -99,7 +101,7 @@ describe('an unfinished replace', () => {
       withKilledReplace(beforeDeletion, async (url) => {
         const { out } = await (command === 'assess'
           ? tool.run(exitCodes.degraded, command, '--server', url, ...location())
-          : tool.run(0, command, ...location()));
+          : tool.run(exitCodes.incomplete, command, ...location()));
         const words = /jetstream-backup (restore --resolve roll-back .*)/
           .exec(out)?.[1]
           ?.replace('<CONNECTION OPTIONS>', `--server ${url}`);

@@ -23,6 +23,9 @@ const publish = (url: string, subject: string, body: string) =>
 const publishWhenAccepted = (url: string, subject: string) =>
   eventually(() => withClient(url, (nc) => nc.jetstream().publish(subject, 'new', { msgID: 'new' })));
 
+/** A stream with a source cannot be closed, so its failed upload accepts messages. */
+const neverClosed = { sources: [{ name: 'IDLE' }] };
+
 function findSavedLeftover(result: StreamRestoreResult): string {
   const savedIn = /They are only in (.*)$/.exec(result.nextSteps?.[0] ?? '')?.[1];
   assert.ok(savedIn, JSON.stringify(result));
@@ -36,7 +39,9 @@ eachCluster('the rollback of a replace whose restore request gets no reply', (cl
   /** Replaces a stream over a connection that breaks after the server has accepted the restore and `meanwhile` has run. */
   async function replaceWithoutReply(name: string, replicas: number, meanwhile?: () => Promise<unknown>) {
     const { url } = cluster();
-    await withClient(url, (_, jsm) => jsm.streams.add({ name, subjects: [name], num_replicas: replicas }));
+    await withClient(url, (_, jsm) =>
+      jsm.streams.add({ name, subjects: [name], num_replicas: replicas, ...(meanwhile && neverClosed) }),
+    );
     await publish(url, name, 'in the backup');
     const source = await backUpStream(url, name, temp('sets'));
     await publish(url, name, 'only on the server');
@@ -96,7 +101,9 @@ describe('the rollback of a replace that left a partial stream on a standalone s
     beforeDeletion?: (url: string) => Promise<unknown>,
   ) {
     const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
-    await withClient(url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
+    await withClient(url, (_, jsm) =>
+      jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], ...((meanwhile ?? beforeDeletion) && neverClosed) }),
+    );
     for (let count = 0; count < 40; count += 1) await publish(url, 'orders', randomBytes(150_000).toString('base64'));
     // The upload must relax this limit, so its failure advises setting the limit back.
     await withClient(url, (_, jsm) => jsm.streams.update('ORDERS', { max_msg_size: 1000 }));

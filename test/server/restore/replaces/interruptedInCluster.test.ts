@@ -16,6 +16,7 @@ import {
   planReplace,
   readPayloads,
   runReplace,
+  markerOf,
 } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
 import { eachCluster } from '../../../support/servers/cluster';
@@ -71,7 +72,7 @@ eachCluster('an interrupted replace of a replicated stream', (cluster) => {
     let isSwapped = false;
     let isArmed = false;
     const killLeaderAfterSubjectSwap = (bytes: Buffer) => {
-      isSwapped ||= isArmed && bytes.includes('STREAM.UPDATE.CRASH');
+      isSwapped ||= isArmed && bytes.includes(markerOf('UPDATE', 'CRASH'));
       if (!isSwapped || !isArmed || !bytes.includes('CONSUMER.LIST.CRASH')) return 0;
       isArmed = false;
       leader?.signal('SIGKILL');

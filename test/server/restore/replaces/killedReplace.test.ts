@@ -18,6 +18,8 @@ import {
   planReplace,
   readPayloads,
   runReplace,
+  deleteFence,
+  markerOf,
 } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
 import { eachServerTiered } from '../../../support/servers/eachServer';
@@ -37,6 +39,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
 
   beforeEach(async () => {
     relay = await startRelay({ target: new URL(server().url).host, bytesPerSecond: 4_000_000 });
+    await deleteFence(server().url, 'ORDERS');
     await withClient(server().url, async (_, jsm) => {
       await jsm.streams.delete('ORDERS').catch(() => undefined);
       await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] });
@@ -52,10 +55,10 @@ eachServerTiered('an operation that is killed', (server, version) => {
    * request.
    */
   const dropReplyAndAwaitRequest = async (request: 'UPDATE' | 'DELETE') => {
-    await relay.dropRepliesAfter(`STREAM.${request}.ORDERS`);
+    await relay.dropRepliesAfter(markerOf(request, 'ORDERS'));
     await eventually(async () => {
       const names = await withClient(server().url, (_, jsm) => jsm.streams.names('orders').next());
-      assert.deepEqual(request === 'UPDATE' ? names : await listStreamNames(), []);
+      assert.ok(!(request === 'UPDATE' ? names : await listStreamNames()).includes('ORDERS'));
     });
   };
   const killReplace = async (request: 'UPDATE' | 'DELETE', extra = {}) => {
@@ -173,6 +176,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     const savedIn = original?.savedIn ?? '';
     const record = readFileSync(file, 'utf8');
     assert.ok(!record.includes(credentials.password));
+    await deleteFence(server().url, 'ORDERS');
     await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
     await backUpStream(server().url, 'ORDERS', temp('safe'));
     // Every safety backup is kept for 30 days, so only a later prune shows that the record of the unfinished operation

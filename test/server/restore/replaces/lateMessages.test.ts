@@ -12,6 +12,7 @@ import {
   planReplace,
   readBackupPayloads,
   runReplace,
+  markerOf,
 } from '../../../support/engine/replaceRun';
 import { eachCluster } from '../../../support/servers/cluster';
 import { eachServerTiered } from '../../../support/servers/eachServer';
@@ -47,7 +48,7 @@ function useRelayedStream(url: () => string, replicas = 1) {
   const publish = (body: string) => withClient(url(), (nc) => nc.jetstream().publish(`${name()}.new`, body));
   const runDuringRequest = <T>(request: string, action: () => Promise<T>) =>
     new Promise<T>(
-      (resolve) => (heldRequest = { text: `STREAM.${request}.${name()}`, action: () => action().then(resolve) }),
+      (resolve) => (heldRequest = { text: markerOf(request, name()), action: () => action().then(resolve) }),
     );
   return {
     name,

@@ -18,7 +18,6 @@ import {
   plainSettings,
   restoreRequest,
   runBackup,
-  runRestore,
 } from '../../../support/engine/engineRun';
 import { eachServerTiered } from '../../../support/servers/eachServer';
 import type { NatsServer } from '../../../support/servers/natsServer';
@@ -186,8 +185,8 @@ const defineReplaceTests = (server: () => NatsServer) => {
     const { result } = await replace(source, { ...requestAsUser('no_restore'), isTrial: true });
     assert.deepEqual(stepsOf(result), ['backUp', 'delete', 'restore: permissionDenied', 'putBack: permissionDenied']);
     assert.equal(result.replaced?.now, 'onlyInBackup');
-    const { result: again } = await runRestore(restoreRequest(settings(), result.replaced.savedIn ?? ''));
-    assert.equal(again.streams[0]?.compared, 'equal');
+    const { result: again } = await replace(result.replaced.savedIn ?? '', { existing: 'fail' });
+    assert.equal(again.compared, 'equal');
     assert.deepEqual(await readOrdersStream(), before);
   });
 };

@@ -12,7 +12,14 @@ import type { StreamRestoreResult } from '../../../../src/engine/results/runResu
 import { isServerVersionAtLeast } from '../../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../../support/engine/engineRun';
-import { backUpStream, killDuring, planReplace, readPayloads, runReplace } from '../../../support/engine/replaceRun';
+import {
+  backUpStream,
+  killDuring,
+  planReplace,
+  readPayloads,
+  runReplace,
+  markerOf,
+} from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
 import { eachCluster } from '../../../support/servers/cluster';
 import { eachServerTiered } from '../../../support/servers/eachServer';
@@ -36,7 +43,8 @@ function useRecreatedStream(url: () => string, replicas = 1) {
   let held: { text: string; action: () => Promise<unknown> } | undefined;
   const name = () => `S${count}`;
   const manage = <T>(body: (jsm: JetStreamManager) => Promise<T>) => withClient(url(), (_, jsm) => body(jsm));
-  const publish = (body: string, stream = name()) => withClient(url(), (nc) => nc.jetstream().publish(stream, body));
+  const publish = (body: string, stream = name(), timeout = 30_000) =>
+    withClient(url(), (nc) => nc.jetstream({ timeout }).publish(stream, body));
   const create = (fields: Partial<StreamConfig> = {}) =>
     manage((jsm) => jsm.streams.add({ name: name(), subjects: [name()], num_replicas: replicas, ...fields }));
   const recreate = async (fields: Partial<StreamConfig> = {}) => {
@@ -72,6 +80,11 @@ function useRecreatedStream(url: () => string, replicas = 1) {
     publish,
     create,
     recreate,
+    /** Creates and uses the stream with other subjects, which no fence prevents. */
+    takeName: async () => {
+      await create({ subjects: [`other.${name()}`] });
+      await publish('new', `other.${name()}`);
+    },
     addConsumer,
     listOperations,
     readInfo,
@@ -80,7 +93,7 @@ function useRecreatedStream(url: () => string, replicas = 1) {
     /** Delays the next request of this kind until `action` has run. Call this after planning. */
     during: <T>(request: string, action: () => Promise<T>) =>
       new Promise<T>((resolve, reject) => {
-        held = { text: `STREAM.${request}.${name()}`, action: () => action().then(resolve, reject) };
+        held = { text: markerOf(request, name()), action: () => action().then(resolve, reject) };
       }),
     plan: async (extra: Partial<ReplaceRequest> = {}, user?: string) => {
       const settings = { ...plainSettings(relay.url), credentials: user === undefined ? {} : { user, password: 'p' } };
@@ -102,7 +115,9 @@ function useRecreatedStream(url: () => string, replicas = 1) {
 function itHandlesRaces(stream: ReturnType<typeof useRecreatedStream>, tier: string): void {
   it(`is replaced without a confirmation or a safety backup, and rejects a late message${tier}`, async () => {
     const replace = await stream.plan();
-    const isAcknowledged = stream.during('DELETE', () => stream.publish('late').then(Boolean, () => false));
+    const isAcknowledged = stream.during('DELETE', () =>
+      stream.publish('late', stream.name(), 1000).then(Boolean, () => false),
+    );
     const { outcome, compared, replaced, error } = await runReplace(replace);
     assert.deepEqual([outcome, compared], ['restored', 'equal'], error?.message);
     const { pausedSeconds = 0, ...report } = replaced ?? {};
@@ -126,13 +141,7 @@ function itHandlesRaces(stream: ReturnType<typeof useRecreatedStream>, tier: str
   it("keeps the application's stream if it is recreated between the deletion and the restore", async () => {
     const replace = await stream.plan();
     // The first request after the deletion checks that the name is free.
-    const recreated = stream.during('DELETE', () =>
-      Promise.resolve({ done: stream.during('INFO', () => recreateAndPublish()) }),
-    );
-    const recreateAndPublish = async () => {
-      await stream.create();
-      await stream.publish('new');
-    };
+    const recreated = stream.during('DELETE', () => Promise.resolve({ done: stream.during('INFO', stream.takeName) }));
     await assertRecreated(await runReplace(replace));
     await (
       await recreated
@@ -141,10 +150,7 @@ function itHandlesRaces(stream: ReturnType<typeof useRecreatedStream>, tier: str
 
   it("keeps the application's stream if it is recreated just before the restore request", async () => {
     const replace = await stream.plan();
-    const recreated = stream.during('RESTORE', async () => {
-      await stream.create();
-      await stream.publish('new');
-    });
+    const recreated = stream.during('RESTORE', stream.takeName);
     await assertRecreated(await runReplace(replace));
     await recreated;
   });
@@ -227,7 +233,7 @@ eachServerTiered(
 
     it('gives the same advice in an ordinary replace if it is recreated after the deletion', async () => {
       const replace = await stream.plan({ existing: 'replace', confirmedDeletions: [stream.name()] });
-      const recreated = stream.during('RESTORE', () => stream.create());
+      const recreated = stream.during('RESTORE', stream.takeName);
       const { error, replaced } = await runReplace(replace);
       await recreated;
       assert.equal(replaced?.now, 'onlyInBackup');

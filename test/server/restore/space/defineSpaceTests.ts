@@ -64,7 +64,7 @@ export function defineSpaceTests(version: string, replicas?: number) {
     await store.assertHolds(12, 3);
   });
 
-  it('replaces a stream with max_bytes if another account reserves all remaining storage', async () => {
+  it('replaces a stream with max_bytes if another account reserves all remaining storage @versions', async () => {
     await store.create(12, 5);
     await store.reserveElsewhere(4);
     assertRestored(await store.restore(await store.backUp()));

@@ -70,13 +70,17 @@ for (const version of smallStoreVersions.filter(countsArchive)) {
       assert.equal((await store.read()).config.description, 'later');
     });
 
-    it('is reported by a backup that saves it, and in the notice of its replace', async () => {
+    it('is reported in the notice of its replace', async () => {
       await prepare();
       await killBeforeReset('--existing', 'replace', '--confirm', 'ORDERS');
+      assert.match((await resolve(0, 'finish', '--dry-run')).out, /replacement .* max_bytes -1 instead of 12582912/);
+    });
+
+    it('is reported by a backup that saves it', async () => {
+      await killRestore();
       const backUp = () =>
         tool.run(0, 'backup', '--server', store.url(), '--name', 'test', '--directory', store.folder('safe'));
       assert.match((await backUp()).out, /backup of stream ORDERS has max_bytes -1 instead of 12582912/);
-      assert.match((await resolve(0, 'finish', '--dry-run')).out, /replacement .* max_bytes -1 instead of 12582912/);
       await withClient(store.url(), (_, jsm) => jsm.streams.update('ORDERS', { max_bytes: 12 * mebibyte }));
       assert.doesNotMatch((await backUp()).out, /max_bytes/);
     });

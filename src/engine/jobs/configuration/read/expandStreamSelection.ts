@@ -1,8 +1,8 @@
-import { isFenceName } from '../../../config/names/fenceName';
 import { readConfigurations } from '../../../backupSet/sources/readConfigurations';
 import { BackupError } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { isFenceName } from '../../../util/fenceName';
 import { hasPatternsOrExclusions, selectStreams, type StreamSelection } from '../../../util/streamSelection';
 import type { OperationContext } from '../../run/operationContext';
 import { reportUnmatchedSelection } from '../../run/reportUnmatchedSelection';

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { BackupError, isBackupError } from '../../../errors';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
-import { fenceNameOf } from '../../../config/names/fenceName';
+import { fenceNameOf } from '../../../util/fenceName';
 import type { UnfinishedOperation } from '../../journal/findOperations';
 import { readRecordHeartbeat, takeOverRecord } from '../../journal/recordedOperation';
 import { awaitSilence, inProgressError } from '../../journal/takeover';

@@ -1,10 +1,10 @@
 import { dirname } from 'node:path';
-import { fenceNameOf } from '../../../config/names/fenceName';
 import { createPlaceholderSubjectError, isClosedUpload } from '../../../config/names/pausedSubject';
 import { BackupError } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { throwIfAborted } from '../../../util/async/abort';
+import { fenceNameOf } from '../../../util/fenceName';
 import { closeOperation, listPausedStreams, readUnfinishedOperation } from '../../journal/findOperations';
 import { inProgressError } from '../../journal/takeover';
 import type { OperationContext } from '../../run/operationContext';

@@ -1,9 +1,9 @@
-import { fenceNameOf, isFenceName } from '../../../config/names/fenceName';
 import { hasPlaceholderSubject, isClosedUpload } from '../../../config/names/pausedSubject';
 import { BackupError, isBackupError, isCancelled, messageOf } from '../../../errors';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import { neverAborted } from '../../../util/async/abort';
+import { fenceNameOf, isFenceName } from '../../../util/fenceName';
 import { isStreamSelected, type StreamSelection } from '../../../util/streamSelection';
 import { findOperations } from '../../journal/findOperations';
 import { deleteClosedUpload } from '../../restore/replace/deleteClosedUpload';

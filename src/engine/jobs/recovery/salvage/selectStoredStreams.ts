@@ -1,5 +1,4 @@
 import { basename, relative } from 'node:path';
-import { isFenceName } from '../../../config/names/fenceName';
 import { readFileOrPipe, UnusableFileError } from '../../../disk/readFileOrPipe';
 import { resolveLinks } from '../../../disk/resolveLinks';
 import { BackupError } from '../../../errors';
@@ -9,6 +8,7 @@ import { readStreamName } from '../../../serverStore/salvage/readStreamName';
 import type { StreamAccess } from '../../../serverStore/salvage/streamFiles';
 import { isWithin } from '../../../storage/address';
 import { throwIfAborted } from '../../../util/async/abort';
+import { isFenceName } from '../../../util/fenceName';
 import { groupBy } from '../../../util/groupBy';
 import { isStreamSelected, type StreamSelection } from '../../../util/streamSelection';
 import { decodeTextLeniently } from '../../../util/text/decodeText';

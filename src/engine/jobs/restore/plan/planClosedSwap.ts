@@ -1,8 +1,8 @@
-import { fenceNameOf } from '../../../config/names/fenceName';
 import { isClosedUpload } from '../../../config/names/pausedSubject';
-import type { StreamListing } from '../../../model';
+import type { ConsumerSnapshot, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { inParallel } from '../../../util/async/inParallel';
+import { fenceNameOf } from '../../../util/fenceName';
 import { describeFence, guardsUpload, isRaised, parseFence, type FoundFence } from '../../safety/fenceState';
 import { findClosingObstacle, findFenceObstacle, findSingleReplicaObstacle } from '../../safety/swapObstacles';
 import type { RestoreTarget } from './readTarget';
@@ -24,7 +24,7 @@ export async function planClosedSwaps(
     const fence = findListedFence(listing, name);
     const isMissing = action === 'restore';
     const isAtRisk =
-      needsSingleReplica(upload) || (hasDurableConsumers(upload) && upload.config.retention === 'interest');
+      needsSingleReplica(upload) || (listDurableConsumers(upload).length > 0 && upload.config.retention === 'interest');
     if (isMissing && !hasFence(listing, name) && !followsDeletion && !(isRepair && isAtRisk)) return planned;
     const obstacle =
       (await findClosingObstacle(api, upload.config)) ??
@@ -47,7 +47,7 @@ export async function planClosedSwaps(
  * declares one before that makes it start again from the beginning (2.15) or stall (2.12 and 2.14).
  */
 export function needsSingleReplica(upload: PlannedUpload): boolean {
-  return (upload.config.num_replicas ?? 1) > 1 && hasDurableConsumers(upload);
+  return (upload.config.num_replicas ?? 1) > 1 && listDurableConsumers(upload).length > 0;
 }
 
 /** Returns the account without what a failed swap has uploaded under these names. The next upload deletes that first. */
@@ -67,8 +67,8 @@ export function withoutClosedUploads(target: RestoreTarget, names: readonly stri
   };
 }
 
-function hasDurableConsumers({ summary, source }: PlannedUpload): boolean {
-  return [...summary.consumers, ...source.missingConsumers].some(({ config }) => config.durable_name !== undefined);
+export function listDurableConsumers({ summary, source }: PlannedUpload): ConsumerSnapshot[] {
+  return [...summary.consumers, ...source.missingConsumers].filter(({ config }) => config.durable_name !== undefined);
 }
 
 function hasFence({ fences }: StreamListing, stream: string): boolean {

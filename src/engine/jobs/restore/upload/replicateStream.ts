@@ -1,17 +1,18 @@
 import { adaptConsumer } from '../../../config/fields/consumerSettings';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
-import { BackupError, isBackupError, messageOf, toBackupError } from '../../../errors';
+import { BackupError, messageOf, toBackupError } from '../../../errors';
 import type { ClusterInfo, ConsumerSnapshot, StreamConfig } from '../../../model';
-import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { orDenial } from '../../../nats/api/orDenial';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { numberOf } from '../../../nats/api/replies';
 import { isTooLargeToPlace } from '../../../nats/api/serverTexts';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import { neverAborted } from '../../../util/async/abort';
+import { inParallel } from '../../../util/async/inParallel';
 import { poll, retry } from '../../../util/async/retry';
 import { withFinalPeriod } from '../../../util/text/format';
 import { isMetaLeaderMissing } from '../../server/findAssignedStream';
 import { retryRequest } from '../../server/retryRequest';
+import { listDurableConsumers } from '../plan/planClosedSwap';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { storageReportDelayMs } from '../plan/space/spaceProbe';
 import { diffValues } from './diffValues';
@@ -50,7 +51,7 @@ export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, 
     const advice = `Stream ${name} has only one replica. ${withFinalPeriod(message)} Remove that cause, then set num_replicas to ${replicas}.`;
     return { differences: diffValues('num_replicas', replicas, 1), nextSteps: [advice] };
   }
-  let lagging = await awaitReplicas(api, name, replicas);
+  let lagging = await awaitReplicas(api, upload, replicas);
   const shortfall: Shortfall = { differences: [], nextSteps: [] };
   const consumers = listConsumersWithOwnReplicas(
     upload,
@@ -69,7 +70,7 @@ export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, 
       );
     }
   }
-  if (consumers.length > 0 && lagging.length === 0) lagging = await awaitReplicas(api, name, replicas);
+  if (consumers.length > 0 && lagging.length === 0) lagging = await awaitReplicas(api, upload, replicas);
   for (const server of lagging)
     shortfall.nextSteps.push(`The replica of stream ${name} on ${server} has not caught up. Check that server.`);
   return shortfall;
@@ -95,7 +96,8 @@ function listConsumersWithOwnReplicas(
  * Waits until every online replica is current in two readings in a row, because a new replica counts as current until it
  * requests its catch-up. Returns the servers that have stalled.
  */
-async function awaitReplicas(api: JetStreamApi, stream: string, replicas: number): Promise<string[]> {
+async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas: number): Promise<string[]> {
+  const { name: stream } = upload.config;
   const seenStates = new Set<string>();
   let deadline = Infinity;
   let wasSettled = false;
@@ -108,28 +110,30 @@ async function awaitReplicas(api: JetStreamApi, stream: string, replicas: number
     return isConfirmed || performance.now() > deadline;
   };
   const read = () =>
-    retryRequest(api.connection, `Reading stream ${stream}`, neverAborted, () => readGroups(api, stream, replicas));
+    retryRequest(api.connection, `Reading stream ${stream}`, neverAborted, () => readGroups(api, upload, replicas));
   const groups = await poll(read, { delayMs: pollIntervalMs, isDone });
   if (groups.every(hasQuorum)) return [...new Set(groups.flatMap(listLagging))];
   throw new BackupError('timeout', `Stream ${stream} or one of its consumers did not get a quorum of replicas.`);
 }
 
-/** Returns the group of the stream, followed by those of its durable consumers. */
-async function readGroups(api: JetStreamApi, stream: string, replicas: number): Promise<Group[]> {
-  const { cluster } = await api.streamInfo(stream);
-  const own = { cluster, size: replicas };
-  // A listing waits for 4 seconds if a consumer has no leader yet.
+/**
+ * Returns the group of the stream, followed by those of its durable consumers. A listing would wait 4 seconds for a consumer
+ * that a client tried to create during the upload, which stays assigned without ever responding.
+ */
+async function readGroups(api: JetStreamApi, upload: PlannedUpload, replicas: number): Promise<Group[]> {
+  const { name: stream } = upload.config;
+  const own = { cluster: (await api.streamInfo(stream)).cluster, size: replicas };
   if (!hasQuorum(own)) return [own];
-  const listing = await orDenial(api.readConsumerListing(stream));
-  if (isBackupError(listing)) return [own];
-  const { consumers, missing } = listing;
-  return [
-    own,
-    ...missing.map(() => ({ cluster: undefined, size: replicas })),
-    ...consumers
-      .filter(({ config }) => config.durable_name !== undefined)
-      .map((each) => ({ cluster: each.cluster, size: numberOf(each.config['num_replicas']) || replicas })),
-  ];
+  const consumers = await inParallel(listDurableConsumers(upload), maxConcurrentApiRequests, async ({ name }) => {
+    try {
+      // The comparison reports a missing consumer.
+      const found = await api.findConsumer(stream, name);
+      return found ? [{ cluster: found.cluster, size: numberOf(found.config['num_replicas']) || replicas }] : [];
+    } catch (error) {
+      return toBackupError(error).code === 'permissionDenied' ? [] : [{ cluster: undefined, size: replicas }];
+    }
+  });
+  return [own, ...consumers.flat()];
 }
 
 function hasQuorum({ cluster, size }: Group): boolean {
