@@ -20,6 +20,11 @@ import { diffValues } from './diffValues';
 const pollIntervalMs = 250;
 /** Time without progress after which a replica is no longer waited for. A server retries a stalled catch-up within it. */
 const stallTimeoutMs = 45_000;
+/**
+ * Time without progress after which the server is left to replicate the consumers on its own. Server 2.15 restarts that work
+ * with each update of a consumer, so a client that declares one after every rejected message delays it until the stream opens.
+ */
+const consumerMigrationTimeoutMs = 2000;
 /** Maximum number of updates while a cluster elects its meta leader, or still counts the storage of the deleted stream. */
 const maxUpdateAttempts = 3;
 
@@ -27,6 +32,8 @@ type Shortfall = Required<Pick<StreamRestoreResult, 'differences' | 'nextSteps'>
 
 /** The Raft group of a stream or a consumer, and its configured size. */
 interface Group {
+  /** Text that names a consumer at the start of a difference. */
+  prefix: string;
   cluster: ClusterInfo | undefined;
   size: number;
 }
@@ -35,7 +42,7 @@ interface Group {
  * Gives a stream that was uploaded with one replica its other replicas, and waits for them and for those of its consumers.
  * Returns what is still missing from a stream that can be used.
  *
- * @throws BackupError if the stream or a consumer has no quorum.
+ * @throws BackupError if the stream is unavailable.
  */
 export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, replicas: number): Promise<Shortfall> {
   const { name } = upload.config;
@@ -71,8 +78,14 @@ export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, 
     }
   }
   if (consumers.length > 0 && lagging.length === 0) lagging = await awaitReplicas(api, upload, replicas);
-  for (const server of lagging)
-    shortfall.nextSteps.push(`The replica of stream ${name} on ${server} has not caught up. Check that server.`);
+  for (const group of lagging)
+    shortfall.differences.push(
+      ...diffValues(`${group.prefix}current replicas`, group.size, countCurrentReplicas(group)),
+    );
+  if (lagging.length > 0)
+    shortfall.nextSteps.push(
+      `The replicas of stream ${name} or its consumers have not caught up. Check their servers.`,
+    );
   return shortfall;
 }
 
@@ -94,26 +107,37 @@ function listConsumersWithOwnReplicas(
 
 /**
  * Waits until every online replica is current in two readings in a row, because a new replica counts as current until it
- * requests its catch-up. Returns the servers that have stalled.
+ * requests its catch-up. Returns the stream and the consumers that have stalled.
  */
-async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas: number): Promise<string[]> {
+async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas: number): Promise<Group[]> {
   const { name: stream } = upload.config;
   const seenStates = new Set<string>();
-  let deadline = Infinity;
+  let lastProgressTime = 0;
   let wasSettled = false;
   const isDone = (groups: Group[]) => {
-    const state = JSON.stringify([groups[0]?.cluster?.replicas.map(({ lag }) => String(lag)), groups.map(isSettled)]);
-    if (!seenStates.has(state)) deadline = performance.now() + stallTimeoutMs;
+    const state = JSON.stringify([
+      groups[0]?.cluster?.replicas.map(({ lag }) => String(lag)),
+      groups.map(hasAllReplicas),
+    ]);
+    if (!seenStates.has(state)) lastProgressTime = performance.now();
     seenStates.add(state);
     const isConfirmed = wasSettled && groups.every(isSettled);
     wasSettled = groups.every(isSettled);
-    return isConfirmed || performance.now() > deadline;
+    const timeoutMs = isMigratingConsumers(groups) ? consumerMigrationTimeoutMs : stallTimeoutMs;
+    return isConfirmed || performance.now() - lastProgressTime > timeoutMs;
   };
   const read = () =>
     retryRequest(api.connection, `Reading stream ${stream}`, neverAborted, () => readGroups(api, upload, replicas));
   const groups = await poll(read, { delayMs: pollIntervalMs, isDone });
-  if (groups.every(hasQuorum)) return [...new Set(groups.flatMap(listLagging))];
-  throw new BackupError('timeout', `Stream ${stream} or one of its consumers did not get a quorum of replicas.`);
+  if (groups[0]?.cluster?.leader === undefined)
+    throw new BackupError('timeout', `Stream ${stream} has no leader after it was given ${replicas} replicas.`);
+  return isMigratingConsumers(groups) ? [] : groups.filter((group) => !isSettled(group));
+}
+
+/** Returns whether the stream is replicated, and the server is still adding replicas to consumers that are available. */
+function isMigratingConsumers([own, ...consumers]: readonly Group[]): boolean {
+  if (own?.cluster?.change === undefined || !hasAllReplicas(own)) return false;
+  return consumers.every(({ cluster }) => cluster?.leader !== undefined);
 }
 
 /**
@@ -122,30 +146,37 @@ async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas:
  */
 async function readGroups(api: JetStreamApi, upload: PlannedUpload, replicas: number): Promise<Group[]> {
   const { name: stream } = upload.config;
-  const own = { cluster: (await api.streamInfo(stream)).cluster, size: replicas };
+  const own = { prefix: '', cluster: (await api.streamInfo(stream)).cluster, size: replicas };
   if (!hasQuorum(own)) return [own];
   const consumers = await inParallel(listDurableConsumers(upload), maxConcurrentApiRequests, async ({ name }) => {
+    const prefix = `consumer ${name}: `;
     try {
       // The comparison reports a missing consumer.
       const found = await api.findConsumer(stream, name);
-      return found ? [{ cluster: found.cluster, size: numberOf(found.config['num_replicas']) || replicas }] : [];
+      return found
+        ? [{ prefix, cluster: found.cluster, size: numberOf(found.config['num_replicas']) || replicas }]
+        : [];
     } catch (error) {
-      return toBackupError(error).code === 'permissionDenied' ? [] : [{ cluster: undefined, size: replicas }];
+      return toBackupError(error).code === 'permissionDenied' ? [] : [{ prefix, cluster: undefined, size: replicas }];
     }
   });
   return [own, ...consumers.flat()];
 }
 
-function hasQuorum({ cluster, size }: Group): boolean {
-  return cluster?.leader !== undefined && 1 + cluster.replicas.filter(({ current }) => current).length > size / 2;
+function countCurrentReplicas({ cluster }: Group): number {
+  return cluster?.leader === undefined ? 0 : 1 + cluster.replicas.filter(({ current }) => current).length;
+}
+
+function hasQuorum(group: Group): boolean {
+  return countCurrentReplicas(group) > group.size / 2;
+}
+
+/** Returns whether every replica is current, except on the servers that are offline. */
+function hasAllReplicas(group: Group): boolean {
+  const offline = group.cluster?.replicas.filter((replica) => replica.offline && !replica.current) ?? [];
+  return hasQuorum(group) && countCurrentReplicas(group) + offline.length >= group.size;
 }
 
 function isSettled(group: Group): boolean {
-  const { replicas = [], change } = group.cluster ?? {};
-  const isComplete = replicas.length + 1 >= group.size && change === undefined;
-  return hasQuorum(group) && listLagging(group).length === 0 && (isComplete || replicas.some(({ offline }) => offline));
-}
-
-function listLagging({ cluster }: Group): string[] {
-  return (cluster?.replicas ?? []).filter(({ current, offline }) => !current && !offline).map(({ name }) => name);
+  return hasAllReplicas(group) && group.cluster?.change === undefined;
 }
