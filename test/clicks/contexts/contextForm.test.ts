@@ -117,6 +117,8 @@ describe('the context form', () => {
   it('runs a credential program only with consent, and stores the consent only with the context', async function () {
     if (process.platform === 'win32') this.skip();
     writeFileSync(temp('bin', 'op'), `#!/bin/sh\ntouch '${temp('ran')}'\necho ${wrongPassword}\n`, { mode: 0o755 });
+    // VS Code can lose a change that arrives while it opens a view. The rows then fail until `RowTree` repeats the change.
+    await vscode.openContainer('JetStream');
     const addContext = async () => {
       await vscode.runCommand('NATS JetStream: Add Context…');
       await answer(/^Server URLs/, server.url);
