@@ -4,7 +4,7 @@ import { connect, type NatsError, type ConsumerConfig, type NatsConnection, type
 import { eventually } from '../eventually';
 import { Ledger } from './ledger';
 
-/** What an application does when a request fails. Each habit includes those before it. */
+/** The reactions of an application to a failed request. Each habit includes those before it. */
 export const habits = ['only retries', 'declares its consumer again', 'declares its stream again'] as const;
 export type Habit = (typeof habits)[number];
 

@@ -11,7 +11,7 @@ import { removeWithRetry } from '../../disk/retryWhileFileBusy';
 import { serializeRecord, type OperationRecord, type Replacement } from './operationRecord';
 
 export const recordFileName = 'operation.json';
-/** Name of the file with which another process tells the owner of a record to stop. The owner never overwrites it. */
+/** Name of the file with which another process stops the owner of a record. The owner never overwrites it. */
 const takeoverFileName = 'taken-over';
 
 /** The record on disk of an operation that this process is running. */

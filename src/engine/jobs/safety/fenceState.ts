@@ -4,7 +4,7 @@ import type { StreamConfig } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { fenceNameOf } from '../../util/fenceName';
 import { isObject } from '../../util/isObject';
-import { parseReplyJson, stringifyJson } from '../../util/json/losslessJson';
+import { parseJson, stringifyJson } from '../../util/json/losslessJson';
 import { isClosedStream, type ClosedStream } from '../journal/operationRecord';
 
 /** The progress of a swap, as its fence stores it for the machines that lack the operation's record. Contains no secrets. */
@@ -12,7 +12,7 @@ export interface FenceState {
   stream: string;
   /** Name of the folder of the operation's record. */
   operation: string;
-  /** The process that holds the fence. Each acquisition has its own `token`. Absent once that process has given up. */
+  /** The process that holds the fence. Each acquisition has its own `token`. Absent once that process has abandoned it. */
   owner?: (Owner & { token: string }) | undefined;
   /** Number that rises with every write. */
   heartbeat: number;
@@ -39,7 +39,7 @@ export function toFenceConfig({ config, state }: FoundFence): StreamConfig {
 /** @throws BackupError `notSupported` if another client has changed the state. */
 export function parseFence(config: StreamConfig): FoundFence {
   try {
-    const state: unknown = parseReplyJson(config.metadata?.[stateKey] ?? '');
+    const state: unknown = parseJson(config.metadata?.[stateKey] ?? '');
     if (isFenceState(state) && fenceNameOf(state.stream) === config.name) return { config, state };
   } catch {
     // The error below also applies to invalid JSON.

@@ -129,7 +129,7 @@ export class SwapGuard {
     signal: AbortSignal,
   ): Promise<StreamConfig | undefined> {
     const { fence, record, target } = this;
-    // Without either, nothing would tell another process how to open the stream.
+    // Without either, no other process could open the stream after a kill.
     if (fence === undefined && record === undefined && target.resolves === undefined) return undefined;
     return await withApi(target, signal, async (api) => {
       await this.assertOwner(api);

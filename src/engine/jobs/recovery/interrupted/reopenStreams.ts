@@ -23,7 +23,7 @@ interface ReopenRequest extends StreamSelection, Pick<SafetyBackupRequest, 'sett
   approve(lines: string[], streams: string[]): Promise<boolean>;
 }
 
-/** What became of a stream that an operation without a record here has closed. `planned` means that the plan did not run. */
+/** The result for a stream whose operation has no record in this location. `planned` means that the plan did not run. */
 export interface ReopenedStream {
   stream: string;
   outcome: 'reopened' | 'planned' | 'closed';
