@@ -58,8 +58,9 @@ for (const [version, replicas] of [
         assert.match(restart ?? '', /on KV_STATE.*worker on ORDERS/);
         assert.deepEqual(repeated, []);
         assert.match(details.join('\n'), /Publishers were rejected for up to [\d.]+ s per stream/);
-        assert.ok(app.ledgers.ORDERS.rejectedCount > 0);
         await app.work(20);
+        // The fence holds the only subject, so the rejection is a timeout, which can end after the replace.
+        assert.ok(app.ledgers.ORDERS.rejectedCount > 0);
         await tool.assertNoAlarm(site.url);
         await app.assertComplete(await readSafetyBackups(result.streams));
       }),

@@ -34,6 +34,7 @@ const clockToleranceMs = 1000;
  *
  * @param ageMs Longest time for which the restored consumers can have run.
  * @param serverNow The server's time in milliseconds since 1970. Default: this machine's.
+ * @param waiting The result of `findWaitingConsumers`. Default: none.
  */
 export function compareConsumers(
   expected: StreamFigures,
@@ -42,6 +43,7 @@ export function compareConsumers(
   consumers: readonly ConsumerInfo[],
   ageMs: number,
   serverNow = Date.now(),
+  waiting: ReadonlySet<string> = new Set(),
 ) {
   const recreated = source.missingConsumers;
   const live = new Map(consumers.map((consumer) => [consumer.name, consumer]));
@@ -53,7 +55,8 @@ export function compareConsumers(
     .filter((saved) => !isRemoved(saved))
     .map((saved) => {
       const found = live.get(saved.name);
-      const because = found && explainPositionChange(saved, found.position, state.firstSeq, summary.lastSeq);
+      const change = found && explainPositionChange(saved, found.position, state.firstSeq, summary.lastSeq);
+      const because = change ?? (waiting.has(saved.name) ? consumerActivity.used : undefined);
       return { because, differences: compareConsumerPosition(saved, found, state.firstSeq) };
     });
   const compareStart = (saved: ConsumerSnapshot) =>

@@ -17,6 +17,7 @@ import type { PlannedUpload } from '../plan/restorePlan';
 import { compareConsumers, findChangedConsumers, findRestartedConsumers } from './compareConsumers';
 import { createRestoredInfoReader } from './createRestoredInfoReader';
 import { diffValues } from './diffValues';
+import { findWaitingConsumers } from './findWaitingConsumers';
 import { explainMessageDifference, findRollup, type RestoredStream } from './messageCauses';
 
 /**
@@ -143,6 +144,7 @@ async function readAndCompareOnce(
     listed,
     ageMs,
     Date.now() + reply.clockAhead,
+    await findWaitingConsumers(api, info, summary.consumers, listed),
   );
   for (const [name, difference] of findRestartedConsumers(summary, listed, state.firstSeq))
     if (!restarts.has(name)) restarts.set(name, difference);
