@@ -75,6 +75,9 @@ class MergeRunner {
     if (first.hasRestored(stream)) await this.checkStream('false success', 'the merge', both);
 
     const resolution = await this.resolve();
+    // An open upload on 2.9 accepts messages, which its rollback sets aside. The result has the step that merges them.
+    for (const step of first.restore?.streams[0]?.steps ?? [])
+      if (step.kind === 'restore' && step.source) await this.startMerge(deployment.url, step.source).ended;
     const isMerged = first.hasRestored(stream) || resolution === 'finish';
     await this.checkStream('lost messages', resolution, isMerged ? both : live);
 
