@@ -80,6 +80,11 @@ export interface ServerRules {
    * consumers against the subjects, and store no metadata.
    */
   supportsClosedUpload: boolean;
+  /**
+   * Whether consumers survive a scale-up of their stream while a client declares them (2.12.15 at the latest). Server 2.10.29
+   * applies the declaration to the old replicas, so that the consumer keeps one replica, or loses its position and skips messages.
+   */
+  scalesDeclaredConsumers: boolean;
   /** Whether a consumer request can specify create or update (2.10+). Older servers do whichever applies. */
   supportsConsumerActions: boolean;
   /** Whether a consumer can be moved to a sequence without changing its configuration (2.14+). */
@@ -200,6 +205,7 @@ function buildRules(version: string): ServerRules {
     restoreCountsCompressedBytes: isVersionAtLeast(10) && !isVersionAtLeast(12, 6),
     updateReservesExtraByte: !isVersionAtLeast(11, 12) || (isVersionAtLeast(12) && !isVersionAtLeast(12, 4)),
     tierLimitsArePerReplica: isVersionAtLeast(10),
+    scalesDeclaredConsumers: isVersionAtLeast(12, 15),
     supportsClosedUpload: isVersionAtLeast(10),
     supportsConsumerActions: isVersionAtLeast(10),
     supportsConsumerReset: isVersionAtLeast(14),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { RetentionPolicy } from 'nats';
+import { AckPolicy, RetentionPolicy } from 'nats';
 import { habits, type DeclaringApplication } from '../../../support/application/declaringApplication';
 import {
   backlog,
@@ -9,7 +9,7 @@ import {
   swapServers,
   useSwapSite,
 } from '../../../support/application/useSwapSite';
-import { deleteStream } from '../../../support/streams/sampleStreams';
+import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 /** The cases of the full tier: for each habit, the servers and the stream on which it does the most harm. */
 const mainCases: Record<string, string> = {
@@ -58,17 +58,23 @@ for (const { version, replicas } of swapServers) {
   });
 }
 
-describe('a plain restore to a cluster of nats-server 2.15.2', () => {
-  const site = useSwapSite('2.15.2', 3);
+describe('a plain restore', () => {
+  const site = useSwapSite('2.15.2', 1);
 
-  it('reports a consumer that its application has restarted from the beginning', async () => {
+  it('reports a consumer that has started again from the beginning', async () => {
     await site.loseBacklog();
     await deleteStream(site.url(), 'ORDERS');
-    const app = await site.startApplication('declares its consumer again');
-    const listRepeats = app.watchForRepeats(history);
-    const { code, out } = await site.start(['restore'], () => app.interfere()).ended;
-    await app.work(5);
-    assert.deepEqual([code, listRepeats().length > 0], [3, true], out);
+    const replay = () =>
+      withClient(site.url(), async (nc, jsm) => {
+        await jsm.consumers.delete('ORDERS', 'worker');
+        await jsm.consumers.add('ORDERS', { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
+        const worker = await nc.jetstream().consumers.get('ORDERS', 'worker');
+        for await (const message of await worker.fetch({ max_messages: 30 })) message.ack();
+      });
+    const { code, out } = await site.start(['restore'], (step) =>
+      step === 'before the comparison' ? replay() : undefined,
+    ).ended;
+    assert.equal(code, 3, out);
     assert.match(out, /consumer worker: start is the beginning of the stream/);
   });
 });

@@ -94,7 +94,10 @@ async function uploadAndOpen(
 /** @throws BackupError `restoredDiffers` if an upload lacks messages, or would discard new ones once it is open. */
 function assertKeepsMessages({ error, differences }: StreamRestoreResult, { name, retention }: StreamConfig): void {
   const harmful = differences.filter(
-    ({ actual }) => error !== undefined || (retention === 'interest' && actual === 'missing'),
+    ({ what, actual, expected }) =>
+      error !== undefined ||
+      (what === 'messages' && Number(actual) < Number(expected)) ||
+      (retention === 'interest' && actual === 'missing'),
   );
   if (harmful.length === 0) return;
   const text = `The upload of stream ${name} was not opened, because it differs from its archive.`;
