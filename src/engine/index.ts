@@ -176,12 +176,7 @@ export { findSetBeforeLoss } from './jobs/repairPlan/findSetBeforeLoss';
 export { isOvertaken } from './jobs/repairPlan/isOvertaken';
 export { listRepairOffers } from './jobs/repairPlan/listOffers';
 export { assertCanRollBack } from './jobs/restore/assertCanRollBack';
-export {
-  assessRestore,
-  describeMissingMessages,
-  describeRestorePlan,
-  findOriginal,
-} from './jobs/restore/assessRestore';
+export { assessRestore, describeMissingMessages, findOriginal } from './jobs/restore/assessRestore';
 export { assessRestorePlan } from './jobs/restore/assessRestorePlan';
 export {
   assessConsumerPlan,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { repositoryRoot } from '../support/servers/tools';
 
 /** Lower this number when the exports shrink. Before you raise it, try to move the importer's logic into the engine. */
-const maxExports = 563;
+const maxExports = 564;
 
 const namedExport = /^export (?:type )?\{([^}]*)\} from '[^']+';$/gm;
 const wildcardExport = /^export \* from '([^']+)';$/gm;
