@@ -252,6 +252,8 @@ function buildFenceConfig({ name: stream, num_replicas, storage, placement }: St
     subjects: [name],
     // A publisher whose message reaches the fence must not take it for stored.
     no_ack: true,
+    // A replicated stream acknowledges a repeated message ID despite no_ack. This limit rejects every message with a header first.
+    max_msg_size: 1,
     max_msgs: 1,
     max_consumers: 1,
     num_replicas: num_replicas || 1,
