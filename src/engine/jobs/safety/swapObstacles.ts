@@ -52,11 +52,16 @@ export async function findFenceObstacle(
 
 /** Returns why a replicated stream cannot be uploaded with one replica first. */
 export async function findSingleReplicaObstacle(api: JetStreamApi): Promise<string | undefined> {
-  if (!api.rules.scalesDeclaredConsumers)
-    return `nats-server ${api.rules.version} can reset a consumer that is declared during the restore`;
   const account = await orDenial(api.accountInfo());
   if (isBackupError(account) || account.tiers === undefined || tierNameOf(1) in account.tiers) return undefined;
   return 'the account allows no stream with one replica, in which its consumers would be restored first';
+}
+
+/** Returns why the consumers of a replicated stream are not protected from a client that declares them. */
+export async function findConsumerObstacle(api: JetStreamApi): Promise<string | undefined> {
+  return api.rules.scalesDeclaredConsumers
+    ? await findSingleReplicaObstacle(api)
+    : `nats-server ${api.rules.version} can reset a consumer that is declared during the restore`;
 }
 
 /** Returns how many more streams like `config` the account allows at least. */

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { RetentionPolicy } from 'nats';
-import { serverRules } from '../../../../src/engine/nats/api/serverRules';
 import {
   backlog,
   describeServers,
@@ -17,7 +16,7 @@ for (const { version, replicas } of swapServers) {
   describe(`a swap that is killed on ${describeServers(version, replicas)}`, () => {
     const site = useSwapSite(version, replicas);
     const steps = (Object.keys(swapSteps) as SwapStep[]).filter(
-      (step) => (replicas > 1 && serverRules(version).scalesDeclaredConsumers) || step !== 'before the replication',
+      (step) => replicas > 1 || step !== 'before the replication',
     );
     const tagOf = (step: SwapStep) =>
       (replicas === 1 ? version === '2.14.9' : step === 'in the middle of the upload') ? '' : ' @matrix';

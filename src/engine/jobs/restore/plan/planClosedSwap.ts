@@ -4,7 +4,7 @@ import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/j
 import { inParallel } from '../../../util/async/inParallel';
 import { fenceNameOf } from '../../../util/fenceName';
 import { describeFence, guardsUpload, isRaised, parseFence, type FoundFence } from '../../safety/fenceState';
-import { findClosingObstacle, findFenceObstacle, findSingleReplicaObstacle } from '../../safety/swapObstacles';
+import { findClosingObstacle, findFenceObstacle, findConsumerObstacle } from '../../safety/swapObstacles';
 import type { RestoreTarget } from './readTarget';
 import { subtractStreamUsage } from './replacement';
 import type { PlannedStream, PlannedUpload, RestoreRequest } from './restorePlan';
@@ -29,7 +29,7 @@ export async function planClosedSwaps(
     const obstacle =
       (await findClosingObstacle(api, upload.config)) ??
       (fence ? undefined : await findFenceObstacle(api, upload.config, isMissing)) ??
-      (needsSingleReplica(upload) ? await findSingleReplicaObstacle(api) : undefined);
+      (needsSingleReplica(upload) ? await findConsumerObstacle(api) : undefined);
     const warnings = [
       ...(isMissing && !followsDeletion && fence && isRaised(fence) ? [describeFence(fence)] : []),
       ...(fence === undefined && hasFence(listing, name) && !followsDeletion
