@@ -23,6 +23,7 @@ import { readCpuSeconds } from './processor.mjs';
  * @property {((folder: string) => Promise<Cost>) | undefined} verify
  * @property {(url: string, folder: string, ...flags: string[]) => Promise<Cost>} restore Restores all streams onto a
  * server that has none.
+ * @property {(url: string, folder: string, ...flags: string[]) => Promise<Cost>} [repair]
  */
 
 /**
@@ -46,6 +47,7 @@ export async function createToolImplementation(parallel) {
     backup: (url, folder, ...flags) => run('backup', folder, '--server', url, ...flags),
     verify: (folder) => run('verify', folder),
     restore: (url, folder, ...flags) => run('restore', folder, '--server', url, '--yes', ...flags),
+    repair: (url, folder, ...flags) => run('repair', folder, '--server', url, '--yes', ...flags),
   };
 }
 

@@ -15,6 +15,7 @@ import { benchLongHistory } from './longHistory.mjs';
 import { parseBenchOptions } from './options.mjs';
 import { compareOutages } from './outages.mjs';
 import { readCpuSeconds } from './processor.mjs';
+import { compareRepairs, measureKeyWrites } from './repairs.mjs';
 import { benchSalvage } from './salvage.mjs';
 import { createStreams } from './streams.mjs';
 import { printTable, summarizeMeasurements } from './table.mjs';
@@ -92,6 +93,8 @@ async function benchWorkload(workload, version, { runs, parallel }) {
       },
     };
     if (workload.existing !== undefined) await compareOutages(comparison, workload.existing);
+    else if (workload.repairs === 'streams') await compareRepairs(comparison);
+    else if (workload.repairs === 'keys') await measureKeyWrites(comparison);
     else await (workload.growth === undefined ? compareFullBackups(comparison) : compareIncrements(comparison));
   } finally {
     await nc.close();

@@ -13,6 +13,7 @@
  * @property {boolean} [onlyByName] Whether the workload runs only if `--only` names it.
  * @property {number} [growth] If set, time increments. Before each, the streams grow by this fraction of their size.
  * @property {'replace' | 'merge'} [existing] If set, time the outage of a publisher during a restore in this mode.
+ * @property {'streams' | 'keys'} [repairs] If set, time the repair of recreated streams, or of a bucket's lost keys.
  * @property {boolean} [uploads] Whether to time only an encrypted backup to object storage.
  * @property {'folder' | 'bucket'} [history] If set, time the commands on a location of this kind with 1,000 sets.
  * @property {boolean} [salvages] Whether to time only a salvage of the store, and a verification.
@@ -231,6 +232,39 @@ export const workloads = [
     cluster: false,
     inQuick: false,
     existing: 'merge',
+  },
+  {
+    id: 'repair',
+    title: '30 streams of 20 messages that were recreated with one new message, loopback',
+    streams: 30,
+    messages: 20,
+    messageSize: 256,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+    repairs: 'streams',
+  },
+  {
+    id: 'repair-many',
+    title: '300 streams of 20 messages that were recreated with one new message, loopback',
+    streams: 300,
+    messages: 20,
+    messageSize: 256,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+    repairs: 'streams',
+  },
+  {
+    id: 'keys-far',
+    title: '10,000 keys that are written back into their bucket, 40 ms round trip',
+    streams: 1,
+    messages: 10_000,
+    messageSize: 256,
+    roundTripMs: 40,
+    cluster: false,
+    inQuick: false,
+    repairs: 'keys',
   },
   {
     id: 'unchanged-far',

@@ -1,0 +1,54 @@
+// Measures how long lost messages take to return to streams and buckets that are in use again.
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { measureRestore, startRun } from './comparisons.mjs';
+import { countMessages, createStreams, forEachConcurrently, listNames, removeStreams } from './streams.mjs';
+
+/**
+ * Compares the repair of recreated streams with the NATS CLI's plain restore. That restore comes first in each run, because
+ * it also resets the streams.
+ * @param {import('./comparisons.mjs').Comparison} comparison
+ */
+export async function compareRepairs(comparison) {
+  const { workload, runs, nc, url, folder, tool, nats, measure } = comparison;
+  const { repair } = tool;
+  if (repair === undefined) throw new Error(`${tool.name} cannot repair streams`);
+  const names = listNames(workload);
+  const ourFolder = join(folder, tool.name);
+  const natsFolder = join(folder, nats.name);
+  const counts = await countMessages(nc);
+  await nats.backup(url, natsFolder);
+  for (let run = 1; run <= runs; run++) {
+    startRun(comparison, run);
+    await measureRestore(comparison, nats, natsFolder, counts, 'repair');
+    await tool.backup(url, ourFolder);
+    await removeStreams(nc);
+    await createStreams(nc, { ...workload, messages: 1 });
+    await measure('repair', tool, () => repair(url, ourFolder, ...names.flatMap((name) => ['--confirm', name])));
+    if ((await countMessages(nc)) !== names.map((name) => `${name} ${workload.messages + 1}`).join('\n'))
+      throw new Error('the repair did not return every message');
+    rmSync(ourFolder, { recursive: true });
+  }
+}
+
+/**
+ * Times a merge that writes the keys of a purged bucket back in place. The NATS CLI has no such operation.
+ * @param {import('./comparisons.mjs').Comparison} comparison
+ */
+export async function measureKeyWrites(comparison) {
+  const { workload, runs, nc, url, folder, tool, measure } = comparison;
+  const jsm = await nc.jetstreamManager({ timeout: 60_000 });
+  const ourFolder = join(folder, tool.name);
+  const keys = Array.from({ length: workload.messages }, (_, index) => `key-${index}`);
+  for (let run = 1; run <= runs; run++) {
+    startRun(comparison, run);
+    await removeStreams(nc);
+    const bucket = await nc.jetstream().views.kv('bench');
+    await forEachConcurrently(keys, (key) => bucket.put(key, Buffer.alloc(workload.messageSize, key)));
+    await tool.backup(url, ourFolder);
+    await jsm.streams.purge('KV_bench');
+    await measure('merge', tool, () => tool.restore(url, ourFolder, '--existing', 'merge'));
+    if ((await countMessages(nc)) !== `KV_bench ${keys.length}`) throw new Error('the merge did not return every key');
+    rmSync(ourFolder, { recursive: true });
+  }
+}
