@@ -38,6 +38,8 @@ export type ErrorCode =
   | 'streamExists'
   /** A restore may replace only streams that have never held a message, and the existing stream has held one. */
   | 'streamNotEmpty'
+  /** A repair left a queue unchanged, because another stream failed while consumers were in use. */
+  | 'postponed'
   /** A key or object does not exist, is deleted, or lacks the requested revision. */
   | 'entryNotFound'
   /** An object's metadata is invalid, or its chunks do not match the metadata. */

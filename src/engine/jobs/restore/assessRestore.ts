@@ -181,7 +181,14 @@ export function findPublisherOutage(
 }
 
 /** Codes of the errors whose message names the stream. The others can be about a file, a key or the connection. */
-const streamCodes: ErrorCode[] = ['streamExists', 'streamNotEmpty', 'restoredDiffers', 'serverError', 'cancelled'];
+const streamCodes: ErrorCode[] = [
+  'streamExists',
+  'streamNotEmpty',
+  'restoredDiffers',
+  'serverError',
+  'cancelled',
+  'postponed',
+];
 
 function findStreamProblems(result: StreamRestoreResult, formatPath: (path: string) => string): Finding[] {
   const { restoredAs: stream, outcome, error, differences, replaced, leftBehind, actual } = result;

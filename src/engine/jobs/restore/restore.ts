@@ -7,6 +7,8 @@ import { recordStreamChanges } from '../safety/createSafetyBackup';
 import { omitStreamFromIdentity } from '../server/knownServer';
 import type { LocalArchives } from '../source/fetchArchives';
 import type { OpenedBackup } from '../source/openBackup';
+import { findQueueObstacle } from './findQueueObstacle';
+import { listRepairStages } from './plan/repairOrder';
 import {
   createFailedResult,
   createNotRestoredResult,
@@ -59,27 +61,40 @@ async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: Oper
   const startTime = performance.now();
   const streams: StreamRestoreResult[] = [];
   let { server } = plan;
-  // Without a replacement or a merge, the progress of the only upload covers the plan.
-  const meter = plan.streams.some(runsAlone) ? new PlanMeter(plan.streams) : undefined;
-  // Follow the plan's order, so that origins exist before the streams that mirror or source them.
-  for (const batch of splitIntoBatches(plan.streams)) {
-    const batchCtx = meter?.startBatch(batch, ctx) ?? ctx;
-    const results = await runBatch(request, { ...plan, server }, batch, batchCtx).catch((thrown: unknown) => {
-      // Once the server may have changed, the caller needs the result.
-      if (streams.length === 0) throw thrown;
-      return batch.map((each) =>
-        each.action === 'skip' || each.action === 'refused'
-          ? createNotRestoredResult(each)
-          : createFailedResult(each, thrown),
-      );
-    });
-    streams.push(...results);
-    for (const { restoredAs, replaced } of results)
-      if (replaced !== undefined && replaced.now !== 'asItWas') server = omitStreamFromIdentity(server, restoredAs);
+  // Any other plan is already in its order, in which origins precede the streams that mirror or source them.
+  const stages = plan.isRepair ? listRepairStages(plan.streams) : [{ group: undefined, streams: plan.streams }];
+  // The progress of a single upload covers the plan.
+  const meter = stages.length > 1 || plan.streams.some(runsAlone) ? new PlanMeter(plan.streams) : undefined;
+  const firstQueues = stages.find(({ group }) => group === 'queues');
+  let postpone: ((queue: string) => BackupError) | undefined;
+  for (const stage of stages) {
+    if (stage === firstQueues)
+      postpone = await findQueueObstacle({ ...request, server }, plan.streams, streams, ctx.signal);
+    for (const batch of splitIntoBatches(stage.streams)) {
+      const batchCtx = meter?.startBatch(batch, ctx) ?? ctx;
+      const results = postpone
+        ? failBatch(batch, postpone)
+        : await runBatch(request, { ...plan, server }, batch, batchCtx).catch((thrown: unknown) => {
+            // Once the server may have changed, the caller needs the result.
+            if (streams.length === 0) throw thrown;
+            return failBatch(batch, () => thrown);
+          });
+      streams.push(...results);
+      for (const { restoredAs, replaced } of results)
+        if (replaced !== undefined && replaced.now !== 'asItWas') server = omitStreamFromIdentity(server, restoredAs);
+    }
   }
   const result = { streams, seconds: (performance.now() - startTime) / 1000 };
   await recordRestore(request, plan, result);
   return result;
+}
+
+function failBatch(batch: readonly PlannedStream[], errorOf: (stream: string) => unknown): StreamRestoreResult[] {
+  return batch.map((each) =>
+    each.action === 'skip' || each.action === 'refused'
+      ? createNotRestoredResult(each)
+      : createFailedResult(each, errorOf(each.name)),
+  );
 }
 
 async function runBatch(

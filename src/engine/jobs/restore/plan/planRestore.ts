@@ -208,13 +208,17 @@ async function createPlan(
       warnings: [...warnings, ...stream.warnings, ...found.unchecked],
       ...(nextSteps.length > 0 && { nextSteps: [...nextSteps, ...(stream.nextSteps ?? [])] }),
     }));
+    const configs = new Map(chosen.map((source) => [restoredNameOf(source), source.config]));
+    for (const { config } of listing.streams) configs.set(config.name, config);
+    const withConfig = (stream: PlannedStream) => ({ ...stream, knownConfig: configs.get(stream.name) });
     return {
       context: request.settings.context,
       server: { ...identifyServer(api, listing.streams), ...(found.isUnlisted && { isUnlisted: true }) },
       source: request.source,
       backups: [backup],
+      ...(request.isRepair && { isRepair: true }),
       streams: await withOperationWarnings(
-        [...merges.finished, ...streams, ...(update?.planned ?? []), ...absent],
+        [...merges.finished, ...streams, ...(update?.planned ?? []), ...absent].map(withConfig),
         request,
       ),
       ...(api.requiresExclusiveRestore && uploadsOf(streams).length > 0 ? { caution: standaloneRestoreWarning } : {}),

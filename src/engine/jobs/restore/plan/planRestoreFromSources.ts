@@ -6,6 +6,7 @@ import type { OperationContext } from '../../run/operationContext';
 import { openBackup, type OpenedBackup } from '../../source/openBackup';
 import { mergeRestorePlans } from './mergeRestorePlans';
 import { planRestore } from './planRestore';
+import { listRepairStages } from './repairOrder';
 import { discardRestorePlan, type RestorePlan, type RestoreRequest } from './restorePlan';
 
 /** A stream, the absolute path of its backup, and the way to handle an existing stream of its name. */
@@ -37,7 +38,10 @@ export async function planRestoreFromSources(
       const plannedEarlier = plans.flatMap(({ streams }) => streams);
       plans.push(await planRestore({ ...request, ...part, plannedEarlier }, ctx));
     }
-    return mergeRestorePlans(plans);
+    const plan = mergeRestorePlans(plans);
+    return plan.isRepair
+      ? { ...plan, streams: listRepairStages(plan.streams).flatMap(({ streams }) => streams) }
+      : plan;
   } catch (error) {
     await discardRestorePlan({
       streams: plans.flatMap(({ streams }) => streams),

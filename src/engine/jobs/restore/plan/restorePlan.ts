@@ -136,6 +136,8 @@ export interface PlannedStream {
   action: 'restore' | 'replace' | 'merge' | 'update' | 'skip' | 'refused';
   /** Whether the server has a stream of this name. */
   exists: boolean;
+  /** The configuration of the existing stream, or else that of the backup. A rejected stream has it too. */
+  knownConfig?: StreamConfig | undefined;
   /** Set if the existing stream has no leader, so that replacing it deletes it without a safety backup. */
   unanswered?: true;
   /** Set if a missing stream stays closed until it has been checked, as every replacement does. */
@@ -301,6 +303,8 @@ export interface RestorePlan {
   source: string;
   /** The planned streams, with origins before the streams that mirror or source them. */
   streams: PlannedStream[];
+  /** Set if the plan repairs a loss, so that it runs in the order of `listRepairStages`. */
+  isRepair?: true;
   /** Warning for everyone who uses the server, to be shown before the restore starts. */
   caution?: string;
   /** Configuration plan for the streams whose action is `update`. */

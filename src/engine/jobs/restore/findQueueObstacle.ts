@@ -1,0 +1,54 @@
+import { BackupError, toBackupError } from '../../errors';
+import { maxConcurrentApiRequests } from '../../nats/api/jetstreamApi';
+import type { StreamRestoreResult } from '../../results/runResults';
+import { inParallel } from '../../util/async/inParallel';
+import { joinFirstNames } from '../../util/text/format';
+import { listConsumersInUse } from '../server/clientRestart';
+import { withApi, type ServerTarget } from '../server/withApi';
+import type { PlannedStream } from './plan/restorePlan';
+
+const maxListedStreams = 5;
+
+/**
+ * Decides whether a repair must leave its queues for the next run. If so, returns the function that creates the error of each.
+ *
+ * @param earlier The results of the groups before the queues.
+ */
+export async function findQueueObstacle(
+  target: ServerTarget,
+  planned: readonly PlannedStream[],
+  earlier: readonly StreamRestoreResult[],
+  signal: AbortSignal,
+): Promise<((queue: string) => BackupError) | undefined> {
+  const failed = earlier.filter(({ outcome }) => outcome === 'failed').map(({ restoredAs }) => restoredAs);
+  if (failed.length === 0) return undefined;
+  // A client whose stream has just been replaced may not have reconnected yet.
+  const wereInUse = earlier.some(({ consumersInUse = [] }) => consumersInUse.length > 0);
+  if (!(wereInUse || (await mayHaveConsumersInUse(target, planned, signal))) || signal.aborted) return undefined;
+  const names = joinFirstNames(failed, maxListedStreams);
+  return (queue) =>
+    new BackupError(
+      'postponed',
+      `Stream ${queue} was left for the next repair, because running consumers could discard its messages without the data of ${names}. ` +
+        `Repair ${names} first, or stop the consumers.`,
+    );
+}
+
+/** Returns true also if the consumers cannot be read. */
+async function mayHaveConsumersInUse(
+  target: ServerTarget,
+  planned: readonly PlannedStream[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const found = await withApi(target, signal, (api) =>
+    inParallel(planned, maxConcurrentApiRequests, async ({ name }) => {
+      try {
+        return listConsumersInUse(await api.listConsumers(name)).length > 0;
+      } catch (error) {
+        if (toBackupError(error).code === 'streamNotFound') return false;
+        throw error;
+      }
+    }),
+  ).catch(() => [true]);
+  return found.includes(true);
+}
