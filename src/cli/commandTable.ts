@@ -146,13 +146,14 @@ export const commandTable = {
     arguments: [],
     summary: 'Bring lost messages back, and keep the new ones',
     description:
-      'Compares the server with the backups, prints a plan for each stream that lost data, and runs it. A missing stream is restored, an unused one is replaced, and any other is merged with its last good backup before the loss. No message is removed. A deleted stream, an old loss or a partial loss is repaired only if --stream names it. Exits with 3 if a loss remains.',
+      'Compares the server with the backups, prints a plan for each stream that lost data, and runs it. A missing stream is restored, an unused one is replaced, and any other is merged with its last good backup before the loss. By default, no message is removed. A deleted stream, an old loss or a partial loss is repaired only if --stream names it. A named stream without a known loss is only compared. Exits with 3 if a loss remains.',
     connects: true,
     rejectsIgnoredCredentials: true,
     flags: [
       ...selection,
       ...approval,
       'confirm',
+      'existing',
       'next-sequence',
       ...placement,
       'as-of',
@@ -161,7 +162,8 @@ export const commandTable = {
       'parallel',
     ],
     flagHelp: {
-      confirm: 'Allow the merge of this stream, which pauses its publishers',
+      confirm: "Allow the merge or replace of this stream; '*' allows every merge",
+      existing: 'merge a lost stream that has new messages (default), or replace it',
       'next-sequence': 'Give new messages sequences from n (default: auto)',
     },
     examples: [

@@ -120,7 +120,7 @@ export const flags = {
   replicas: text('1-5', 'Number of replicas'),
   cluster: text('name', 'Cluster in which to place the streams'),
   tag: list('tag', 'Placement tag'),
-  config: text('file', 'JSON with fields to change; null removes one'),
+  config: text('file', 'JSON file or text with fields to change; null removes one'),
   'safety-directory': text('path', 'Folder for safety backups (default: --directory)'),
   'update-streams': toggle('Also update existing streams and consumers'),
   'keep-last': text('count', 'Keep the latest restore points of each stream'),

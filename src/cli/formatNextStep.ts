@@ -8,7 +8,7 @@ import {
   type NextStep,
   type RestoreStep,
 } from '../engine';
-import { asOfTimeOf, countOf, joinNames } from '../engine/helpers';
+import { asOfTimeOf, countOf, joinNames, stringifyJson } from '../engine/helpers';
 import { commandTable, placement, recipients, type CommandSpec } from './commandTable';
 import { findContext } from './findContext';
 import { connectionFlags, storageFlags } from './flags';
@@ -144,6 +144,8 @@ async function findScope(invocation: Invocation, signal: AbortSignal | undefined
 function toCommand(step: NextStep, { invocation, location: ownLocation, name }: Scope): Command | undefined {
   // Nothing can be written to the earlier versions of a bucket.
   if (asOfTimeOf(ownLocation) !== undefined && (step.kind === 'backUp' || step.kind === 'acceptLoss')) return undefined;
+  // The correction would discard the user's own changes to the configuration. Its error says what to add to them.
+  if ('config' in step && invocation.flags.config !== undefined) return undefined;
   switch (step.kind) {
     case 'repair':
       return {
@@ -152,10 +154,17 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
           'repair',
           ...formatFlag('stream', step.streams),
           ...formatFlag('exclude', step.exclude),
-          ...repeatFlags(selectTargetFlags(invocation), targetFlags),
+          ...formatFlag('existing', step.existing),
+          ...repeatFlags({ ...selectTargetFlags(invocation), ...formatConfig(step) }, targetFlags),
         ],
         archives: 'reads',
         saves: 'messages',
+      };
+    case 'applyConfiguration':
+      return {
+        goal: `apply the configuration of ${describeStreams(step.streams, 'the streams')}`,
+        words: ['apply', step.source, ...formatFlag('stream', step.streams), '--update-streams'],
+        saves: 'records',
       };
     case 'assess':
       return { goal: 'see the steps that recover the servers', words: ['assess'] };
@@ -170,7 +179,7 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
       if (step.isAlternative && invocation.command === 'drill') return undefined;
       return {
         goal: `restore ${describeStreams(step.streams, 'the streams')}${step.source === undefined ? '' : ` from ${basename(step.source)}`}`,
-        ...restoreFrom(step.source, formatRestoreFlags(step, invocation)),
+        ...restoreFrom(step.source ?? (step.config && invocation.source), formatRestoreFlags(step, invocation)),
         saves: step.existing === 'replace' || step.existing === 'merge' ? 'messages' : 'records',
       };
     case 'restoreConsumer': {
@@ -258,6 +267,10 @@ function selectTargetFlags({ command, flags }: Invocation): Invocation['flags'] 
   return isSameTarget ? Object.fromEntries(targetFlags.map((name) => [name, flags[name]])) : {};
 }
 
+function formatConfig({ config }: Pick<RestoreStep, 'config'>): { config?: string } {
+  return config === undefined ? {} : { config: stringifyJson(config) };
+}
+
 function formatRestoreFlags(step: RestoreStep, invocation: Invocation): string[] {
   const kept = step.isAlternative ? invocation.flags : selectTargetFlags(invocation);
   // The step's choice is about the original stream, not about a copy.
@@ -267,12 +280,13 @@ function formatRestoreFlags(step: RestoreStep, invocation: Invocation): string[]
   const exclude = [...(step.streams === undefined ? (kept.exclude ?? []) : []), ...(step.exclude ?? [])];
   const options = {
     ...kept,
+    ...formatConfig(step),
     ...(step.renameTo !== undefined && { 'rename-to': step.renameTo }),
     ...(step.needsSubjects && { config: '<FILE WITH NEW SUBJECTS>' }),
   };
   return [
-    ...formatFlag('before', step.before),
-    ...formatFlag('stream', step.streams ?? kept.stream),
+    ...formatFlag('before', step.before ?? (step.config && kept.before)),
+    ...formatFlag('stream', step.config && kept['rename-to'] ? kept.stream : (step.streams ?? kept.stream)),
     ...formatFlag('exclude', exclude),
     ...formatFlag('existing', existing),
     ...formatFlag('next-sequence', nextSequence),

@@ -1,5 +1,5 @@
 import { messageOf, type JsonObject, type RestoreOverrides } from '../engine';
-import { readJsonObject } from '../engine/helpers';
+import { parseJsonc, readJsonObject } from '../engine/helpers';
 import { readInteger, resolveLocalPath, usageError, type Invocation } from './readArguments';
 
 const maxConfigBytes = 1024 * 1024;
@@ -16,13 +16,17 @@ export async function readOverrides({
     ...(replicas !== undefined && { replicas: readInteger('replicas', replicas, 1, 5) }),
     ...(cluster !== undefined && { cluster }),
     ...(tag !== undefined && { tags: tag }),
-    ...(config !== undefined && { config: await readConfigFile(resolveLocalPath(config, 'read', '--config')) }),
+    ...(config !== undefined && { config: await readConfig(config) }),
   };
 }
 
-async function readConfigFile(path: string): Promise<JsonObject> {
-  const fields = await readJsonObject(path, maxConfigBytes).catch((error: unknown) => {
-    throw usageError(`--config must be a file with a JSON object. ${messageOf(error)}`);
+/** @param value A JSON object, or the path of a file with one. */
+async function readConfig(value: string): Promise<JsonObject> {
+  const path = /^\{.*:/s.test(value) ? undefined : resolveLocalPath(value, 'read', '--config');
+  const read = async () =>
+    path === undefined ? (parseJsonc(value) as JsonObject) : await readJsonObject(path, maxConfigBytes);
+  const fields = await read().catch((error: unknown) => {
+    throw usageError(`--config must be ${path === undefined ? '' : 'a file with '}a JSON object. ${messageOf(error)}`);
   });
   if ('name' in fields) throw usageError('The file of --config must not have the field "name". Use --rename-to.');
   return fields;

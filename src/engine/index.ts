@@ -161,6 +161,7 @@ export {
 export { buildFailbackSteps, buildPromotionSteps } from './jobs/recovery/risks/promotionSteps';
 export type { RecoveryRequest } from './jobs/recovery/risks/recoveryRequest';
 export { assessRepair } from './jobs/recovery/assessRepair';
+export type { RepairComparison } from './jobs/recovery/compareWithBackups';
 export type { RepairProposal, RepairRequest } from './jobs/recovery/repair';
 export { describeRestoreLeftover } from './jobs/recovery/risks/restoreLeftovers';
 export { buildOfflineSteps } from './jobs/recovery/runbook/offlineSteps';
@@ -173,7 +174,7 @@ export type { SalvageRequest } from './jobs/recovery/salvage/selectStoredStreams
 export { simulateServerLoss } from './jobs/recovery/risks/simulateServerLoss';
 export { planRepair } from './jobs/repairPlan/planRepair';
 export { findSetBeforeLoss } from './jobs/repairPlan/findSetBeforeLoss';
-export { isOvertaken } from './jobs/repairPlan/isOvertaken';
+export { isOvertaken, listSecondAttempts } from './jobs/repairPlan/isOvertaken';
 export { listRepairOffers } from './jobs/repairPlan/listOffers';
 export { assertCanRollBack } from './jobs/restore/assertCanRollBack';
 export { assessRestore, describeMissingMessages, findOriginal } from './jobs/restore/assessRestore';
@@ -191,6 +192,7 @@ export { mergeRestorePlans } from './jobs/restore/plan/mergeRestorePlans';
 export type { PlanRequest } from './jobs/restore/plan/planRestore';
 export {
   discardRestorePlan,
+  isOnlyMerged,
   needsConfirmation,
   type PlannedStream,
   type RestorePlan,

@@ -1,3 +1,5 @@
+import type { JsonObject } from './model';
+
 /**
  * Something that the user can do next. The engine never names a command of a front end in its texts. It attaches steps to
  * findings, results and errors, which the tool renders as command lines and VS Code as buttons.
@@ -11,7 +13,9 @@ export type NextStep = StepAction & {
 
 type StepAction =
   /** Plans and runs the repair of lost streams. Without `streams`, the plan selects them. */
-  | { kind: 'repair'; streams?: string[]; exclude?: string[] }
+  | { kind: 'repair'; streams?: string[]; exclude?: string[]; existing?: 'replace'; config?: JsonObject }
+  /** Creates or updates streams from the configuration files in a folder or a backup. */
+  | { kind: 'applyConfiguration'; source: string; streams: string[] }
   /** Shows the state of the servers, and the steps that recover them. */
   | { kind: 'assess' }
   | { kind: 'acceptLoss'; streams: string[] }
@@ -47,6 +51,8 @@ export interface RestoreStep {
   renameTo?: string;
   /** True if the user must give the renamed stream other subjects, because its original exists. */
   needsSubjects?: boolean;
+  /** Stream configuration fields to change. */
+  config?: JsonObject;
   /** True if the step is an alternative to the restore that returned it, and keeps its selection and other options. */
   isAlternative?: true;
 }
@@ -90,12 +96,17 @@ export function collectSteps(items: readonly StepHolder[]): NextStep[] {
 export function createRepairStep({
   streams,
   exclude = [],
-}: Partial<Record<'streams' | 'exclude', readonly string[] | undefined>>): NextStep {
+}: Partial<Record<'streams' | 'exclude', readonly string[] | undefined>>): NextStep & { kind: 'repair' } {
   return {
     kind: 'repair',
     ...(streams && { streams: [...streams] }),
     ...(exclude.length > 0 && { exclude: [...exclude] }),
   };
+}
+
+/** Returns the step that repeats a refused restore with a configuration that removes the cause. */
+export function createCorrectedStep(stream: string, config: JsonObject): RestoreStep {
+  return { kind: 'restore', streams: [stream], config, isAlternative: true };
 }
 
 /** Returns the step that brings back the messages which a failure has left in a safety backup. */

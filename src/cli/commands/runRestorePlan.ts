@@ -105,7 +105,7 @@ export async function runRestorePlan(
   };
 }
 
-export function listMergedNames({ streams }: RestorePlan): string[] {
+function listMergedNames({ streams }: RestorePlan): string[] {
   return streams.flatMap(({ name, action }) => (action === 'merge' ? name : []));
 }
 
@@ -123,12 +123,12 @@ export async function assertCanSaveOriginals(
   location: string,
   plan: RestorePlan,
 ): Promise<void> {
-  const existing = listChangedStreams(plan).filter(({ action }) => action !== 'restore');
+  const existing = listChangedStreams(plan).filter(({ action, keptBackups }) => action !== 'restore' || keptBackups);
   if (existing.length === 0) return;
   // Replacing an empty stream stores only a temporary record, for which the default folder is enough.
   const keepsNothing = existing.every(
-    ({ emptyOriginal, merge }) =>
-      emptyOriginal !== undefined || merge?.entries?.every(({ action }) => action !== 'overwrite'),
+    ({ emptyOriginal, merge, keptBackups }) =>
+      !keptBackups && (emptyOriginal !== undefined || merge?.entries?.every(({ action }) => action !== 'overwrite')),
   );
   await assertUsableSafetyLocation(invocation, { location, context: plan.context }, keepsNothing);
 }

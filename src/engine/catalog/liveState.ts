@@ -101,7 +101,7 @@ function toSighting(history: StreamHistory | undefined, info: StreamInfo | undef
 }
 
 /** Returns whether the latest backup of a stream's messages declared its resets as routine. */
-function expectsResets(stream: string, { points }: StreamHistory): boolean {
+export function expectsResets(stream: string, { points }: StreamHistory): boolean {
   const latest = points.findLast((point) => isDataRestorePoint(point) && point.set.safety === undefined);
   return isStreamSelected(stream, { streams: latest?.set.verdict?.expectResets ?? [] });
 }

@@ -46,6 +46,7 @@ export const planStreamChange = lazy(loadChanging, 'planStreamChange');
 export const promoteMirror = lazy(loadChanging, 'promoteMirror');
 export const removeFromStreams = lazy(loadChanging, 'removeFromStreams');
 export const removePeer = lazy(loadChanging, 'removePeer');
+export const compareWithBackups = lazy(loadChanging, 'compareWithBackups');
 export const repair = lazy(loadChanging, 'repair');
 export const dismissOperation = lazy(loadChanging, 'dismissOperation');
 export const reopenStreams = lazy(loadChanging, 'reopenStreams');

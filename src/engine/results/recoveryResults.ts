@@ -177,7 +177,7 @@ export interface StreamReset {
 }
 
 /** A way to bring a stream's messages back. None of these removes a message from the server. */
-export type RepairAction = 'restore' | 'replaceEmpty' | 'merge' | 'none';
+export type RepairAction = 'restore' | 'replaceEmpty' | 'merge' | 'replace' | 'none';
 
 /** The state of a stream that determines its {@link RepairAction}. */
 export type RepairReason =
@@ -189,6 +189,14 @@ export type RepairReason =
   | 'noBackup'
   | 'oldLoss'
   | 'partialLoss'
+  /** The stream was purged, and its backups expect that. */
+  | 'expectedReset'
+  /** The stream was created again, possibly by a restore. */
+  | 'possibleLoss'
+  /** A recreated stream needs a merge that the caller has not confirmed. */
+  | 'unconfirmed'
+  /** The server's MQTT streams have been used since their loss. */
+  | 'mqtt'
   | 'missing'
   /** The stream exists, and has never held a message. */
   | 'unused'
@@ -210,6 +218,12 @@ export interface StreamRepair {
   loss?: OpenLoss;
   /** Present if the configuration of the live stream rules out a merge. */
   isUnmergeable?: true;
+  /** Present if the stream is repaired as one that was created again since its backup, and started empty. */
+  isRecreated?: true;
+  /** The safety backups that are merged too, oldest first. They have the messages that earlier merges kept. */
+  keptBackups?: VerifiedBackup[];
+  /** Path of the set with the configuration of a missing stream whose messages were never backed up. */
+  configuration?: string;
   cautions: RepairCaution[];
   offers: RepairOffer[];
 }
@@ -229,14 +243,14 @@ export interface OpenLoss {
 
 /** A fact that the user should know before a repair. Several streams can have the same text. */
 export interface RepairCaution {
-  kind: 'copyStore' | 'otherServer' | 'olderBackup' | 'noConsumers';
+  kind: 'copyStore' | 'otherServer' | 'olderBackup' | 'noConsumers' | 'inPlace';
   text: string;
 }
 
 /** Another backup of a stream that the user may need instead of the planned one, or after it. */
 export interface RepairOffer {
   /** `regular` is the backup that a salvaged set was preferred to. The others have messages that the repair leaves out. */
-  kind: 'otherLoss' | 'salvaged' | 'safety' | 'regular';
+  kind: 'otherLoss' | 'salvaged' | 'safety' | 'kept' | 'regular';
   backup: VerifiedBackup;
   /** Sentences that say what the backup has, without its path. */
   text: string;

@@ -2,6 +2,10 @@ import type { Advice } from '../nextStep';
 import type { StreamRepair } from './recoveryResults';
 import type { RestoreResult } from './runResults';
 
+export interface Absence extends Advice {
+  stream: string;
+}
+
 /** The result of a repair. `streams` has the streams that it restored or merged, or tried to. */
 export interface RepairResult extends RestoreResult {
   /** The plan for each selected stream that is lost, deleted, unresponsive or named, sorted by name. */
@@ -12,6 +16,8 @@ export interface RepairResult extends RestoreResult {
   gaps: string[];
   /** The unfinished operations on selected streams. Such a stream is left out. */
   unfinished: Advice[];
+  /** The consumers and messages that are missing, but may have been deleted on purpose. Absent if there are none. */
+  absences?: Absence[];
   /** One sentence for each interrupted operation that the repair ended first. Absent if there was none. */
   finished?: string[];
   /** The lines of the plan. Present only after a dry run, in which `streams` has only the rejected streams. */

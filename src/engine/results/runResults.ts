@@ -4,7 +4,7 @@
  */
 import type { PlainError } from '../errors';
 import type { ArchiveFormat } from '../model';
-import type { NextStep } from '../nextStep';
+import type { Advice, NextStep } from '../nextStep';
 import type { ConsumerAhead } from './consumerResults';
 
 /** Outcome of comparing a backup with the server. */
@@ -140,6 +140,8 @@ export interface DeletedConsumers {
   consumers: string[];
   /** Folder of the previous backup. */
   directory: string;
+  /** Present if the stream was created again without them, so that only a repair can bring them back. */
+  isRecreated?: true;
 }
 
 /** Statistics of a stream, either expected from a backup or reported by a server. */
@@ -302,6 +304,8 @@ export interface StreamRestoreResult {
   warnings?: string[];
   /** Actions that the user must still take, such as restarting the server for an MQTT stream. Absent if there are none. */
   nextSteps?: string[];
+  /** Caveats of the result, such as the settings that a repair chose, with any steps that change it. */
+  advice?: Advice[];
   /** The actions among `nextSteps` that a command performs. */
   steps?: NextStep[];
   error?: PlainError;
@@ -322,6 +326,8 @@ export interface MergeReport {
   omitted: { filtered: number; superseded: number; expired: number };
   /** Number of a bucket's superseded entries that have a delete or purge marker. */
   behindMarkers?: number;
+  /** Number of keys that have another value than in the backup. Present if a KV bucket is merged like a stream. */
+  supersededKeys?: number;
   /** Names of the first ten superseded entries of a bucket. */
   supersededNames?: string[];
   /** The sequences between the end of the backup and the next live message, if neither has them. */

@@ -1,10 +1,11 @@
+import { findSupersededKeys } from '../archive/merge/findSupersededKeys';
 import { createFinishedTest, mergeConsumers } from '../archive/merge/mergeConsumers';
 import type { InputConsumer } from '../archive/merge/mergedConsumer';
 import { mergeRefusedError, type MergeInput } from '../archive/merge/mergeInput';
 import { layOutMerge, type MergeLayout } from '../archive/merge/mergeLayout';
 import { MergeLimits } from '../archive/merge/mergeLimits';
 import { createMessageFilter } from '../archive/messages/messageFilter';
-import type { MessageBatches, MessageRecord } from '../archive/messages/messageSource';
+import { forEachMessage, type MessageBatches, type MessageRecord } from '../archive/messages/messageSource';
 import type { ReusableBlock } from '../archive/messages/reusableBlocks';
 import type { LastMessage, StreamContent } from '../archive/write/streamContent';
 import { findProcessedSequences } from '../config/fields/consumerSettings';
@@ -44,18 +45,21 @@ export async function transferMerge(
   const { sent } = task;
   const backup = await prepareInput(task.backup, await openOriginal(task.backup, emit, signal, workerFile), sent);
   const live = await prepareInput(task.live, await openOriginal(task.live, () => undefined, signal, workerFile), sent);
+  await assertNoSchedules(sent, [backup, live]);
   const { layout, omitted } = await selectMessages(task, backup, live);
   const { returning, history, shifts } = layout;
   const hasOutlivedBackup = Date.parse(task.created) * 1e6 <= backup.endTime;
   const isRecreated = (shifts.newer > 0 || !hasOutlivedBackup) && history.lastOlderSeq === 0;
   // A consumer that is missing from the same stream may have been deleted on purpose.
-  const restoresMissing = task.isDeletedOriginal || (isRecreated && returning.count > 0);
+  const restoresMissing = task.isDeletedOriginal || task.isRecreated || (isRecreated && returning.count > 0);
   const inputs = { backup: backup.consumers, live: live.consumers };
   const { consumers, effects, backupOnly } = await mergeConsumers(layout, sent, inputs, {
     restoresMissing,
     hasOutlivedBackup,
   });
-  const isChanged = returning.count + backupOnly.restored.length > 0 || (task.isDeletedOriginal && shifts.newer > 0);
+  // No revision of a bucket may go back, even if newer values supersede all its keys.
+  const mustPassBackup = task.isDeletedOriginal || task.isBucket;
+  const isChanged = returning.count + backupOnly.restored.length > 0 || (mustPassBackup && shifts.newer > 0);
   const isRenumbered = isChanged && shifts.newer > 0 && history.firstNewerSeq <= live.lastSeq;
   // Other streams have gaps wherever consumers have finished.
   const hasGap =
@@ -63,11 +67,13 @@ export async function transferMerge(
     (sent.retention ?? 'limits') === 'limits' &&
     shifts.returning === 0 &&
     history.firstNewerSeq > backup.lastSeq + 1;
+  const keys = task.isBucket ? await findSupersededKeys(layout) : undefined;
   const report: MergeReport = {
     unit: 'message',
     returned: returning.count,
     kept: live.archive.summary.messages,
     omitted,
+    ...(keys && { supersededKeys: keys.length, supersededNames: keys.slice(0, 10) }),
     redelivered: effects.reduce((sum, { repeated }) => sum + repeated, 0),
     ...(hasGap && { gap: { first: String(backup.lastSeq + 1), last: String(history.firstNewerSeq - 1) } }),
     ...(isRenumbered && { renumbered: { messages: history.newerCount, by: shifts.newer } }),
@@ -115,6 +121,27 @@ async function prepareInput(
   return { config, lastSeq, endTime, read, archive, last, consumers };
 }
 
+/** A restored schedule would fire again, and a live one adds messages while its stream is paused. */
+async function assertNoSchedules(config: StreamConfig, inputs: readonly MergeInput[]): Promise<void> {
+  if (config['allow_msg_schedules'] !== true) return;
+  for (const input of inputs)
+    await forEachMessage(input.read(), ({ headers }) => {
+      if (headers.includes('\r\nNats-Schedule:'))
+        throw mergeRefusedError(config.name, 'it or its backup holds message schedules, which would fire again');
+    });
+}
+
+/** Returns the backup's consumers whose acknowledgments finish a message of a queue. The backup of a work queue has no such message. */
+function listFinishingConsumers(
+  { retention = 'limits' }: StreamConfig,
+  backup: OpenInput,
+  live: OpenInput,
+): InputConsumer[] {
+  if (retention === 'limits' || backup.config.retention === 'workqueue') return [];
+  const names = new Set(live.consumers.map(({ name }) => name));
+  return backup.consumers.filter(({ name, config }) => names.has(name) || config.durable_name !== undefined);
+}
+
 /** Decides which of the missing messages return, and counts the others by their reason. */
 async function selectMessages(
   task: MergeTask,
@@ -124,7 +151,7 @@ async function selectMessages(
   const configs = { merged: task.sent, backup: backup.config, live: live.config };
   const limits = new MergeLimits(configs, Date.now() * 1e6, task.configOption);
   const isSelected = createMessageFilter(task.filter);
-  const isFinished = createFinishedTest(task.sent.retention === 'interest' ? backup.consumers : []);
+  const isFinished = createFinishedTest(listFinishingConsumers(task.sent, backup, live));
   const omitted = { filtered: 0, superseded: 0, expired: 0 };
   const mayReturn = (message: MessageRecord) => {
     if (!isSelected(message)) omitted.filtered++;
@@ -136,7 +163,7 @@ async function selectMessages(
   if (missing.returning.count === 0) return { layout: missing, omitted };
   await limits.assertLiveMessagesLast(live);
   const liveCount = Math.min(live.archive.summary.messages, numberOf(task.live.state?.['messages']));
-  const current = await limits.dropSuperseded(missing, liveCount);
+  const current = await limits.dropSuperseded(missing, liveCount, task.isBucket);
   const layout = await limits.dropDisplaced(current);
   omitted.superseded = missing.returning.count - current.returning.count;
   omitted.expired += current.returning.count - layout.returning.count;

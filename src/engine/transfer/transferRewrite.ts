@@ -2,6 +2,7 @@ import { highestSequence } from '../archive/bytes/limits';
 import { BucketRenamer } from '../archive/messages/bucketRenamer';
 import { createMessageFilter, keepsEntireRange } from '../archive/messages/messageFilter';
 import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
+import { createUnsavedConsumers, redefineConsumers } from '../archive/messages/redefineConsumers';
 import { subjectCountOf, type LastMessage, type StreamContent } from '../archive/write/streamContent';
 import { readCompressionFormat } from '../disk/compressionFormat';
 import { requestKeys } from '../encryption/keyRequests';
@@ -29,7 +30,7 @@ export async function transferRewrite(
 ): Promise<RewriteTaskResult> {
   const original = await openOriginal(task, emit, signal, workerFile);
   const { summary } = original;
-  const { filter = {}, format = summary.format, rename } = task.changes;
+  const { filter = {}, format = summary.format, rename, consumers: configs = [] } = task.changes;
   const isKept = createMessageFilter(filter);
   const renamer = rename && new BucketRenamer(rename.from, rename.to);
   let dropped = 0;
@@ -48,14 +49,20 @@ export async function transferRewrite(
       yield renamer === undefined ? kept : kept.map((message) => renamer.renameMessage(message));
     }
   }
+  const last = await findLastMessage(task, original);
+  const savedNames = [...original.consumers.map(({ name }) => name), ...(task.omittedConsumers ?? [])];
+  const consumers = [
+    ...redefineConsumers(original.consumers, configs, task.sent?.retention),
+    ...createUnsavedConsumers(savedNames, configs, last.seq),
+  ];
   const content: StreamContent = {
     config: chooseConfig(task, summary),
     created: summary.created,
     messages: readChangedMessages,
     reusableBlocks: rename ? [] : original.reusableBlocks.filter((block) => keepsEntireRange(filter, block)),
     subjectCount: task.changes.filter === undefined ? subjectCountOf(task.state) : undefined,
-    last: await findLastMessage(task, original),
-    consumers: original.consumers.map((each) => ({
+    last,
+    consumers: consumers.map((each) => ({
       ...each,
       config: renamer?.renameConsumer(each.config) ?? each.config,
     })),
@@ -63,7 +70,7 @@ export async function transferRewrite(
   const encryption = temporaryEncryption(await shouldEncryptCopy(task));
   const target = { ...task, format, encryption, inputBytes: summary.uncompressedBytes };
   const { copy, state } = await writeStreamContent(target, content, workerFile);
-  assertNothingLost(task, { ...summary, lastSeq: content.last.seq }, copy.summary, dropped);
+  assertNothingLost(task, { ...summary, lastSeq: last.seq, consumers }, copy.summary, dropped);
   // A verifier cannot rule out removed messages in a V1 archive without an index, but only live ones were copied.
   copy.summary.exact ||= summary.exact;
   return { original: summary, copy, state, dropped, ...(firstDroppedSeq !== undefined && { firstDroppedSeq }) };
@@ -104,7 +111,12 @@ export async function findLastMessage(
   };
 }
 
-function assertNothingLost(task: RewriteTask, original: ArchiveSummary, copy: ArchiveSummary, dropped: number): void {
+function assertNothingLost(
+  task: RewriteTask,
+  original: Omit<ArchiveSummary, 'consumers'> & Pick<StreamContent, 'consumers'>,
+  copy: ArchiveSummary,
+  dropped: number,
+): void {
   const differences = [
     ['number of kept and dropped messages', copy.messages + dropped, original.messages + (original.uncounted ?? 0)],
     ['last sequence', copy.lastSeq, original.lastSeq],

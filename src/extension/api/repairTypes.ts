@@ -2,6 +2,7 @@ import type { JsonObject } from '../../engine';
 import type { Cancellable, Writing } from './sharedOptions';
 
 export type {
+  Absence,
   NextStep,
   OpenLoss,
   RepairAction,
@@ -22,11 +23,13 @@ export interface RepairOptions extends Cancellable, Writing {
   streams?: string | string[];
   /** Names or patterns of the streams to omit. */
   exclude?: string | string[];
+  /** What happens to a lost stream that has been used since. `replace` moves its newer messages to a safety backup. Default: `merge`. */
+  existing?: 'merge' | 'replace';
   /** Whether to return the plan and change nothing. Default: false. */
   dryRun?: boolean;
   /**
-   * Names of the streams that may be merged, which pauses and recreates them after a safety backup. If one is missing, the
-   * call rejects with `confirmationRequired` before it changes anything.
+   * Names of the streams that may be merged or replaced, which pauses and recreates them after a safety backup. If one is missing, the
+   * call rejects with `confirmationRequired` before it changes anything. `*` confirms every merge, but no replace.
    */
   confirm?: string | string[];
   /** The sequence of each stream's first new message, as in `restoreStream`. Default: `auto`. */

@@ -23,6 +23,7 @@ interface StepCommand {
     | 'backupConfiguration'
     | 'compareBucket'
     | 'resolveOperation'
+    | 'restoreConfiguration'
     | 'restoreEntry'
     | 'restoreLostStreams'
     | 'salvageStore'
@@ -80,7 +81,13 @@ function toCommand(step: NextStep, context: string | undefined): StepCommand {
   const select = (streams: readonly string[] | undefined) => streams?.map((stream) => ({ stream })) ?? [{}];
   switch (step.kind) {
     case 'repair':
-      return { id: 'restoreLostStreams', targets: select(step.streams) };
+      return {
+        id: 'restoreLostStreams',
+        targets: select(step.streams),
+        title: step.existing && t('Replace {0}…', labelOf(step.streams ?? [])),
+      };
+    case 'applyConfiguration':
+      return { id: 'restoreConfiguration', targets: step.streams.map((stream) => ({ stream, source: step.source })) };
     case 'acceptLoss':
       return { id: 'acceptReset', targets: select(step.streams) };
     case 'restore': {
@@ -138,6 +145,8 @@ function formatTitle({ id, targets }: StepCommand): string {
       return t('Restore {0}…', streamsLabel);
     case 'restoreLostStreams':
       return streams.length === 0 ? t('Restore Lost Streams…') : t('Restore Lost Messages of {0}…', streamsLabel);
+    case 'restoreConfiguration':
+      return t('Apply Settings of {0}…', streamsLabel);
     case 'compareBucket':
       return t('Compare {0} with the Backup', streamsLabel);
     case 'restoreEntry':
@@ -187,6 +196,7 @@ function formatTitle({ id, targets }: StepCommand): string {
 
 function formatRestoreTitle({ source, streams = [], existing, renameTo }: RestoreStep): string | undefined {
   if (renameTo !== undefined) return t('Restore a Copy of {0}…', labelOf(streams));
+  if (existing === 'update') return t('Apply Settings of {0}…', labelOf(streams));
   if (existing === 'replace') return t('Replace {0}…', labelOf(streams));
   // Several backups can be offered for one stream.
   if (existing === 'merge' && source !== undefined) return t('Merge {0} from {1}…', labelOf(streams), basename(source));

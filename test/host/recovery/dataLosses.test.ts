@@ -90,7 +90,7 @@ describe('the tracking of data loss @quick', () => {
     await list();
     await settle();
     assert.deepEqual([names(), warnings, losses.listContexts()], [[], [], []]);
-    assert.equal((await losses.check('test')).lost.length, 1);
+    assert.equal((await losses.check('test')).length, 1);
   });
 
   it('leaves the notification to the backup that found the loss', async () => {
@@ -101,14 +101,14 @@ describe('the tracking of data loss @quick', () => {
     assert.deepEqual([names(), warnings], [['A'], []]);
   });
 
-  it('keeps a known loss while the server or the location cannot be read, and reports the doubt', async () => {
+  it('keeps a known loss while the server or the location cannot be read', async () => {
     const { losses, state, settle, names } = await startTracking();
     await losses.check('test');
     state.isReachable = false;
     await settle();
     assert.deepEqual(names(), ['A']);
     Object.assign(state, { isReachable: true, isReadable: false });
-    assert.match((await losses.check('test')).doubts.join(), /are unknown.*Timed out/);
+    await losses.check('test');
     assert.deepEqual(names(), ['A']);
   });
 

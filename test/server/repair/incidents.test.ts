@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { BackupStatus } from '../../../src/engine/jobs/unattended/status/backupStatus';
 import { useTempDir } from '../../support/disk/tempDir';
+import { applicationIncidents } from '../../support/incidents/applicationIncidents';
 import type { Incident } from '../../support/incidents/incident';
 import { IncidentSite, type SiteOptions } from '../../support/incidents/incidentSite';
 import { serverIncidents } from '../../support/incidents/serverIncidents';
@@ -8,7 +9,7 @@ import { streamIncidents } from '../../support/incidents/streamIncidents';
 import { natsServerVersions } from '../../support/servers/tools';
 import { useS3Server } from '../../support/storage/s3Server';
 
-const incidents = [...serverIncidents, ...streamIncidents];
+const incidents = [...serverIncidents, ...streamIncidents, ...applicationIncidents];
 
 describe('the printed commands, with backups in a folder,', () => {
   const selected = incidents.filter(({ setup }) => !setup?.includes('s3'));
@@ -28,12 +29,13 @@ function defineTests(
   const folder = useTempDir();
   for (const incident of selected) {
     const { title, setup = [] } = incident;
-    it(`resolve ${title}`, async () => {
+    it(`resolve ${title}${setup.includes('cluster') ? ', on a cluster' : ''}`, async () => {
       const site = await IncidentSite.start({
         ...(await createLocation()),
         folder: folder(),
         version: natsServerVersions.at(setup.includes('oldest') ? 0 : -1) ?? '',
         isEncrypted: setup.includes('encrypted'),
+        isClustered: setup.includes('cluster'),
         connection: setup.find((each) => each === 'flags' || each === 'otherUser') ?? 'context',
       });
       try {
@@ -52,9 +54,12 @@ async function followAdvice(site: IncidentSite, incident: Incident): Promise<str
   const arranged = await incident.arrange(site);
   let printed = await site.run(arranged ? `${incident.start} '${arranged.source}'` : incident.start);
   let transcript = printed.output;
-  for (const { matching = '', exits } of incident.paste) {
-    const commands = printed.output.match(/(?<=^ +)jetstream-backup .*$/gm);
-    const command = commands?.find((each) => each.includes(matching)) ?? assert.fail(`No command in:\n${transcript}`);
+  assert.equal(printed.exitCode, incident.exits ?? printed.exitCode, transcript);
+  const listCommands = () => printed.output.match(/(?<=^ +)jetstream-backup .*$/gm) ?? [];
+  const firstCommands = listCommands();
+  for (const [index, { matching = '', isFromStart, exits }] of incident.paste.entries()) {
+    const commands = isFromStart ? firstCommands.slice(index) : listCommands();
+    const command = commands.find((each) => each.includes(matching)) ?? assert.fail(`No command in:\n${transcript}`);
     printed = await site.paste(command);
     transcript += `$ ${command}\n${printed.output}`;
     assert.equal(printed.exitCode, exits, transcript);
@@ -72,6 +77,7 @@ async function assertResolved(site: IncidentSite, incident: Incident, transcript
     const consumer = await site.connect((jsm) => jsm.consumers.info('ORDERS', 'billing'));
     assert.equal(consumer.num_pending + consumer.num_ack_pending, pending, transcript);
   }
+  await incident.check?.(site, transcript);
   const backup = await site.run('backup');
   assert.equal(backup.exitCode, 0, backup.output);
   const { exitCode, out } = await site.run('status --json');

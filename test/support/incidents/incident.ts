@@ -3,14 +3,16 @@ import type { IncidentSite } from './incidentSite';
 /** Each incident starts with the messages 1 to 40 in ORDERS and 1 to 30 in EVENTS, and without a backup. */
 export interface Incident {
   title: string;
-  /** Default: a plain folder, a context and the newest server. */
-  setup?: ('s3' | 'encrypted' | 'flags' | 'otherUser' | 'oldest')[];
+  /** Default: a plain folder, a context and a standalone server of the newest version. */
+  setup?: ('s3' | 'encrypted' | 'flags' | 'otherUser' | 'oldest' | 'cluster')[];
   /** May return the source of the command `start`. */
   arrange(site: IncidentSite): Promise<{ source: string }> | Promise<void>;
   /** The only command that the operator types. */
   start: string;
-  /** The commands that the operator pastes, each from the previous output. Without `matching`, it is the first one. */
-  paste: { matching?: string; exits: number }[];
+  /** The exit code of that command. Default: any. */
+  exits?: number;
+  /** The commands that the operator pastes, each from the previous output. Without `matching`, it is the first one. With `isFromStart`, it is the next one of the first output. */
+  paste: { matching?: string; isFromStart?: true; exits: number }[];
   /** The final messages of the streams that differ from the start. */
   contents?: Record<string, string>;
   /** Number of messages that the consumer `billing` has yet to acknowledge in the end. */
@@ -18,4 +20,6 @@ export interface Incident {
   /** The streams whose loss `status` still reports after the next backup. */
   open?: string[];
   prints?: RegExp[];
+  /** Makes further assertions about the final state. */
+  check?(site: IncidentSite, transcript: string): Promise<void>;
 }

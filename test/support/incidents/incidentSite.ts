@@ -4,10 +4,11 @@ import { once } from 'node:events';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { AckPolicy, type JetStreamManager, type NatsConnection, type StreamConfig } from 'nats';
+import { AckPolicy, type ConsumerConfig, type JetStreamManager, type NatsConnection, type StreamConfig } from 'nats';
 import type { BackupResult } from '../../../src/engine';
 import { testKey } from '../encryption/testKeys';
 import { compileCacheEnv, toolFile } from '../engine/useTool';
+import { startCluster } from '../servers/cluster';
 import { startNatsServer, type NatsServer } from '../servers/natsServer';
 import { streamFolderOf } from '../servers/streamFolderOf';
 import { withClient } from '../streams/sampleStreams';
@@ -21,6 +22,8 @@ export interface SiteOptions {
   /** Variables that the location needs. */
   env: NodeJS.ProcessEnv;
   isEncrypted: boolean;
+  /** Whether there are three servers, and streams have three replicas by default. A cluster cannot be restarted. */
+  isClustered?: boolean;
   /** With `otherUser`, the context leads to another account, and flags override its user. */
   connection: 'context' | 'flags' | 'otherUser';
 }
@@ -62,14 +65,13 @@ export class IncidentSite {
   /** Points the clients and the tool at an empty server with another address. Returns a function that points them back. */
   async moveToNewServer(): Promise<() => void> {
     const previous = this.server;
-    this.use(await startNatsServer({ version: this.options.version, config }));
+    await this.startServers({});
     return () => this.use(previous);
   }
 
   async wipe(): Promise<void> {
-    const { version, port } = this.server;
-    await this.server.stop();
-    this.use(await startNatsServer({ version, port, config }));
+    await (this.options.isClustered ? this.stop() : this.server.stop());
+    await this.startServers({ port: this.server.port });
   }
 
   /** @param whileStopped Receives a function that returns the folder of a stream. */
@@ -98,9 +100,17 @@ export class IncidentSite {
   }
 
   async create(name: string, count = 0, fields: Partial<StreamConfig> = {}): Promise<void> {
+    const replicas = this.options.isClustered ? 3 : 1;
     await this.connect(async (jsm, connection) => {
-      if (name.startsWith('KV_')) await connection.jetstream().views.kv(name.slice(3));
-      else await jsm.streams.add({ name, ...(fields.mirror === undefined && { subjects: [name] }), ...fields });
+      if (name.startsWith('KV_'))
+        await connection.jetstream().views.kv(name.slice(3), { replicas, history: fields.max_msgs_per_subject ?? 1 });
+      else
+        await jsm.streams.add({
+          name,
+          num_replicas: replicas,
+          ...(fields.mirror === undefined && { subjects: [name] }),
+          ...fields,
+        });
     });
     await this.publish(name, count);
   }
@@ -125,12 +135,16 @@ export class IncidentSite {
     await this.connect((jsm) => jsm.streams.delete(stream));
   }
 
-  /** Creates the consumer `billing` of ORDERS, and acknowledges its first messages. */
-  async consume(count: number): Promise<void> {
+  /** Creates the consumer `billing`, and acknowledges its first messages. */
+  async consume(count: number, stream = 'ORDERS', fields: Partial<ConsumerConfig> = {}): Promise<void> {
     await this.connect(async (jsm, connection) => {
-      await jsm.consumers.add('ORDERS', { durable_name: 'billing', ack_policy: AckPolicy.Explicit });
+      const { name } = await jsm.consumers.add(stream, {
+        durable_name: 'billing',
+        ack_policy: AckPolicy.Explicit,
+        ...fields,
+      });
       for (let left = count; left > 0; left -= 1)
-        await (await connection.jetstream().pull('ORDERS', 'billing', 10_000)).ackAck();
+        await (await connection.jetstream().pull(stream, name, 10_000)).ackAck();
     });
   }
 
@@ -182,6 +196,18 @@ export class IncidentSite {
     const printed = await this.runInShell(line);
     const approval = /To proceed, add (--yes( --confirm \S+)*)$/m.exec(printed.output)?.[1];
     return approval === undefined ? printed : await this.runInShell(`${line} ${approval}`);
+  }
+
+  private async startServers(address: { port?: number }): Promise<void> {
+    const { version, isClustered } = this.options;
+    if (!isClustered) return this.use(await startNatsServer({ version, config, ...address }));
+    const { servers } = await startCluster({
+      version,
+      name: 'prod',
+      config: `${config}\nno_auth_user: app`,
+      ...address,
+    });
+    for (const server of servers.toReversed()) this.use(server);
   }
 
   private get connectionFlags(): string {

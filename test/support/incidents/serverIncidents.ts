@@ -38,7 +38,7 @@ export const serverIncidents: Incident[] = [
   },
   {
     title: 'a wipe that the next backup finds',
-    setup: ['s3', 'encrypted', 'flags'],
+    setup: ['cluster', 's3', 'encrypted', 'flags'],
     async arrange(site) {
       await site.backUp();
       await site.wipe();
@@ -58,7 +58,7 @@ export const serverIncidents: Incident[] = [
   },
   {
     title: 'a wipe after which the application recreated its streams',
-    setup: ['encrypted'],
+    setup: ['cluster', 'encrypted'],
     async arrange(site) {
       await site.consume(15);
       await site.backUp();
@@ -85,7 +85,7 @@ export const serverIncidents: Incident[] = [
   },
   {
     title: 'a wipe after which a stream outgrew its backup',
-    setup: ['s3', 'encrypted'],
+    setup: ['cluster', 's3', 'encrypted'],
     async arrange(site) {
       await site.backUp();
       await site.wipe();
@@ -100,7 +100,7 @@ export const serverIncidents: Incident[] = [
   },
   {
     title: 'a wipe after incremental backups',
-    setup: ['s3', 'flags'],
+    setup: ['cluster', 's3', 'flags'],
     async arrange(site) {
       await site.backUp('--incremental');
       await site.publish('ORDERS', 10);
@@ -128,7 +128,7 @@ export const serverIncidents: Incident[] = [
   },
   {
     title: 'a wipe whose recreated stream makes a restore fail',
-    setup: ['flags'],
+    setup: ['cluster', 'flags'],
     async arrange(site) {
       await site.backUp();
       await site.wipe();
@@ -170,7 +170,7 @@ export const serverIncidents: Incident[] = [
   },
   {
     title: 'a wipe after a purge that is accepted afterward',
-    setup: ['s3'],
+    setup: ['cluster', 's3'],
     async arrange(site) {
       await site.backUp();
       await site.purge('EVENTS');
@@ -186,7 +186,7 @@ export const serverIncidents: Incident[] = [
   },
   {
     title: 'two wipes in a row',
-    setup: ['encrypted'],
+    setup: ['cluster', 'encrypted'],
     async arrange(site) {
       await site.backUp();
       await site.wipe();
@@ -313,6 +313,7 @@ export const serverIncidents: Incident[] = [
   },
   {
     title: 'a wipe after which the application recreated an aggregate of copies',
+    setup: ['cluster'],
     arrange: (site) => wipeWithAggregate(site, []),
     start: 'backup',
     paste: [{ exits: 0 }],

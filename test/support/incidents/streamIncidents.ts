@@ -8,7 +8,7 @@ const inMemory = { storage: StorageType.Memory };
 export const streamIncidents: Incident[] = [
   {
     title: 'two purges of one stream',
-    setup: ['flags'],
+    setup: ['cluster', 'flags'],
     async arrange(site) {
       await site.backUp();
       await site.purge('ORDERS');
@@ -40,7 +40,7 @@ export const streamIncidents: Incident[] = [
   },
   {
     title: 'a purge with a backlog and newer messages',
-    setup: ['s3', 'otherUser'],
+    setup: ['cluster', 's3', 'otherUser'],
     async arrange(site) {
       await site.consume(15);
       await site.backUp();
@@ -84,7 +84,7 @@ export const streamIncidents: Incident[] = [
   },
   {
     title: 'a partial purge',
-    setup: ['s3'],
+    setup: ['cluster', 's3'],
     async arrange(site) {
       await site.backUp();
       await site.purge('ORDERS', 25);
@@ -95,7 +95,7 @@ export const streamIncidents: Incident[] = [
   },
   {
     title: 'a stream that was deleted by mistake',
-    setup: ['encrypted'],
+    setup: ['cluster', 'encrypted'],
     async arrange(site) {
       await site.backUp();
       await site.delete('ORDERS');
@@ -116,7 +116,7 @@ export const streamIncidents: Incident[] = [
   },
   {
     title: 'a recreated work queue',
-    setup: ['flags'],
+    setup: ['cluster', 'flags'],
     async arrange(site) {
       await site.create('JOBS', 25, workQueue);
       await site.backUp();
@@ -129,7 +129,7 @@ export const streamIncidents: Incident[] = [
   },
   {
     title: 'a recreated bucket',
-    setup: ['s3', 'encrypted'],
+    setup: ['cluster', 's3', 'encrypted'],
     async arrange(site) {
       await site.create('KV_CONFIG', 25);
       await site.backUp();
@@ -238,7 +238,7 @@ export const streamIncidents: Incident[] = [
   },
   {
     title: 'a deleted consumer',
-    setup: ['s3', 'encrypted', 'otherUser'],
+    setup: ['cluster', 's3', 'encrypted', 'otherUser'],
     async arrange(site) {
       await site.consume(15);
       await site.backUp();
@@ -250,6 +250,7 @@ export const streamIncidents: Incident[] = [
   },
   {
     title: 'a consumer that the application recreated',
+    setup: ['cluster'],
     async arrange(site) {
       await site.consume(15);
       await site.backUp();
@@ -317,6 +318,7 @@ export const streamIncidents: Incident[] = [
   },
   {
     title: 'a purged work queue that a backup has found',
+    setup: ['cluster'],
     async arrange(site) {
       await site.create('JOBS', 25, workQueue);
       await site.backUp();

@@ -25,6 +25,8 @@ export interface ClusterOptions {
   /** Cluster name, for tests that check the displayed name. Default: a unique name. */
   name?: string;
   size?: number;
+  /** Client port of the first server. Default: a free port. */
+  port?: number;
   /** Text to add to each server's configuration, or a function that returns it for a server name: `n1`, `n2`, `n3`. */
   config?: string | ((server: string) => string);
   /** Contents of a credentials file for the readiness check. Required in operator mode. */
@@ -71,6 +73,7 @@ async function startServers(name: string, options: ClusterOptions): Promise<Nats
       const extraConfig = typeof options.config === 'function' ? options.config(server) : (options.config ?? '');
       return startNatsServer({
         version: options.version,
+        ...(index === 0 && options.port !== undefined && { port: options.port }),
         ...(options.domain === undefined ? {} : { domain: options.domain }),
         ...(options.small?.includes(server) === true ? { maxFileStore: 16 * 1024 * 1024 } : {}),
         config:

@@ -13,7 +13,7 @@ const maxMetadataBytes = 64 * 1024;
 
 const dot = 0x2e;
 const chunkToken = 0x43;
-const markerPatterns: Readonly<Record<Bucket['kind'], RegExp>> = {
+export const markerPatterns: Readonly<Record<Bucket['kind'], RegExp>> = {
   kv: /\r\n(KV-Operation: *(DEL|PURGE)|Nats-Marker-Reason:)/,
   object: /"deleted"\s*:\s*true/,
 };

@@ -117,5 +117,5 @@ function noInterestError(stream: string, count: number, absent: readonly string[
     absent.length === 0
       ? 'Create a consumer for them first, or restore the backup under a new name.'
       : `Restore these consumers first: ${joinNames(absent)}.`;
-  return mergeRefusedError(stream, reason, advice);
+  return mergeRefusedError(stream, reason, advice, { option: 'consumers' });
 }

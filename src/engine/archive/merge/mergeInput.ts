@@ -1,4 +1,4 @@
-import { BackupError } from '../../errors';
+import { BackupError, type ErrorDetails } from '../../errors';
 import type { SequenceRange, StreamConfig } from '../../model';
 import { appendRange } from '../../util/sequenceRanges';
 import { SequenceSet } from '../bytes/sequenceSet';
@@ -69,6 +69,7 @@ export function mergeRefusedError(
   stream: string,
   reason: string,
   advice = 'Restore the backup under a new name, or replace the stream.',
+  details: ErrorDetails = {},
 ): BackupError {
-  return new BackupError('notSupported', `Stream ${stream} cannot be merged, because ${reason}. ${advice}`);
+  return new BackupError('notSupported', `Stream ${stream} cannot be merged, because ${reason}. ${advice}`, details);
 }

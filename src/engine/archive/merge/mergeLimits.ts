@@ -1,6 +1,7 @@
-import { limitOf, type LimitField } from '../../config/fields/streamLimits';
+import { limitFields, limitOf, type LimitField } from '../../config/fields/streamLimits';
 import type { BackupError } from '../../errors';
-import type { StreamConfig } from '../../model';
+import type { JsonObject, StreamConfig } from '../../model';
+import { createCorrectedStep } from '../../nextStep';
 import { formatDuration, groupDigits } from '../../util/text/format';
 import { splitIntoHalves } from '../bytes/integers';
 import { lifetimeOf, readTtlHeader } from '../bytes/messageTtl';
@@ -47,8 +48,9 @@ export class MergeLimits {
    * Leaves out the returning messages that a rollup or `max_msgs_per_subject` supersedes.
    *
    * @param liveCount Number of live messages. An archive of server 2.9 can also contain some that are already superseded.
+   * @param isBucket Whether the limit is the history of a KV bucket, which may be shorter than in the backup.
    */
-  async dropSuperseded(layout: MergeLayout, liveCount: number): Promise<MergeLayout> {
+  async dropSuperseded(layout: MergeLayout, liveCount: number, isBucket = false): Promise<MergeLayout> {
     const field = 'max_msgs_per_subject';
     const { merged, backup } = this.configs;
     if (limitOf(merged, field) === Infinity && merged['allow_rollup_hdrs'] !== true) return layout;
@@ -62,7 +64,7 @@ export class MergeLimits {
     }
     if (merged['discard_new_per_subject'] === true && survivors.layout.returning.count < layout.returning.count)
       throw this.limitError(field, 'is too low for the result, so the stream would reject publishers');
-    if (isLowered) {
+    if (isLowered && !isBucket) {
       const earlier = await findSurvivors(layout, { ...merged, [field]: backup[field] ?? -1 }, boundary);
       if (earlier.layout.returning.count > survivors.layout.returning.count) throw this.loweredError(field);
     }
@@ -104,18 +106,26 @@ export class MergeLimits {
   }
 
   private loweredError(field: LimitField): BackupError {
-    return this.limitError(field, 'is lower than in the backup, and would remove returning messages again');
+    const { merged, backup } = this.configs;
+    const lowered = limitFields.filter((each) => limitOf(merged, each) < limitOf(backup, each));
+    const limits = Object.fromEntries(lowered.map((each) => [each, backup[each] ?? 0]));
+    return this.limitError(field, 'is lower than in the backup, and would remove returning messages again', limits);
   }
 
   private liveRemovalError(field: LimitField): BackupError {
     return this.limitError(field, 'would remove messages that the stream has now');
   }
 
-  private limitError(field: LimitField, predicate: string): BackupError {
+  private limitError(field: LimitField, predicate: string, correction?: JsonObject): BackupError {
     const { merged } = this.configs;
     const value = field === 'max_age' ? formatDuration(merged.max_age ?? 0) : groupDigits(limitOf(merged, field));
     const advice = `Raise ${field} with ${this.configOption}, or restore the backup under a new name.`;
-    return mergeRefusedError(merged.name, `its ${field} of ${value} ${predicate}`, advice);
+    return mergeRefusedError(
+      merged.name,
+      `its ${field} of ${value} ${predicate}`,
+      advice,
+      correction && { steps: [createCorrectedStep(merged.name, correction)] },
+    );
   }
 }
 

@@ -14,7 +14,7 @@ export class Evidence {
   since = Infinity;
   /** The findings of each stream, keyed by kind and time, because every later set repeats a finding. */
   private readonly findings = new Map<string, Map<string, StreamFinding>>();
-  private readonly observations = new Map<string, StreamObservation[]>();
+  readonly observations = new Map<string, StreamObservation[]>();
   /** The sets that failed to save a stream although it existed, by stream name. */
   private readonly failures = new Map<string, CatalogSet[]>();
   /** The sets that are not safety backups. */

@@ -3,6 +3,7 @@ import type { DataRestorePoint, RestorePoint } from '../restorePoint';
 import { countSharedSequences, decodeOutline, type StreamSample } from '../streamSample';
 import { findPossibleRemoval, isRestoreOf, type TimedState } from './compareStates';
 import { findContentLoss, type ContentBaseline } from './findContentLoss';
+import { supersededReason } from './partialLosses';
 import type { StreamFinding } from './records';
 
 /**
@@ -91,8 +92,7 @@ export class PartialLossTracker {
 
   /** Adds the loss of the values that a merge left out. The newer ones may be defaults that an application wrote after a wipe. */
   addSuperseded(point: DataRestorePoint | undefined, seenAt: number): void {
-    const reason = 'a merge kept newer values or deletions instead of those from before a data loss';
-    if (point !== undefined) this.add({ lastSeen: point.time, seenAt, reason });
+    if (point !== undefined) this.add({ lastSeen: point.time, seenAt, reason: supersededReason });
   }
 
   add(loss: Omit<StreamFinding, 'stream' | 'kind'>): void {

@@ -1,9 +1,10 @@
 import { dayMs } from '../../util/dayMs';
 import { clipRanges, countSequences } from '../../util/sequenceRanges';
 import { countOf } from '../../util/text/format';
-import type { DataRestorePoint } from '../restorePoint';
+import type { DataRestorePoint, RestorePoint } from '../restorePoint';
 import { countGaps } from '../streamSample';
 import { findRewind } from './compareStates';
+import { mayBeSameDeployment, type Deployment } from './deployment';
 import type { StreamFinding } from './records';
 
 /** Time for which a partial loss is reported, and the restore point before it is kept. */
@@ -17,6 +18,26 @@ export interface PartialLoss extends Pick<StreamFinding, 'seenAt' | 'reason' | '
   restoredAt?: number | undefined;
   /** Present if it is this salvaged restore point that lacks the messages. */
   salvaged?: DataRestorePoint;
+  /** Present if `before` was taken from another server by mistake. It is kept, but never offered. */
+  isStray?: true;
+}
+
+/** The reason that is stored for the values that a merge has left out. Another merge would change nothing. */
+export const supersededReason = 'a merge kept newer values or deletions instead of those from before a data loss';
+
+/**
+ * Returns whether a restore point came from another server than the backups before and after it.
+ *
+ * @param current The deployment of the stream's latest backup.
+ */
+export function isStrayPoint(
+  point: RestorePoint,
+  points: readonly RestorePoint[],
+  current: Deployment | undefined,
+): boolean {
+  const isOwn = ({ set: { verdict } }: RestorePoint) =>
+    verdict === undefined || mayBeSameDeployment(verdict.deployment, current);
+  return current !== undefined && !isOwn(point) && points.some((each) => each.time < point.time && isOwn(each));
 }
 
 /**
@@ -46,12 +67,16 @@ export function listPartialLosses(
   findings: readonly StreamFinding[],
   salvagedPoints: readonly DataRestorePoint[],
   listBackups: () => DataRestorePoint[],
+  latest: DataRestorePoint | undefined,
   now: number,
 ): PartialLoss[] {
   const losses: PartialLoss[] = [];
   for (const { lastSeen, seenAt, reason, isEstimate, restoredAt } of selectCurrentFindings(findings, now)) {
-    const before = listBackups().findLast(({ time }) => time <= lastSeen);
-    if (before !== undefined) losses.push({ seenAt, reason, before, restoredAt, ...(isEstimate && { isEstimate }) });
+    const backups = listBackups();
+    const before = backups.findLast(({ time }) => time <= lastSeen);
+    if (before === undefined) continue;
+    const isStray = isStrayPoint(before, backups, latest?.set.verdict?.deployment);
+    losses.push({ seenAt, reason, before, restoredAt, ...(isEstimate && { isEstimate }), ...(isStray && { isStray }) });
   }
   for (const salvaged of salvagedPoints.filter(({ time }) => now - time < partialLossPeriodMs)) {
     // A backup that ran after the damage has the same hole.
@@ -71,7 +96,8 @@ export function listPartialLosses(
 
 /** Returns the partial loss that a repair addresses: the latest one, preferably one that is not only estimated. */
 export function selectPartialLoss(losses: readonly PartialLoss[]): PartialLoss | undefined {
-  return losses.findLast(({ isEstimate }) => !isEstimate) ?? losses.at(-1);
+  const own = losses.filter(({ isStray }) => !isStray);
+  return own.findLast(({ isEstimate }) => !isEstimate) ?? own.at(-1);
 }
 
 /** Bounds on the number of messages that a salvage lost and a backup has. They differ if the backup has gaps. */

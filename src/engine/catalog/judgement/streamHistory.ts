@@ -67,7 +67,7 @@ export function buildHistory(replay: StreamReplay, input: HistoryInput): StreamH
     (resets.length > 0 ? undefined : selectLatestPoint(listRegularPoints()));
   const hasCopy = latest !== undefined || resets.some(({ before }) => before !== undefined);
   const salvaged = points.filter(isSalvaged).filter(isUsable);
-  const partialLosses = listPartialLosses(replay.partialLosses, salvaged, listRegularPoints, input.now);
+  const partialLosses = listPartialLosses(replay.partialLosses, salvaged, listRegularPoints, latest, input.now);
   const isSavedSince = (time: number) =>
     (latest?.time ?? 0) > time && ![...resets, ...partialLosses].some(({ seenAt }) => seenAt > time);
   const findSafetyBackup = () =>

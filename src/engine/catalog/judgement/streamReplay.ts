@@ -1,6 +1,6 @@
 import { groupBy } from '../../util/groupBy';
 import { isDataRestorePoint, type DataRestorePoint, type RestorePoint } from '../restorePoint';
-import { decodeSample, type StreamSample } from '../streamSample';
+import { decodeSample, hasLimitsRetention, type StreamSample } from '../streamSample';
 import {
   endsLike,
   findLoss,
@@ -254,7 +254,10 @@ export class StreamReplay {
       const continues = endsLike(original, backup) || hasMessageOf(original, backup);
       return continues && findLoss(stream, original, { sample: backup, time }) === undefined;
     });
-    if (repaired.length === 0) return;
+    const last = this.findLastDataPoint()?.sample;
+    // A recreated queue that has passed its old sequence has no reset, but its backlog now belongs to other consumers.
+    const isRefilled = last && backup && !hasLimitsRetention(last) && isRestoreOf(last, backup);
+    if (repaired.length === 0 && !isRefilled) return;
     for (const ending of repaired) {
       this.resume(ending, time);
       if (merge.hasSuperseded) tracker.addSuperseded(this.findLastDataPoint(), time);

@@ -1,9 +1,9 @@
 import { stepsFieldOf, type NextStep, createRepairStep } from '../../nextStep';
-import type { AccountBackup, BackupResult, StreamBackupResult } from '../../results/runResults';
+import type { AccountBackup, BackupResult, DeletedConsumers, StreamBackupResult } from '../../results/runResults';
 import { groupBy } from '../../util/groupBy';
 import { restrictNames, type StreamSelection } from '../../util/streamSelection';
 import { countOf, formatBytes, joinFirstNames, joinNames } from '../../util/text/format';
-import { listPartialLossSteps } from '../repairPlan/listRepairSteps';
+import { createConsumerStep, listPartialLossSteps } from '../repairPlan/listRepairSteps';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
 import type { RunStatus } from '../run/exitCodes';
 import { describeConsumersAhead, listRewindSteps } from '../server/consumersAhead';
@@ -60,7 +60,8 @@ export function assessBackup(result: BackupResult, selection: StreamSelection = 
 type AccountResult = Partial<AccountBackup>;
 
 function findLosses(account: AccountResult, selection: StreamSelection): Finding[] {
-  const { context, resets, expectedResets } = account;
+  const { context, resets, expectedResets, deletedConsumers = [] } = account;
+  const partlyLost = account.partialLosses?.map(({ stream }) => stream) ?? [];
   const accepted = expectedResets && `Accepted the expected data loss of ${joinFirstNames(expectedResets, 5)}.`;
   return [
     ...toFindings('urgent', describeResets(resets), {
@@ -72,20 +73,26 @@ function findLosses(account: AccountResult, selection: StreamSelection): Finding
     ...toFindings('urgent', describeOtherLosses(account), {
       kind: 'loss',
       context,
-      steps: listPartialLossSteps(account.partialLosses?.map(({ stream }) => stream) ?? []),
+      // An interest stream keeps returning messages only if their consumers exist.
+      steps: [
+        ...listConsumerSteps(deletedConsumers.filter(({ stream }) => partlyLost.includes(stream))),
+        ...listPartialLossSteps(partlyLost),
+      ],
     }),
     ...toFindings('warning', describeDeletedConsumers(account.deletedConsumers), {
       context,
-      steps: listConsumerSteps(account),
+      steps: listConsumerSteps(deletedConsumers),
     }),
     ...toFindings('note', [accepted], { context }),
   ];
 }
 
-function listConsumerSteps({ deletedConsumers = [] }: AccountResult): NextStep[] {
+function listConsumerSteps(deletedConsumers: readonly DeletedConsumers[]): NextStep[] {
   return deletedConsumers
-    .flatMap(({ stream, consumers, directory: source }) =>
-      consumers.map((consumer): NextStep => ({ kind: 'restoreConsumer', stream, consumer, source })),
+    .flatMap(({ stream, consumers, directory, isRecreated }) =>
+      isRecreated
+        ? createRepairStep({ streams: [stream] })
+        : consumers.map((consumer) => createConsumerStep(stream, consumer, directory)),
     )
     .slice(0, maxConsumerSteps);
 }

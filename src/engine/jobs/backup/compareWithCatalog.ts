@@ -3,6 +3,7 @@ import { listSavedConsumers } from '../../backupSet/manifest/savedConsumers';
 import type { Catalog } from '../../catalog/catalog';
 import type { Deployment } from '../../catalog/judgement/deployment';
 import { deferJudgement, judgeRun, type RunVerdicts } from '../../catalog/judgement/judgeRun';
+import { isStrayPoint } from '../../catalog/judgement/partialLosses';
 import type { StreamFinding } from '../../catalog/judgement/records';
 import type { Sighting } from '../../catalog/judgement/streamReplay';
 import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
@@ -16,6 +17,7 @@ import type { BackupResult, DeletedConsumers, FoundReset } from '../../results/r
 import { raceWithAbort } from '../../util/async/abort';
 import { EventLoopYielder, mapYielding } from '../../util/async/eventLoopYielder';
 import type { StreamSelection } from '../../util/streamSelection';
+import { hasStartedEmpty } from '../repairPlan/findRecreation';
 import { identifyDeployment } from '../server/knownServer';
 import { contextFolderOf, type StartedBackupRequest } from './backupRequest';
 import type { SelectedStreams } from './backupStreams';
@@ -135,7 +137,9 @@ function toSighting({ result, info, summary, sample: stored }: StreamBackup, sta
 function describeJudgement(catalog: Catalog, { revealed, expected, verdict }: RunVerdicts): CatalogFindings {
   const select = (...kinds: StreamFinding['kind'][]) => revealed.filter(({ kind }) => kinds.includes(kind));
   const resets = select('reset', 'lost').flatMap((finding) => toFoundReset(catalog, finding, verdict.deployment) ?? []);
-  const partialLosses = select('partialLoss').flatMap((finding) => toFoundReset(catalog, finding) ?? []);
+  const partialLosses = select('partialLoss').flatMap(
+    (finding) => toFoundReset(catalog, finding, verdict.deployment) ?? [],
+  );
   const missingStreams = select('lost', 'deleted')
     .filter(({ stream }) => !catalog.replay(stream).isDeletionConfirmed)
     .filter(({ stream }) => catalog.histories.get(stream)?.points.some(({ set }) => set.safety === undefined))
@@ -151,7 +155,7 @@ function describeJudgement(catalog: Catalog, { revealed, expected, verdict }: Ru
 function toFoundReset(
   catalog: Catalog,
   { stream, kind, lastSeen, reason, isEstimate }: StreamFinding,
-  deployment?: Deployment,
+  deployment: Deployment,
 ): FoundReset | undefined {
   const replay = catalog.replay(stream);
   // The restore point before a partial loss can be on the other side of a reset that this backup finds repaired.
@@ -159,9 +163,9 @@ function toFoundReset(
   const points = kind === 'partialLoss' ? (earlier ?? []) : replay.current.points;
   const good = replay.findLastGoodPoint({ points });
   const point = good ?? points.findLast(isDataRestorePoint) ?? points.at(-1);
-  if (point === undefined) return undefined;
+  if (point === undefined || (kind === 'partialLoss' && isStrayPoint(point, points, deployment))) return undefined;
   const isVerified = catalog.isGood(point);
-  const serverChange = describeServerChange(point.set, deployment);
+  const serverChange = kind === 'partialLoss' ? undefined : describeServerChange(point.set, deployment);
   return {
     stream,
     reason,
@@ -186,7 +190,7 @@ async function findDeletedConsumers(
 ): Promise<DeletedConsumers[]> {
   const found: DeletedConsumers[] = [];
   const yielder = new EventLoopYielder();
-  for (const { result, consumers, offlineConsumers = [], summary, listingDenial } of backups) {
+  for (const { result, info, consumers, offlineConsumers = [], summary, listingDenial } of backups) {
     await yielder.yieldIfDue();
     const { name: stream, outcome } = result;
     // A stream that is not saved has no entry to compare the next backup with, which would then repeat the report.
@@ -201,7 +205,9 @@ async function findDeletedConsumers(
     const deleted = [...listSavedConsumers(manifest, stream).keys()].filter(
       (name) => !existing.has(name) && !offlineConsumers.includes(name),
     );
-    if (deleted.length > 0) found.push({ stream, consumers: deleted.sort(), directory });
+    if (deleted.length === 0) continue;
+    const isRecreated = info && previous.sample && hasStartedEmpty(previous.sample, toLiveSample(info));
+    found.push({ stream, consumers: deleted.sort(), directory, ...(isRecreated && { isRecreated }) });
   }
   return found;
 }

@@ -4,7 +4,7 @@ import type { StreamObservation } from '../../catalog/judgement/records';
 import type { RestoreOverrides } from '../../config/fields/overrides';
 import { isTemporaryValue, type TemporaryValue } from '../../config/fields/temporaryValue';
 import { BackupError } from '../../errors';
-import type { JsonObject, StreamConfig } from '../../model';
+import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
 import { traitsOf } from '../../storage/address';
 import { findExistingNameProblem } from '../../util/existingName';
 import { isObject } from '../../util/isObject';
@@ -79,6 +79,10 @@ export interface Replacement {
   subjects?: string[];
   /** The lowest sequence for the next message. Undefined if the stream keeps the backup's sequences. */
   nextSequence?: string;
+  /** Present if a repair merges the stream as a recreated one. */
+  isRecreated?: true;
+  /** The consumer configurations that take the place of the backup's. */
+  consumers?: ConsumerConfig[];
 }
 
 const recordFormatVersion = 1;
@@ -144,6 +148,7 @@ function isOperationRecord(json: JsonObject): boolean {
     isObject(replacement['overrides']) &&
     typeof (replacement['until'] ?? '') === 'string' &&
     isSequenceText(replacement['nextSequence'] ?? '1') &&
+    [replacement['consumers'] ?? []].every((list) => Array.isArray(list) && list.every(isObject)) &&
     isStringArray(replacement['subjects'] ?? []);
   const areLimitsValid = Array.isArray(limits) && limits.length > 0 && limits.every(isTemporaryValue);
   const hasValidDetails =

@@ -1,8 +1,10 @@
 import { isDamageCode } from '../../errors';
-import { collectSteps, type NextStep } from '../../nextStep';
+import { collectSteps, createRepairStep, type NextStep } from '../../nextStep';
 import type { StreamRepair } from '../../results/recoveryResults';
 import type { RepairResult } from '../../results/repairResults';
+import type { MergeReport, StreamRestoreResult } from '../../results/runResults';
 import { groupBy } from '../../util/groupBy';
+import type { StreamSelection } from '../../util/streamSelection';
 import { countOf, joinFirstNames } from '../../util/text/format';
 import {
   listAcceptanceSteps,
@@ -11,6 +13,7 @@ import {
   listRepairSteps,
 } from '../repairPlan/listRepairSteps';
 import { assessRestore } from '../restore/assessRestore';
+import { countSuperseded } from '../restore/plan/merge/describeMerge';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
 import type { RunStatus } from '../run/exitCodes';
 
@@ -18,20 +21,35 @@ const maxListedStreams = 10;
 
 /** Assesses a repair or its dry run. The status is `ok` only if no selected stream still needs a repair. */
 export function assessRepair(context: string, result: RepairResult): Assessment {
-  const { plan, streams, remaining, gaps, unfinished, finished = [], preview } = result;
-  const restored = streams.length === 0 ? undefined : assessRestore(context, result);
+  const { plan, streams, remaining, gaps, unfinished, finished = [], absences = [], preview } = result;
+  const restored =
+    streams.length === 0
+      ? undefined
+      : assessRestore(context, { ...result, streams: streams.map((each) => withRepairSteps(each, plan)) });
   const open = new Set(remaining.map(({ name }) => name));
   const others = plan.filter(({ name }) => !open.has(name));
   const leftOut = others.filter(({ action }) => action === 'none');
-  const shortfalls = [...findUnchangedBuckets(result), ...plan.flatMap(findFallback)];
+  const shortfalls = [
+    ...findUnchangedBuckets(result),
+    ...plan.flatMap(findFallback),
+    ...others.flatMap(findOffers).filter(({ severity }) => severity === 'error'),
+  ];
+  const lacking = new Set(absences.map(({ stream }) => stream));
+  const mqtt = remaining.find(({ reason }) => reason === 'mqtt');
   const findings = [
     ...toFindings('note', finished),
     ...shortfalls,
     ...(restored?.findings ?? []),
     ...unfinished.map((advice): Finding => ({ severity: 'urgent', ...advice })),
-    ...others.flatMap(findOffers),
-    ...toFindings('note', describeLeftOut(leftOut)),
-    ...remaining.map((repair) => findRemainingLoss(repair, result)),
+    ...others.flatMap(findOffers).filter(({ severity }) => severity !== 'error'),
+    ...others.flatMap(findMergeInPlace),
+    ...absences.map((absence): Finding => ({ severity: 'warning', ...absence })),
+    ...toFindings(
+      'note',
+      describeLeftOut(leftOut.filter(({ name, reason }) => reason !== 'intact' || !lacking.has(name))),
+    ),
+    ...remaining.filter((each) => each.reason !== 'mqtt').map((repair) => findRemainingLoss(repair, result)),
+    ...toFindings('error', [mqtt?.why], { steps: mqtt ? listRepairSteps(mqtt) : [] }),
     ...toFindings('error', gaps),
   ];
   const isComplete = remaining.length + gaps.length + unfinished.length + shortfalls.length === 0;
@@ -43,17 +61,23 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
   const ended =
     finished.length === 0 ? undefined : `Ended ${countOf(finished.length, 'interrupted operation')} in ${context}.`;
   const work = preview === undefined ? (restored?.summary ?? ended) : summarizeDryRun(result);
-  const idle = isComplete
-    ? `Nothing was changed, because no selected stream in ${context} needs a repair${leftOut.some(({ reason }) => reason !== 'intact') ? ' by default' : ''}.`
-    : 'Nothing was changed.';
+  const idle =
+    isComplete && lacking.size === 0
+      ? `Nothing was changed, because no selected stream in ${context} needs a repair${leftOut.some(({ reason }) => reason !== 'intact') ? ' by default' : ''}.`
+      : 'Nothing was changed.';
   const assessment = createAssessment(status, [work ?? idle, conclusion].filter(Boolean).join(' '), findings);
+  const postponed = streams.flatMap(({ name, error }) => (error?.code === 'postponed' ? name : []));
   const furtherSteps = [
+    ...(postponed.length === 0
+      ? []
+      : [{ ...createRepairStep({ streams: postponed }), goal: 'repair the queues afterward' }]),
+    ...offerReplacement(streams),
     ...leftOut.slice(0, maxListedStreams).flatMap(listRepairSteps),
     ...listAcceptanceSteps(remaining),
   ];
   return {
     ...assessment,
-    ...(preview && { details: [...preview, ...unfinished.map(({ text }) => text)] }),
+    ...(preview && { details: [...preview, ...[...unfinished, ...absences].map(({ text }) => text)] }),
     steps: collectSteps([assessment, { steps: furtherSteps }]),
   };
 }
@@ -64,6 +88,38 @@ export function describeLeftOut(repairs: readonly StreamRepair[]): string[] {
     const names = group.map(({ name }) => name);
     return `${names.length === 1 ? '' : 'Each of '}${joinFirstNames(names, maxListedStreams)} is left out. ${why}`;
   });
+}
+
+/**
+ * Returns the alternative to merges in which newer values win. After a wipe, those may be an application's defaults.
+ *
+ * @param selection The streams to replace. Default: those of such merges.
+ */
+export function offerReplacement(
+  merges: readonly { name: string; merged?: MergeReport | undefined }[],
+  selection?: StreamSelection,
+): NextStep[] {
+  const streams = merges.flatMap(({ name, merged }) => (merged && countSuperseded(merged) > 0 ? name : []));
+  const goal = 'get the backed-up values instead of the newer ones, which move to a safety backup';
+  return streams.length === 0 ? [] : [{ ...createRepairStep(selection ?? { streams }), existing: 'replace', goal }];
+}
+
+/** Turns the corrected restore that a refusal advises into the corresponding repair. */
+function withRepairSteps(result: StreamRestoreResult, plan: readonly StreamRepair[]): StreamRestoreResult {
+  const { name, error } = result;
+  if (error?.steps === undefined) return result;
+  const isReplaced = plan.some((each) => each.name === name && each.action === 'replace');
+  const steps = error.steps.map((step): NextStep =>
+    step.kind === 'restore' && step.config
+      ? { kind: 'repair', streams: [name], config: step.config, ...(isReplaced && { existing: 'replace' }) }
+      : step,
+  );
+  return { ...result, error: { ...error, steps } };
+}
+
+function findMergeInPlace({ name: stream, action, cautions }: StreamRepair): Finding[] {
+  const caution = action === 'none' ? undefined : cautions.find(({ kind }) => kind === 'inPlace');
+  return toFindings('warning', [caution && `${stream}: ${caution.text}`], { stream });
 }
 
 /** Reports the buckets to which nothing returned, because every lost entry has a newer value or a marker. */
@@ -101,11 +157,12 @@ function findOffers(repair: StreamRepair): Finding[] {
   const { name: stream, action, reason, offers } = repair;
   const texts = offers.flatMap(({ kind, text }) => (kind === 'regular' ? [] : text));
   if (texts.length === 0 || (action === 'none' && reason !== 'intact')) return [];
-  return [{ severity: 'warning', stream, text: `${stream}: ${texts.join(' ')}`, steps: listOfferSteps(repair) }];
+  const severity = offers.some(({ kind }) => kind === 'kept') ? 'error' : 'warning';
+  return [{ severity, stream, text: `${stream}: ${texts.join(' ')}`, steps: listOfferSteps(repair) }];
 }
 
 /** Explains a loss that remains. */
-function findRemainingLoss(repair: StreamRepair, { plan, streams }: RepairResult): Finding {
+function findRemainingLoss(repair: StreamRepair, { plan, streams, absences = [] }: RepairResult): Finding {
   const { name: stream, backup, why, actionIfNamed, offers } = repair;
   const report = (text: string, steps: NextStep[]): Finding => ({
     severity: 'error',
@@ -131,8 +188,17 @@ function findRemainingLoss(repair: StreamRepair, { plan, streams }: RepairResult
     return report(text, [{ kind: 'restore', streams: [stream], before: backup.takenAt, existing, goal }]);
   }
   const isMergeRejected = tried?.action === 'merge' && actionIfNamed === 'merge' && error.code === 'notSupported';
-  if (isMergeRejected) return report(text, listAlternativesToMerge(stream, backup));
+  if (isMergeRejected) {
+    // An interest stream keeps returning messages only if their consumers exist.
+    const consumerSteps =
+      error.option === 'consumers' ? collectSteps(absences.filter((each) => each.stream === stream)) : [];
+    return report(
+      text,
+      consumerSteps.length > 0
+        ? [...consumerSteps, ...listRepairSteps(repair)]
+        : listAlternativesToMerge(stream, backup),
+    );
+  }
   const isRepetition = isSameBackup && tried?.action === actionIfNamed && error.code !== 'cancelled';
-  const goal = `repair ${stream} once you have removed the cause of its error`;
-  return report(text, isRepetition ? [{ kind: 'repair', streams: [stream], goal }] : listRepairSteps(repair));
+  return report(text, isRepetition ? [] : listRepairSteps(repair));
 }

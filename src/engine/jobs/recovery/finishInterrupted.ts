@@ -17,6 +17,8 @@ export interface Proposal {
   streams: string[];
   /** The streams whose names the user must confirm. */
   toConfirm: string[];
+  /** The streams that are deleted only for a merge, and keep their messages. */
+  merged: string[];
 }
 
 interface FinishRequest extends Omit<ResolutionRequest, 'folder' | 'resolution'>, StreamSelection {
@@ -51,7 +53,7 @@ export async function finishInterrupted(
 ): Promise<void> {
   const approve = async (lines: string[], streams: string[], toConfirm: string[] = []) => {
     if (request.dryRun) work.preview.push(...lines);
-    else await request.approve({ lines, streams, toConfirm });
+    else await request.approve({ lines, streams, toConfirm, merged: toConfirm });
     return !request.dryRun;
   };
   for (const { stream, outcome, text } of await reopenStreams({ ...request, approve }, ctx)) {

@@ -1,20 +1,18 @@
 import { Catalog } from '../../catalog/catalog';
 import type { StreamObservation } from '../../catalog/judgement/records';
-import { describeIgnoredSets } from '../../catalog/queries/explainRestorePoints';
-import type { ContextBackups } from '../../catalog/readLocation';
 import { messageOf, toBackupError } from '../../errors';
+import type { NextStep } from '../../nextStep';
 import type { RepairAction, StreamRepair } from '../../results/recoveryResults';
 import type { RepairResult } from '../../results/repairResults';
 import type { StreamRestoreResult } from '../../results/runResults';
-import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
-import { findOperationWarnings } from '../journal/operationWarnings';
-import { isOvertaken } from '../repairPlan/isOvertaken';
-import { planRepair } from '../repairPlan/planRepair';
+import type { StreamSelection } from '../../util/streamSelection';
+import { isOvertaken, listSecondAttempts } from '../repairPlan/isOvertaken';
 import { describeRestorePlan } from '../restore/assessRestore';
 import { planRestoreFromSources } from '../restore/plan/planRestoreFromSources';
 import {
   createNotRestoredResult,
   discardRestorePlan,
+  isOnlyMerged,
   needsConfirmation,
   type RestorePlan,
 } from '../restore/plan/restorePlan';
@@ -22,18 +20,17 @@ import type { ReplaceRequest } from '../restore/replace/replaceStream';
 import { restore } from '../restore/restore';
 import { autoNextSequence } from '../restore/rewrite/nextSequence';
 import type { OperationContext } from '../run/operationContext';
-import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
-import { readLiveAccount } from '../server/knownServer';
-import { withApi } from '../server/withApi';
-import { describeLeftOut } from './assessRepair';
+import { describeLeftOut, offerReplacement } from './assessRepair';
+import { compareWithBackups, type RepairComparison, type ComparisonRequest } from './compareWithBackups';
 import { finishInterrupted, type FinishedWork, type Proposal } from './finishInterrupted';
 
 export interface RepairRequest
-  extends RepairTarget, StreamSelection, Pick<ReplaceRequest, 'otherLocations' | 'toolVersion'> {
+  extends
+    RepairTarget,
+    Omit<ComparisonRequest, 'obstacles' | 'isFollowUp'>,
+    Pick<ReplaceRequest, 'otherLocations' | 'toolVersion'> {
   /** Whether to plan the repair and change nothing. Default: false. */
   dryRun?: boolean | undefined;
-  /** Reads the current backups. `doubts` has sentences about the locations that could not be read. */
-  readBackups(): Promise<Pick<ContextBackups, 'catalog' | 'unreadableSets'> & { doubts?: readonly string[] }>;
   /**
    * Returns once the user has approved a plan and has confirmed its names, and throws otherwise. It is called again if
    * an application creates or uses a stream first, so that the stream needs another action.
@@ -44,17 +41,22 @@ export interface RepairRequest
 export interface RepairProposal extends Proposal {
   /** Absent if the proposal finishes an interrupted operation. */
   restorePlan?: RestorePlan;
+  /** The commands that the user can run instead. */
+  alternatives?: NextStep[];
 }
 
-type RepairRun = RepairRequest & Pick<FinishedWork, 'obstacles'> & { recordedChanges: StreamObservation[] };
+type RepairRun = RepairRequest &
+  ComparisonRequest &
+  Pick<FinishedWork, 'obstacles'> & { recordedChanges: StreamObservation[] };
 
 type Comparison = Pick<RepairResult, 'plan' | 'gaps'>;
 
 /** The actions in the order in which a running application makes them necessary. */
-const escalation: readonly RepairAction[] = ['restore', 'replaceEmpty', 'merge'];
+const escalation: readonly RepairAction[] = ['restore', 'replaceEmpty', 'merge', 'replace'];
 
 /**
- * Finishes interrupted merges, compares a server with its backups, brings the lost messages back, and compares again. Removes no message.
+ * Finishes interrupted merges, compares a server with its backups, brings the lost messages back, and compares again.
+ * Removes no message, unless `existing` is `replace`.
  *
  * @throws BackupError if the server or the backups cannot be read, or the first plan is not approved.
  */
@@ -89,7 +91,7 @@ export async function repair(options: RepairRequest, ctx: OperationContext): Pro
 }
 
 async function repairLosses(request: RepairRun, ctx: OperationContext): Promise<RepairResult> {
-  const comparison = await compareWithBackups(request, ctx);
+  const comparison = await compare(request, ctx);
   const remaining = selectRemaining(
     comparison.plan.filter((each) => isLeftOut(each) || hasOtherLoss(each)),
     request,
@@ -114,38 +116,13 @@ async function repairLosses(request: RepairRun, ctx: OperationContext): Promise<
   return result;
 }
 
-/** Reads the backups after the server, so that they have the record of every change that the server shows. */
-async function compareWithBackups(
-  request: RepairRun,
-  { signal, emit }: OperationContext,
-): Promise<Comparison & Pick<RepairResult, 'unfinished'>> {
-  const live = await withApi(request, signal, readLiveAccount);
-  const backups = await request.readBackups();
-  const { doubts = [] } = backups;
-  const catalog = await withOwnChanges(backups.catalog, request);
-  // The safety backup of an unfinished operation can have newer messages than any restore point.
-  const operations = [...(await findOperationWarnings(request.safetyFolder, request.settings.context))].filter(
-    ([name]) => isStreamSelected(name, request),
-  );
-  const { streams, exclude = [] } = request;
-  const busy = [...operations.map(([name]) => name), ...request.obstacles.keys()];
-  const plan = await planRepair(catalog, live, { streams, exclude: [...exclude, ...busy] });
-  const known = [...catalog.histories.keys()];
-  reportUnmatchedSelection({ exclude }, [...known, ...catalog.listFailedStreams(), ...live.streams.keys()], emit);
-  const neverSaved = catalog
-    .listFailedStreams()
-    .filter((name) => !catalog.histories.has(name) && !live.streams.has(name) && isStreamSelected(name, request));
-  const unmatched = (streams ?? []).filter(
-    (pattern) => !known.some((name) => isStreamSelected(name, { streams: [pattern] })),
-  );
-  const points = new Map(plan.flatMap(({ name, backup }) => (backup === undefined ? [] : [[name, backup]])));
-  const gaps = [
-    ...doubts,
-    ...describeIgnoredSets(backups, request, points),
-    ...neverSaved.map((name) => `Stream ${name} no longer exists, and every backup of it failed.`),
-    ...unmatched.map((pattern) => `No backup has a stream that matches ${pattern}.`),
-  ];
-  return { plan, gaps, unfinished: [...operations.flatMap(([, advice]) => advice), ...request.obstacles.values()] };
+async function compare(request: RepairRun, ctx: OperationContext): Promise<Omit<RepairComparison, 'catalog'>> {
+  const readBackups = async () => {
+    const backups = await request.readBackups();
+    return { ...backups, catalog: await withOwnChanges(backups.catalog, request) };
+  };
+  const { plan, gaps, unfinished, absences } = await compareWithBackups({ ...request, readBackups }, ctx);
+  return { plan, gaps, unfinished, ...(absences && { absences }) };
 }
 
 /** Adds the records that a read-only location could not store. Only its record shows that a bucket has been merged. */
@@ -171,12 +148,22 @@ async function approveAndRestore(comparison: Comparison, request: RepairRun, ctx
   const { settings, overrides, parallel, safetyFolder, otherLocations = [], toolVersion, recordedChanges } = request;
   const restorePlan = await planRepairRestore(comparison.plan, request, ctx);
   const toConfirm = restorePlan.streams.filter(needsConfirmation).map(({ name }) => name);
-  const streams = restorePlan.streams.flatMap(({ name, action }) =>
-    action === 'refused' || action === 'skip' ? [] : name,
+  const streams = restorePlan.streams.flatMap(({ name, action, keptBackups }) =>
+    action === 'refused' || (action === 'skip' && !keptBackups) ? [] : name,
   );
   try {
     if (streams.length > 0)
-      await request.approve({ lines: describeRepairPlan(comparison, restorePlan), restorePlan, streams, toConfirm });
+      await request.approve({
+        lines: describeRepairPlan(comparison, restorePlan),
+        restorePlan,
+        streams,
+        toConfirm,
+        merged: restorePlan.streams.filter(isOnlyMerged).map(({ name }) => name),
+        alternatives: offerReplacement(
+          restorePlan.streams.map(({ name, merge }) => ({ name, merged: merge?.report })),
+          request,
+        ),
+      });
   } catch (error) {
     await discardRestorePlan(restorePlan);
     throw error;
@@ -191,13 +178,17 @@ async function approveAndRestore(comparison: Comparison, request: RepairRun, ctx
 
 /** Adds the losses that remain to a result, and repairs the streams that an application created or used first. */
 async function followUp(result: RepairResult, request: RepairRun, ctx: OperationContext): Promise<void> {
-  const { plan, gaps, unfinished } = await compareWithBackups(request, ctx);
+  const { plan, gaps, unfinished } = await compare({ ...request, isFollowUp: true }, ctx);
   result.gaps = [...new Set([...result.gaps, ...gaps])];
   result.unfinished = unfinished;
   // A stream can still look unused, because it takes a while to reconnect to a repaired origin.
   const unmergeable = result.plan.filter(({ reason }) => reason === 'unmergeable');
   result.remaining = selectRemaining(replaceByName(plan, unmergeable), request, result.streams);
-  const overtaken = plan.filter((current) => wasOvertaken(current, result));
+  const names = listSecondAttempts(
+    result.streams,
+    plan.flatMap((current) => (wasOvertaken(current, result) ? current.name : [])),
+  );
+  const overtaken = plan.filter((current) => names.includes(current.name) && !isLeftOut(current));
   if (overtaken.length === 0) return;
   const { streams, seconds } = await approveAndRestore({ plan: overtaken, gaps: [] }, request, ctx);
   result.plan = replaceByName(result.plan, overtaken);
@@ -220,10 +211,10 @@ function selectRemaining(
 ): StreamRepair[] {
   const repaired = new Set(results.flatMap(({ name, error }) => (error === undefined ? name : [])));
   return plan.filter(
-    ({ name, loss, reason }) =>
+    ({ name, loss, reason, action }) =>
       loss !== undefined ||
-      reason === 'unresponsive' ||
-      (reason !== 'intact' && named.includes(name) && !repaired.has(name)),
+      ['unresponsive', 'unconfirmed', 'mqtt'].includes(reason) ||
+      (reason !== 'intact' && (action !== 'none' || named.includes(name)) && !repaired.has(name)),
   );
 }
 
@@ -265,7 +256,7 @@ function describeRepairPlan({ plan, gaps }: Pick<RepairResult, 'plan' | 'gaps'>,
 /** The server and the options of a repair. `nextSequence` is `auto` by default. */
 type RepairTarget = Pick<ReplaceRequest, 'settings' | 'overrides' | 'nextSequence' | 'parallel' | 'safetyFolder'>;
 
-const existingModes = { restore: 'fail', replaceEmpty: 'replace-empty', merge: 'merge' } as const;
+const existingModes = { restore: 'fail', replaceEmpty: 'replace-empty', merge: 'merge', replace: 'replace' } as const;
 
 /**
  * Verifies the backups of a repair plan, and plans its actions as one restore.
@@ -283,5 +274,8 @@ async function planRepairRestore(
       : { name, source: backup.directory, existing: existingModes[action] },
   );
   const request = { settings, overrides, nextSequence, parallel, safetyFolder, sources, confirmedDeletions: [] };
-  return await planRestoreFromSources({ ...request, isRepair: true }, ctx);
+  return await planRestoreFromSources(
+    { ...request, isRepair: true, repairs: new Map(repairs.map((each) => [each.name, each])) },
+    ctx,
+  );
 }

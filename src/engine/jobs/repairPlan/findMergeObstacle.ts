@@ -11,7 +11,5 @@ export function findMergeObstacle(config: StreamConfig): string | undefined {
   if (sealed === true) return 'it is sealed, and must not change';
   if (config['allow_msg_counter'] === true)
     return 'it has counters, whose newer totals would not include the older ones';
-  if (config['allow_msg_schedules'] === true)
-    return 'it allows message schedules, and one that has fired would fire again';
   return undefined;
 }

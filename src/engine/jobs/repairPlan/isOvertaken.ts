@@ -4,3 +4,13 @@ import type { PlainError } from '../../errors';
 export function isOvertaken({ error }: { error?: PlainError | undefined }): boolean {
   return error?.code === 'streamExists' || error?.code === 'streamNotEmpty' || error?.code === 'changedMeanwhile';
 }
+
+/** Returns the streams of a second plan: the overtaken ones, and the queues that were postponed only because of those. */
+export function listSecondAttempts(
+  results: readonly { name: string; error?: PlainError | undefined }[],
+  overtaken: readonly string[],
+): string[] {
+  const failed = results.filter(({ name, error }) => error !== undefined && !overtaken.includes(name));
+  const arePostponed = overtaken.length > 0 && failed.every(({ error }) => error?.code === 'postponed');
+  return [...overtaken, ...(arePostponed ? failed.map(({ name }) => name) : [])];
+}

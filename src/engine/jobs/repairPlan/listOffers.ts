@@ -1,5 +1,6 @@
 import type { Catalog } from '../../catalog/catalog';
 import { findLoss, hasMessageOf } from '../../catalog/judgement/compareStates';
+import { mayBeSameDeployment, type Deployment } from '../../catalog/judgement/deployment';
 import { findPointWithNewerMessages } from '../../catalog/judgement/findPointWithNewerMessages';
 import type { StreamHistory } from '../../catalog/judgement/streamHistory';
 import { findNewerSafetyBackup } from '../../catalog/queries/findNewerSafetyBackup';
@@ -43,6 +44,35 @@ export function listOffers(
   return offers;
 }
 
+/**
+ * Returns the safety backups of the merges between a restore point and the latest loss, oldest first. No regular backup has
+ * all the messages that those merges kept.
+ */
+export function listKeptPoints(
+  catalog: Catalog,
+  { points, resets }: StreamHistory,
+  { point, base }: RepairChoice,
+  live: Deployment | undefined,
+): DataRestorePoint[] {
+  const lossTime = resets.at(-1)?.seenAt;
+  if (base === undefined || point !== base || lossTime === undefined) return [];
+  const isOwn = (target: Deployment | undefined) =>
+    target === undefined || [base.set.verdict?.deployment, live].some((each) => mayBeSameDeployment(target, each));
+  const observations = (catalog.evidence.observations.get(base.stream) ?? []).toSorted((a, b) => a.time - b.time);
+  return points.filter(isDataRestorePoint).filter((safety) => {
+    if (safety.set.safety !== 'replace' || safety.time <= base.time || !catalog.isGood(safety)) return false;
+    const change = observations.find(({ time, isConfirmed }) => isConfirmed && time >= safety.time);
+    const wasMerged = change?.merge !== undefined && change.time < lossTime && isOwn(change.target);
+    return wasMerged && findPointWithNewerMessages([safety], base) !== undefined;
+  });
+}
+
+export function toKeptOffer(point: DataRestorePoint): RepairOffer {
+  const backup = toVerifiedBackup(point);
+  const text = `The safety backup from ${backup.startedAt} has ${countMessages(point)} that an earlier merge kept. They return only with a confirmed merge.`;
+  return { kind: 'kept', backup, text };
+}
+
 /** Returns whether a stream continues its safety backup instead of the lost state, as after a repair that was rolled back. */
 function isStillLive(
   safety: DataRestorePoint,
@@ -59,7 +89,9 @@ function isStillLive(
 function listBeforeOtherLosses({ resets, partialLosses }: StreamHistory, chosen: DataRestorePoint): DataRestorePoint[] {
   const losses = [
     ...resets.filter(({ earlierPoints }) => !earlierPoints.includes(chosen)),
-    ...partialLosses.filter(({ before, isEstimate }) => (isEstimate ? before !== chosen : before.time < chosen.time)),
+    ...partialLosses.filter(
+      ({ before, isEstimate, isStray }) => !isStray && (isEstimate ? before !== chosen : before.time < chosen.time),
+    ),
   ];
   return [...new Set(losses.flatMap(({ before }) => before ?? []))]
     .filter(({ sample }) => sample.messages > 0)

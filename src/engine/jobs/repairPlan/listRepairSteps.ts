@@ -2,11 +2,21 @@ import { basename } from 'node:path';
 import type { NextStep } from '../../nextStep';
 import type { StreamRepair, VerifiedBackup } from '../../results/recoveryResults';
 import { bucketOf } from '../../util/bucketNames';
+import { mqttStreams } from './decideMqttRepair';
 
 const maxPartialLossSteps = 5;
 
 /** Returns the ways to repair one stream, whether or not the plan does so by default. */
-export function listRepairSteps({ name, actionIfNamed, reason, backup }: StreamRepair): NextStep[] {
+export function listRepairSteps({ name, actionIfNamed, reason, backup, configuration }: StreamRepair): NextStep[] {
+  if (reason === 'mqtt') {
+    const goal = 'take all MQTT sessions back to the backup, which moves the newer ones to a safety backup';
+    return [{ kind: 'repair', streams: [mqttStreams], existing: 'replace', goal }];
+  }
+  if (configuration !== undefined)
+    return [
+      { kind: 'applyConfiguration', source: configuration, streams: [name], goal: `create ${name} without messages` },
+    ];
+  if (actionIfNamed === 'replace') return [{ kind: 'repair', streams: [name], existing: 'replace' }];
   if (actionIfNamed !== 'none') return [{ kind: 'repair', streams: [name] }];
   if (reason === 'unresponsive') return [{ kind: 'assess' }];
   return backup === undefined || reason === 'intact' ? [] : listAlternativesToMerge(name, backup);
@@ -42,6 +52,11 @@ export function listAcceptanceSteps(repairs: readonly StreamRepair[]): NextStep[
   const streams = repairs.flatMap(({ name, loss }) => (loss === undefined ? [] : name));
   const condition = repairs.some(({ loss }) => loss?.isUnrecorded) ? ', once the next backup has reported it' : '';
   return streams.length === 0 ? [] : [{ kind: 'acceptLoss', streams, goal: `accept the loss instead${condition}` }];
+}
+
+/** Returns the step that creates a deleted consumer. It gets a start sequence only if the server cannot position it otherwise. */
+export function createConsumerStep(stream: string, consumer: string, source: string): NextStep {
+  return { kind: 'restoreConsumer', stream, consumer, source, needsStartSequence: true };
 }
 
 /** Returns a repair for each of the first few streams with a partial loss. Each is a decision of its own. */

@@ -1,31 +1,21 @@
 import type { Catalog } from '../../catalog/catalog';
-import { selectPartialLoss } from '../../catalog/judgement/partialLosses';
 import { listRegularPoints, type StreamHistory } from '../../catalog/judgement/streamHistory';
 import { addLiveFindings, type LiveAccount } from '../../catalog/liveState';
 import { describeForeignSet, describeServerChange } from '../../catalog/queries/describeServerChange';
-import { isDataRestorePoint, isSalvaged, toVerifiedBackup, type DataRestorePoint } from '../../catalog/restorePoint';
+import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from '../../catalog/restorePoint';
 import { hasLimitsRetention } from '../../catalog/streamSample';
 import { originStreamNamesOf } from '../../config/names/origins';
 import type { StreamConfig } from '../../model';
 import { compareNames } from '../../nats/api/jetstreamApi';
-import type { OpenLoss, RepairAction, RepairCaution, StreamRepair } from '../../results/recoveryResults';
+import type { RepairAction, RepairCaution, StreamRepair } from '../../results/recoveryResults';
 import { mapYielding } from '../../util/async/eventLoopYielder';
-import { dayMs } from '../../util/dayMs';
-import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
-import { isUnusedStream } from '../server/emptyStreams';
+import { bucketOf } from '../../util/bucketNames';
+import { isStreamSelected } from '../../util/streamSelection';
+import { decideMqttRepair, isMqttStream } from './decideMqttRepair';
+import { decideRepair, type Decision, type Remedy, type RepairInput, type RepairOptions } from './decideRepair';
 import { findMergeObstacle } from './findMergeObstacle';
-import { listOffers } from './listOffers';
-import { selectRepairPoint, type RepairChoice } from './selectRepairPoint';
-
-/** Age from which a loss counts as old if the stream is in use again. */
-const oldLossAgeMs = dayMs;
-
-/** The state of a stream on the server. */
-type Presence =
-  | { kind: 'unresponsive' | 'missing' | 'unused' }
-  | { kind: 'used'; messages: number; mergeObstacle?: string | undefined };
-
-type Remedy = Pick<StreamRepair, 'action' | 'reason' | 'why'>;
+import { listKeptPoints, listOffers, toKeptOffer } from './listOffers';
+import type { RepairChoice } from './selectRepairPoint';
 
 /**
  * Decides which backup and which action each stream needs. Lists the selected streams that are lost, deleted,
@@ -36,57 +26,86 @@ type Remedy = Pick<StreamRepair, 'action' | 'reason' | 'why'>;
 export async function planRepair(
   recorded: Catalog,
   live?: LiveAccount,
-  selection: StreamSelection = {},
+  options: RepairOptions & Pick<RepairInput, 'lostConsumers'> = {},
 ): Promise<StreamRepair[]> {
   const catalog = live === undefined ? recorded : await addLiveFindings(recorded, live);
-  const times = {
-    now: catalog.input.now,
-    latestLoss: catalog.findLatestResetTime(catalog.histories.keys()) ?? Infinity,
-    live: live?.time,
-  };
-  const named = new Set(selection.streams);
-  const repairs = await mapYielding(catalog.histories, ([name, history]): StreamRepair[] => {
-    if (!isStreamSelected(name, selection)) return [];
-    const presence = live === undefined ? findRecordedPresence(history) : findLivePresence(name, live);
-    const isAvailable = presence.kind === 'used' || presence.kind === 'unused';
-    const isIntact = isAvailable && history.resets.length + history.partialLosses.length === 0;
-    if (isIntact && !named.has(name)) return [];
-
-    const loss = findOpenLoss(history, presence, times);
-    const choice = selectRepairPoint(history, isAvailable);
-    const remedy = isIntact ? intact : chooseRemedy(presence, choice.point !== undefined);
-    const restraint = isIntact ? undefined : findRestraint(history, presence, loss);
-    const config = live?.streams.get(name)?.config;
-    const foreignSet = describeForeignSet(choice.base?.set, live?.deployment);
-    const isHeldBack = restraint !== undefined && !named.has(name);
-    const advice =
-      isHeldBack && remedy.action !== 'none' ? 'It is repaired only if you select it by name.' : remedy.why;
-    const evidence =
-      restraint?.why ??
-      (loss && `The stream lost data: ${loss.reason}${loss.isUnrecorded ? '' : ` (as of ${loss.seenAt})`}.`);
-    return [
-      {
-        name,
-        action: isHeldBack ? 'none' : remedy.action,
-        actionIfNamed: remedy.action,
-        reason: isHeldBack ? restraint.reason : remedy.reason,
-        why: [evidence, isHeldBack && foreignSet, advice].filter(Boolean).join(' '),
-        ...(choice.point && { backup: toVerifiedBackup(choice.point) }),
-        ...(loss && { loss }),
-        ...(config && findMergeObstacle(config) !== undefined && { isUnmergeable: true }),
-        cautions: isIntact ? [] : listCautions(catalog, history, choice, { action: remedy.action, foreignSet }),
-        offers: listOffers(catalog, history, choice, live?.streams.get(name)),
-      },
-    ];
-  });
-  const plan = repairs.flat().sort((a, b) => compareNames(a.name, b.name));
+  const latestLoss = catalog.findLatestResetTime(catalog.histories.keys()) ?? Infinity;
+  const input = { ...options, catalog, live, latestLoss };
+  const named = new Set(options.streams);
+  const histories = [...catalog.histories];
+  const hasMqtt = histories.some(([name]) => isMqttStream(name) && isStreamSelected(name, options));
+  const selected = histories.filter(([name]) =>
+    isStreamSelected(name, hasMqtt && isMqttStream(name) ? { exclude: options.exclude } : options),
+  );
+  const separate = await mapYielding(selected, ([name, history]) => decideRepair(name, history, input));
+  const mqtt = separate.filter(({ name }) => isMqttStream(name));
+  const decisions = [...separate.filter(({ name }) => !isMqttStream(name)), ...decideMqttRepair(mqtt, options)]
+    .filter(({ name, remedy }) => remedy.reason !== 'intact' || named.has(name))
+    .sort((a, b) => compareNames(a.name, b.name));
+  const plan = await mapYielding(decisions, (each) => toStreamRepair(each, named.has(each.name), input));
   const refilled = new Set(
     plan.flatMap(({ name, action, backup }) => (action !== 'none' && backup?.messages ? name : [])),
   );
   return plan.map((repair) => {
     const config = repair.actionIfNamed === 'replaceEmpty' ? live?.streams.get(repair.name)?.config : undefined;
-    return config !== undefined && mayLoseMessages(config, refilled, catalog) ? { ...repair, ...filledFirst } : repair;
+    const mayLose =
+      config !== undefined && options.existing !== 'replace' && mayLoseMessages(config, refilled, catalog);
+    return mayLose ? { ...repair, ...filledFirst } : repair;
   });
+}
+
+function toStreamRepair(
+  decision: Decision,
+  isNamed: boolean,
+  { catalog, live, canConfirm }: RepairInput,
+): StreamRepair {
+  const { name, history, presence, choice, remedy, restraint, loss, isRecreated } = decision;
+  const info = live?.streams.get(name);
+  const foreignSet = describeForeignSet(choice.base?.set, live?.deployment);
+  const isHeldBack = restraint !== undefined && !isNamed;
+  const advice = isHeldBack && remedy.action !== 'none' ? 'It is repaired only if you select it by name.' : remedy.why;
+  const isConfirmable = canConfirm?.(name) ?? true;
+  const isInPlace = isRecreated && remedy.action === 'merge' && bucketOf(name)?.kind === 'kv' && !isConfirmable;
+  const isMerging = remedy.action !== 'none' && remedy.action !== 'replace' && !isMqttStream(name);
+  const kept = isMerging ? listKeptPoints(catalog, history, choice, live?.deployment) : [];
+  const keptUntil = kept.at(-1)?.time ?? 0;
+  const isCovered = (time: number) => time > (choice.base?.time ?? 0) && time <= keptUntil;
+  const offers = listOffers(catalog, history, choice, info).filter(
+    ({ backup }) => !isCovered(Date.parse(backup.takenAt)),
+  );
+  const cautions =
+    remedy.reason === 'intact' ? [] : listCautions(catalog, history, choice, { action: remedy.action, foreignSet });
+  const hasOnlyConfiguration = presence.kind === 'missing' && !history.points.some(isDataRestorePoint);
+  const configuration =
+    hasOnlyConfiguration && history.points.findLast((point) => catalog.isGood(point))?.set.directory;
+  return {
+    name,
+    action: isHeldBack ? 'none' : remedy.action,
+    actionIfNamed: remedy.action,
+    reason: isHeldBack ? restraint.reason : remedy.reason,
+    why: [
+      restraint?.why ?? decision.evidence,
+      isHeldBack && foreignSet,
+      configuration ? 'Only its configuration was backed up.' : advice,
+    ]
+      .filter(Boolean)
+      .join(' '),
+    ...(choice.point && { backup: toVerifiedBackup(choice.point) }),
+    ...(configuration && { configuration }),
+    ...(loss && { loss }),
+    ...(info && findMergeObstacle(info.config) !== undefined && { isUnmergeable: true }),
+    ...(isRecreated && !isInPlace && { isRecreated }),
+    ...(isConfirmable && kept.length > 0 && { keptBackups: kept.map(toVerifiedBackup) }),
+    cautions: isInPlace
+      ? [...cautions, { kind: 'inPlace', text: describeMergeInPlace('its merge was not confirmed') }]
+      : cautions,
+    offers: isConfirmable ? offers : [...kept.map(toKeptOffer), ...offers],
+  };
+}
+
+/** Returns the warning for a recreated KV bucket that is not merged like a stream. `reason` continues "because". */
+export function describeMergeInPlace(reason: string): string {
+  return `The recreated bucket gets its keys back without their history, and with lower revisions, because ${reason}.`;
 }
 
 const filledFirst: Remedy & Pick<StreamRepair, 'actionIfNamed'> = {
@@ -110,85 +129,6 @@ function mayLoseMessages(config: StreamConfig, refilled: ReadonlySet<string>, { 
   return !hasOnlyCopies && origins.some((origin) => refilled.has(origin));
 }
 
-function findLivePresence(stream: string, { streams, isComplete }: LiveAccount): Presence {
-  const info = streams.get(stream);
-  if (info === undefined) return { kind: isComplete && !streams.has(stream) ? 'missing' : 'unresponsive' };
-  if (isUnusedStream(info)) return { kind: 'unused' };
-  return { kind: 'used', messages: info.state.messages, mergeObstacle: findMergeObstacle(info.config) };
-}
-
-function findRecordedPresence({ missingSince, baseline, latest }: StreamHistory): Presence {
-  if (missingSince !== undefined) return { kind: 'missing' };
-  const state = baseline ?? latest?.sample;
-  return state?.serverLastSeq === '0' ? { kind: 'unused' } : { kind: 'used', messages: latest?.sample.messages ?? 0 };
-}
-
-/** @param times The current time, and those of the account's latest loss and of the live state, in milliseconds since 1970. */
-function findOpenLoss(
-  { resets }: StreamHistory,
-  presence: Presence,
-  times: { now: number; latestLoss: number; live: number | undefined },
-): OpenLoss | undefined {
-  const last = resets.at(-1);
-  if (last === undefined) return undefined;
-  const { seenAt, after, reason } = last;
-  const isEarlier = (after?.set.started ?? seenAt) < times.latestLoss;
-  const isAged = times.now - seenAt > oldLossAgeMs;
-  const hasMessages = presence.kind === 'used' && presence.messages > 0;
-  // Restoring a missing stream disturbs no client, so it takes more to leave one out.
-  const isOld = presence.kind === 'missing' ? isEarlier && isAged : isEarlier || (isAged && hasMessages);
-  return {
-    reason,
-    seenAt: new Date(seenAt).toISOString(),
-    isOld,
-    count: resets.length,
-    ...(seenAt === times.live && { isUnrecorded: true }),
-  };
-}
-
-/** Returns the reason why a stream is repaired only if the user names it, if there is one. */
-function findRestraint(
-  { onlyCopy, partialLosses, resets }: StreamHistory,
-  { kind }: Presence,
-  loss: OpenLoss | undefined,
-): Omit<Remedy, 'action'> | undefined {
-  const last = resets.at(-1);
-  if (kind === 'used' && last?.hadMessages && last.before === undefined && resets.some(({ before }) => before))
-    return { reason: 'oldLoss', why: `The stream lost data: ${last.reason}. Only an earlier loss has a good backup.` };
-  if (kind === 'unresponsive' || loss?.isOld === false) return undefined;
-  if (loss !== undefined)
-    return { reason: 'oldLoss', why: `It has an earlier data loss, from ${loss.seenAt}: ${loss.reason}.` };
-  if (kind !== 'missing') {
-    const { isEstimate, reason } = selectPartialLoss(partialLosses) ?? {};
-    return { reason: 'partialLoss', why: `A check found a ${isEstimate ? 'possible ' : ''}partial loss (${reason}).` };
-  }
-  if (onlyCopy === undefined)
-    return { reason: 'deleted', why: 'It no longer exists, and seems to have been deleted on purpose.' };
-  const copy = isSalvaged(onlyCopy) ? 'was salvaged from a store directory' : 'is a safety backup';
-  return { reason: 'onlyCopy', why: `It no longer exists, and its only copy ${copy}.` };
-}
-
-const intact: Remedy = { action: 'none', reason: 'intact', why: 'It has no open data loss.' };
-
-function chooseRemedy(presence: Presence, hasBackup: boolean): Remedy {
-  if (presence.kind === 'unresponsive') {
-    const why = 'It does not respond, and may still have its messages. Recover its servers first.';
-    return { action: 'none', reason: 'unresponsive', why };
-  }
-  if (!hasBackup) return { action: 'none', reason: 'noBackup', why: 'No good backup has its earlier messages.' };
-  if (presence.kind === 'missing') return { action: 'restore', reason: 'missing', why: 'A restore creates it again.' };
-  if (presence.kind !== 'used')
-    return {
-      action: 'replaceEmpty',
-      reason: 'unused',
-      why: 'It has held no message since, so the backup replaces it.',
-    };
-  const { mergeObstacle } = presence;
-  if (mergeObstacle !== undefined)
-    return { action: 'none', reason: 'unmergeable', why: `It cannot be merged, because ${mergeObstacle}.` };
-  return { action: 'merge', reason: 'used', why: 'A merge keeps the messages that it has received since.' };
-}
-
 export const copyStoreAdvice =
   "Copy the server's data directory before you restore: if the server skipped a stream at startup, its files may hold " +
   'newer messages, and a restore can overwrite them.';
@@ -201,7 +141,7 @@ function listCautions(
   { action, foreignSet }: { action: RepairAction; foreignSet: string | undefined },
 ): RepairCaution[] {
   if (point === undefined || base === undefined) return [];
-  const createsStream = action === 'restore' || action === 'replaceEmpty';
+  const createsStream = action !== 'merge' && action !== 'none';
   const serverChange = history.resets
     .map(({ before, after }) => describeServerChange(before?.set, after?.set.verdict?.deployment))
     .findLast((text) => text !== undefined);

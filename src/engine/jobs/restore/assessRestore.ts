@@ -8,7 +8,12 @@ import type { RunStatus } from '../run/exitCodes';
 import { clientRestartReminder, describeClientRestart } from '../server/clientRestart';
 import { describeKnownServer } from '../server/knownServer';
 import { keepExpiredAdvice } from './checks/limitRemovals';
-import { describeMerge, describeMergeOmissions, describeRenumbering } from './plan/merge/describeMerge';
+import {
+  countSuperseded,
+  describeMerge,
+  describeMergeOmissions,
+  describeRenumbering,
+} from './plan/merge/describeMerge';
 import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { describeReusedSequences } from './rewrite/nextSequence';
 import { describeMessageFilter } from './rewrite/parseMessageFilter';
@@ -213,6 +218,11 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
       ...(outcome === 'skipped' ? (result.warnings ?? []) : []),
     ]),
     ...findMergeEffects(result),
+    ...(result.advice ?? []).map((each): Finding => ({
+      ...each,
+      severity: 'warning',
+      text: `${stream}: ${each.text}`,
+    })),
     ...toFindings('error', [notCompared]),
     ...(replaced === undefined ? [] : [{ ...findOriginal(stream, replaced, formatPath), ...adviseOnOriginal(result) }]),
     ...toFindings('warning', [replaced?.reusedSequences && describeReusedSequences(stream, replaced.reusedSequences)]),
@@ -279,7 +289,7 @@ function findMergeEffects({ restoredAs: stream, outcome, merged, steps }: Stream
     ]),
     ...toFindings('warning', withName(describeRenumbering(merged))),
     ...toFindings(
-      omitted.filtered + omitted.superseded > 0 || merged.gap !== undefined ? 'warning' : 'note',
+      omitted.filtered + countSuperseded(merged) > 0 || merged.gap !== undefined ? 'warning' : 'note',
       withName(describeMergeOmissions(merged)),
       stepsFieldOf([{ steps }]),
     ),

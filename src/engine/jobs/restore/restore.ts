@@ -9,6 +9,8 @@ import type { LocalArchives } from '../source/fetchArchives';
 import type { OpenedBackup } from '../source/openBackup';
 import { findQueueObstacle } from './findQueueObstacle';
 import { listRepairStages } from './plan/repairOrder';
+import { addPlannedAdvice } from './addPlannedAdvice';
+import { mergeKeptBackups } from './mergeKeptBackups';
 import {
   createFailedResult,
   createNotRestoredResult,
@@ -84,7 +86,10 @@ async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: Oper
         if (replaced !== undefined && replaced.now !== 'asItWas') server = omitStreamFromIdentity(server, restoredAs);
     }
   }
-  const result = { streams, seconds: (performance.now() - startTime) / 1000 };
+  const result = {
+    streams: await addPlannedAdvice(streams, plan, request.safetyFolder),
+    seconds: (performance.now() - startTime) / 1000,
+  };
   await recordRestore(request, plan, result);
   return result;
 }
@@ -105,6 +110,10 @@ async function runBatch(
 ): Promise<StreamRestoreResult[]> {
   const [first] = batch;
   if (first !== undefined && runsAlone(first)) {
+    if (first.keptBackups) {
+      const run = async (part: RestorePlan) => (await restore(request, part, ctx)).streams[0]!;
+      return [await mergeKeptBackups(request, plan, first, run, ctx)];
+    }
     if (first.merge) return [await runMerge(request, plan, first, first.merge, ctx)];
     return [await (first.isClosed ? restoreMissingStream : replaceStream)(request, plan, first, ctx)];
   }
@@ -170,7 +179,8 @@ function measureWorkload(streams: readonly PlannedStream[]): Workload {
   return { streams: written.length, weight: weights.reduce((sum, weight) => sum + weight, 0) };
 }
 
-function runsAlone({ action, merge, isClosed }: PlannedStream): boolean {
+function runsAlone({ action, merge, isClosed, keptBackups }: PlannedStream): boolean {
+  if (keptBackups !== undefined) return true;
   return (
     action === 'replace' || (action === 'restore' && isClosed === true) || (merge !== undefined && action !== 'refused')
   );

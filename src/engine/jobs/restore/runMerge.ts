@@ -1,11 +1,13 @@
 import { encodeLiveSample } from '../../catalog/streamSample';
 import { BackupError, fromPlainError } from '../../errors';
 import { assertWritable } from '../../nats/connection/readOnly';
+import { stepsFieldOf } from '../../nextStep';
 import type { StreamRestoreResult } from '../../results/runResults';
 import { bucketOf } from '../../util/bucketNames';
 import type { OperationContext } from '../run/operationContext';
 import { recordStreamChanges } from '../safety/createSafetyBackup';
 import { mergeBucket } from './mergeBucket';
+import { countSuperseded } from './plan/merge/describeMerge';
 import { planRestore } from './plan/planRestore';
 import {
   createNotRestoredResult,
@@ -27,7 +29,11 @@ export async function runMerge(
   ctx: OperationContext,
 ): Promise<StreamRestoreResult> {
   assertWritable(request.settings);
-  if (planned.upload !== undefined) return await mergeStream(request, plan, planned, merge, ctx);
+  if (planned.upload !== undefined) {
+    const result = await mergeStream(request, plan, planned, merge, ctx);
+    const offer = result.merged && offerSupersededEntries(planned.name, { ...merge, report: result.merged });
+    return { ...result, ...stepsFieldOf([result, offer]) };
+  }
   const bucket = bucketOf(planned.name);
   const offer = offerSupersededEntries(planned.name, merge);
   if (planned.action === 'merge' && bucket !== undefined)
@@ -45,8 +51,9 @@ export async function runMerge(
 
 /** Offers the backup's values, because the newer ones may only be the defaults that an application wrote after the loss. */
 function offerSupersededEntries(stream: string, { report, options }: PlannedMerge): Pick<StreamRestoreResult, 'steps'> {
-  if (report.unit === 'message' || report.omitted.superseded === 0) return {};
-  const goal = `bring back a changed or deleted ${report.unit} of ${stream}`;
+  const unit = report.supersededKeys === undefined ? report.unit : 'key';
+  if (unit === 'message' || countSuperseded(report) === 0) return {};
+  const goal = `bring back a changed or deleted ${unit} of ${stream}`;
   return { steps: [{ kind: 'restoreEntries', stream, source: options.source.path, goal }] };
 }
 

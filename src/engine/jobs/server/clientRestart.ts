@@ -30,5 +30,8 @@ export function describeClientRestart(
     consumersInUse.map((consumer) => `${consumer} on ${restoredAs}`),
   );
   if (names.length === 0) return advice;
-  return `${advice} These consumers were in use: ${joinFirstNames(names, maxListedConsumers)}.`;
+  const list = joinFirstNames(names, maxListedConsumers);
+  return advice === clientRestartAdvice
+    ? `First stop the clients of these consumers, which are in use: ${list}. ${advice}`
+    : `${advice} These consumers were in use: ${list}.`;
 }

@@ -41,6 +41,10 @@ export interface MergeTask {
   created: string;
   /** See `RestoreRequest.isDeletedOriginal`. */
   isDeletedOriginal: boolean;
+  /** Whether a repair found the stream recreated. The backup's durable consumers then return, even if no message does. */
+  isRecreated: boolean;
+  /** Whether the stream is a recreated KV bucket. */
+  isBucket: boolean;
   /** The configuration of the result. */
   sent: StreamConfig;
   /** The backup's messages that may return. */

@@ -1,5 +1,13 @@
 import type { FileIdentity } from '../../disk/archiveFile';
-import type { ArchiveFormat, ArchiveSummary, Bucket, JsonObject, MessageFilter, StreamConfig } from '../../model';
+import type {
+  ArchiveFormat,
+  ArchiveSummary,
+  Bucket,
+  ConsumerConfig,
+  JsonObject,
+  MessageFilter,
+  StreamConfig,
+} from '../../model';
 
 /** The changes that a rewrite makes. The sequences, timestamps and headers of messages are preserved. */
 export interface ArchiveChanges {
@@ -10,6 +18,8 @@ export interface ArchiveChanges {
   lastSeq?: bigint;
   /** Moves the messages of a bucket to the subjects of another. `filter` applies to the original subjects. */
   rename?: { from: Bucket; to: Bucket };
+  /** Configurations of durable consumers. Each replaces the saved one of its name and keeps its position, or is added. */
+  consumers?: ConsumerConfig[];
 }
 
 /** A task that verifies an archive, and writes and verifies a changed copy. */
@@ -28,6 +38,8 @@ export interface RewriteTask {
   /** Known fields of the configuration that a restore will send. See `VerifierOptions.sent`. */
   sent?: Partial<StreamConfig>;
   changes: ArchiveChanges;
+  /** Names of the consumers that the backup has outside the archive. Default: none. */
+  omittedConsumers?: string[];
   /** Absolute path of the copy, which must not exist yet. A partial copy is not removed after a failure. */
   path: string;
 }

@@ -87,16 +87,17 @@ async function findAdvisedSources(
   context: string,
   { streams, exclude, before }: Partial<RestoreStep>,
 ): Promise<RestoreSource[]> {
-  const { catalog } = await withWaitingIndicator(t('Reading the backups'), sets.readCatalog(context));
+  const backups = await withWaitingIndicator(t('Reading the backups'), sets.readForRestore(context));
   const request = { streams, exclude, before: before === undefined ? undefined : Date.parse(before) };
-  const { points, unavailable } = selectDefaultRestorePoints({ catalog, unreadableSets: [] }, request);
+  const { points, unavailable, gaps } = selectDefaultRestorePoints(backups, request);
   const [error] = unavailable.values();
   if (error !== undefined || points.size === 0)
     throw error ?? new BackupError('notABackup', t('No backup of {0} has the selected streams.', context));
   const groups = [...groupBy(points, ([, { directory }]) => directory)];
-  return await Promise.all(
+  const sources = await Promise.all(
     groups.map(([source, group]) => readSelectedSource({ source, streams: group.map(([name]) => ({ name })) })),
   );
+  return sources.map((source) => ({ ...source, gaps: [...(backups.doubts ?? []), ...gaps] }));
 }
 
 /** Throws if the backup lacks a requested stream, so that a different stream is never restored in its place. */

@@ -1,8 +1,6 @@
 import { BackupError, parseNextSequenceOption, repair, type RepairRequest } from '../../../engine';
 import type { RepairResult } from '../../api';
 import type { Services } from '../../createServices';
-import type { BackupSets } from '../../services/backups/backupSets';
-import { describeUnreadLocation } from '../../services/backups/listedBackup';
 import type { StartInContext } from '../../services/runs/transfers';
 import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -10,6 +8,7 @@ import { readToken } from '../options/backupOptions';
 import type { Command, RowCommand } from '../options/command';
 import {
   checkOptionNames,
+  invalidOptionError,
   readBooleanOption,
   readOptionalString,
   readOptionalStrings,
@@ -39,7 +38,17 @@ export function createRestoreStreamCommand(
   };
 }
 
-const knownOptions = ['context', 'streams', 'exclude', 'dryRun', 'nextSequence', 'config', 'confirm', 'confirmContext'];
+const knownOptions = [
+  'context',
+  'streams',
+  'exclude',
+  'existing',
+  'dryRun',
+  'nextSequence',
+  'config',
+  'confirm',
+  'confirmContext',
+];
 
 /** Creates the API's repair. Without options, it is the same as _Restore Lost Streams…_. */
 export function createRepairCommand(
@@ -51,14 +60,23 @@ export function createRepairCommand(
       const raw = checkOptionNames(options, knownOptions);
       const context = readRequiredString(raw, 'context');
       const confirmed = readOptionalStrings(raw, 'confirm') ?? [];
+      const existing = readOptionalString(raw, 'existing') ?? 'merge';
+      if (existing !== 'merge' && existing !== 'replace')
+        throw invalidOptionError('existing', t('must be "merge" or "replace"'));
+      const isMergeConfirmed = (stream: string) => confirmed.includes('*') || confirmed.includes(stream);
       const request = {
         streams: readOptionalStrings(raw, 'streams'),
         exclude: readOptionalStrings(raw, 'exclude'),
         dryRun: readBooleanOption(raw, 'dryRun', false),
         nextSequence: parseNextSequenceOption(readOptionalString(raw, 'nextSequence')),
         overrides: readOverrides(raw),
-        readBackups: () => readBackups(backupSets, context),
-        approve: ({ toConfirm }) => requireConfirmation(toConfirm.filter((name) => !confirmed.includes(name))),
+        readBackups: () => backupSets.readForRestore(context),
+        existing,
+        canConfirm: (stream) => readBooleanOption(raw, 'dryRun', false) || isMergeConfirmed(stream),
+        approve: ({ toConfirm, merged }) =>
+          requireConfirmation(
+            toConfirm.filter((name) => !(merged.includes(name) ? isMergeConfirmed(name) : confirmed.includes(name))),
+          ),
       } satisfies Partial<RepairRequest>;
       const start: StartInContext<RepairResult> = (target, ctx) => repair({ ...request, ...target }, ctx);
       const token = readToken(options);
@@ -67,16 +85,6 @@ export function createRepairCommand(
         : await transfers.runRestore(readPermit(guard, options), { title: t('Repairing {0}', context), token }, start);
     },
     prompt: async (selection) => void (await restoreLostStreams(selection)),
-  };
-}
-
-async function readBackups(sets: BackupSets, context: string): ReturnType<RepairRequest['readBackups']> {
-  sets.remote.reload();
-  const { catalog, unread } = await sets.readCatalog(context);
-  return {
-    catalog,
-    unreadableSets: await sets.listUnreadableSets(context),
-    doubts: unread.map(describeUnreadLocation),
   };
 }
 

@@ -1,21 +1,30 @@
-import { assessRepair, BackupError, isOvertaken, type RepairResult, type StreamRepair } from '../../../engine';
-import { isStreamSelected } from '../../../engine/helpers';
+import {
+  assessRepair,
+  assessRestore,
+  BackupError,
+  compareWithBackups,
+  isOvertaken,
+  listSecondAttempts,
+  type RepairComparison,
+  type RepairRequest,
+  type RepairResult,
+  type StreamRepair,
+} from '../../../engine';
 import type { Services } from '../../createServices';
-import type { DataLossCheck } from '../../services/backups/dataLosses';
 import { summarizeJudgement } from '../../ui/describeFindings';
 import { formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, createStepActions, type Notifier } from '../../ui/notify';
-import { withWaitingIndicator } from '../../ui/progress';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { RowCommand } from '../options/command';
 import { getSingleContext } from '../options/selection';
 import { groupByBackup } from './groupByBackup';
 import type { RestorePrompts } from './restorePrompts';
+import type { RestorePreset } from './review/reviewRow';
 
 const maxNames = 10;
 
-type RepairServices = Pick<Services, 'losses' | 'backupSets' | 'notifier'>;
+type RepairServices = Pick<Services, 'losses' | 'backupSets' | 'transfers' | 'notifier'>;
 
 /** Creates the command that opens the review with the repair plan of a context, or of the selected streams. */
 export function createRestoreLostStreamsCommand(
@@ -27,8 +36,9 @@ export function createRestoreLostStreamsCommand(
     const [affected, ...others] = services.losses.listContexts();
     const known = getSingleContext(selection) ?? (others.length === 0 ? affected : undefined);
     const context = await contexts.chooseContextToConnect(known, t('Restore lost streams'), undefined, affected);
-    const exclude = selection.step?.kind === 'repair' ? selection.step.exclude : undefined;
-    if (context !== undefined) await reviewRepair(services, restores, context, selection.contexts[0]?.streams, exclude);
+    const step = selection.step?.kind === 'repair' ? selection.step : undefined;
+    if (context !== undefined)
+      await reviewRepair(services, restores, context, { ...step, streams: selection.contexts[0]?.streams });
   };
 }
 
@@ -36,74 +46,101 @@ async function reviewRepair(
   services: RepairServices,
   restores: RestorePrompts,
   context: string,
-  streams: string[] | undefined,
-  exclude?: string[],
+  { config, ...options }: Pick<RepairRequest, 'streams' | 'exclude' | 'existing'> & RestorePreset,
 ): Promise<void> {
-  const { losses, backupSets, notifier } = services;
-  backupSets.remote.reload();
-  const check = await withWaitingIndicator(t('Checking {0} for data loss', context), losses.check(context, streams));
-  const { plan, doubts, catalog } = check;
-  const listed = plan.filter(({ name, reason }) => reason !== 'intact' && isStreamSelected(name, { exclude }));
+  const { losses, backupSets, transfers, notifier } = services;
+  const compare = async (isFollowUp: boolean) => {
+    const request = { ...options, isFollowUp, readBackups: () => backupSets.readForRestore(context) };
+    const title = t('Checking {0} for data loss', context);
+    const found = await transfers.run(context, { title }, (target, ctx) =>
+      compareWithBackups({ ...request, ...target }, ctx),
+    );
+    await losses.check(context);
+    return found;
+  };
+  const comparison = await compare(false);
+  const { plan, gaps, unfinished, absences = [], catalog } = comparison;
+  const listed = plan.filter(({ reason }) => reason !== 'intact');
+  const isReviewed = ({ action, loss, reason, configuration }: StreamRepair) =>
+    action !== 'none' || reason === 'unmergeable' || (loss !== undefined && reason !== 'mqtt' && !configuration);
   // Without a loss, a review would show only streams that it skips.
-  if (listed.every(({ action, loss, reason }) => action === 'none' && loss === undefined && reason !== 'unmergeable'))
-    return reportNoRepair(notifier, context, { plan: listed, doubts });
+  if (!listed.some(isReviewed)) return reportNoRepair(notifier, context, comparison);
   const sources = groupByBackup(listed);
   const unrestorable = describeUnrestorable(listed);
   if (sources.length === 0) {
     const showHistory = createCommandAction(t('Show Backup History'), 'showBackupHistory', { context });
     return notifier.error('restoreLostStreams', new BackupError('archiveDamaged', unrestorable.join(' ')), showHistory);
   }
-  const planAgain = async () => (await losses.check(context, streams)).plan;
-  let reviewed = plan;
-  const repair = { plan, planAgain: async () => (reviewed = await planAgain()) };
+  let reviewed = comparison;
   const result = await restores.restoreInto(context, sources, {
-    repair,
-    warnings: [...doubts, ...unrestorable],
+    repair: { plan, planAgain: async () => (reviewed = await compare(true)).plan },
+    gaps,
+    warnings: [...[...unfinished, ...absences].map(({ text }) => text), ...unrestorable],
     catalog,
+    ...(config && { preset: { config } }),
   });
   if (result === undefined) return;
-  const overtaken = result.streams.filter(isOvertaken).map(({ name }) => name);
-  reportRemainder(notifier, context, { ...result, plan: reviewed }, await planAgain());
-  if (overtaken.length > 0) await reviewRepair(services, restores, context, overtaken);
+  const overtaken = listSecondAttempts(
+    result.streams,
+    result.streams.filter(isOvertaken).map(({ name }) => name),
+  );
+  reportRemainder(
+    notifier,
+    context,
+    { ...result, plan: reviewed.plan, unfinished, absences },
+    (await compare(true)).plan,
+  );
+  if (overtaken.length > 0) await reviewRepair(services, restores, context, { ...options, streams: overtaken });
 }
 
-/** Reports what the repaired streams still lack. The restore has already reported its own failures. */
+/** Reports what the server still lacks, and returns whether it lacks anything. A restore has already reported its own failures. */
 function reportRemainder(
   notifier: Notifier,
   context: string,
-  result: Pick<RepairResult, 'plan' | 'streams' | 'seconds'>,
+  result: Omit<RepairResult, 'remaining' | 'gaps'>,
   planAfterward: readonly StreamRepair[],
-): void {
+): boolean {
   const streams = result.streams.filter(({ name, restoredAs, error }) => name === restoredAs && error === undefined);
   const repaired = new Set(streams.map(({ name }) => name));
-  const remaining = planAfterward.filter(({ name, loss }) => loss !== undefined && repaired.has(name));
+  // The user has chosen to skip the other streams of the review.
+  const remaining = planAfterward.filter(
+    ({ name, loss, reason, configuration }) =>
+      reason === 'mqtt' || (loss !== undefined && (repaired.has(name) || configuration)),
+  );
+  const reported = new Set(assessRestore(context, { ...result, streams }).findings.map(({ text }) => text));
+  const plan = result.plan.filter(({ name }) => repaired.has(name));
   const {
     status,
-    findings,
+    findings: all,
     steps = [],
-  } = assessRepair(context, { ...result, streams, remaining, gaps: [], unfinished: [] });
-  const losses = findings.filter(
-    ({ severity, stream }) => severity === 'error' && remaining.some(({ name }) => name === stream),
+  } = assessRepair(context, { ...result, plan, streams, remaining, gaps: [] });
+  const findings = all.filter(({ severity, text }) => severity !== 'note' && !reported.has(text));
+  if (findings.length > 0)
+    notifier.report(summarizeJudgement({ status, findings }), ...createStepActions(findings, context));
+  const replacement = steps.find(
+    (step) => step.kind === 'repair' && step.existing && step.streams?.every((name) => repaired.has(name)),
   );
-  if (losses.length > 0)
-    notifier.report(summarizeJudgement({ status, findings: losses }), ...createStepActions(losses, context));
-  const entrySteps = steps.filter((step) => step.kind === 'restoreEntries');
-  if (entrySteps.length === 0) return;
-  const buckets = formatFirstNames(
-    entrySteps.map(({ stream }) => stream),
-    maxNames,
-  );
-  const text = t('The entries of {0} that have a delete or purge marker were not restored.', buckets);
-  notifier.info(text, ...createStepActions([{ steps: entrySteps }], context));
+  if (replacement?.kind === 'repair') {
+    const text = t(
+      'Newer values or deletions in {0} were kept instead of the backed-up values.',
+      formatFirstNames(replacement.streams ?? [], maxNames),
+    );
+    notifier.info(
+      text,
+      ...createStepActions(
+        [{ steps: [...steps.filter(({ kind }) => kind === 'restoreEntries'), replacement] }],
+        context,
+      ),
+    );
+  }
+  return findings.length > 0;
 }
 
-function reportNoRepair(
-  notifier: Notifier,
-  context: string,
-  { plan, doubts }: Pick<DataLossCheck, 'plan' | 'doubts'>,
-): void {
-  if (doubts.length > 0) {
-    const text = t('Could not determine whether {0} has lost data. {1}', context, doubts.join(' '));
+function reportNoRepair(notifier: Notifier, context: string, comparison: RepairComparison): void {
+  const { plan, gaps } = comparison;
+  const hasFindings = reportRemainder(notifier, context, { ...comparison, streams: [], seconds: 0 }, plan);
+  if (gaps.length > 0) {
+    const text = t('Could not determine whether {0} has lost data. {1}', context, gaps.join(' '));
     return notifier.warn(text, createCommandAction(t('Try Again'), 'restoreLostStreams', { context }));
   }
   const unresponsive = plan.flatMap(({ name, reason }) => (reason === 'unresponsive' ? name : []));
@@ -115,6 +152,7 @@ function reportNoRepair(
     return notifier.warn(text, createCommandAction(t('Open Runbook'), 'openRunbook', { context }));
   }
   const streams = plan.flatMap(({ name, actionIfNamed }) => (actionIfNamed === 'none' ? [] : name));
+  if (hasFindings && streams.length === 0) return;
   const text = t('There is no data loss to repair in {0}.', context);
   if (streams.length === 0)
     return notifier.info(text, ...createStepActions([{ steps: [{ kind: 'restore' }] }], context));
@@ -124,7 +162,9 @@ function reportNoRepair(
 
 /** Returns the warning about the lost streams that have no good backup from before the loss, if there are any. */
 function describeUnrestorable(plan: readonly StreamRepair[]): string[] {
-  const names = plan.flatMap(({ name, loss, backup }) => (loss !== undefined && backup === undefined ? name : []));
+  const names = plan.flatMap(({ name, loss, backup, configuration }) =>
+    loss && !backup && !configuration ? name : [],
+  );
   if (names.length === 0) return [];
   return [t('The backups of {0} from before the loss are damaged or unverified.', formatFirstNames(names, maxNames))];
 }

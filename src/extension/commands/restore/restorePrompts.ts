@@ -1,5 +1,6 @@
 import { workspace } from 'vscode';
 import {
+  isOnlyMerged,
   needsConfirmation,
   openBackup,
   type JsonObject,
@@ -55,7 +56,12 @@ export class RestorePrompts {
       suggestedContext,
     );
     if (context === undefined) return;
-    await this.restoreInto(context, sources, { action: selection.restoreAction });
+    const config = selection.step?.kind === 'restore' ? selection.step.config : undefined;
+    await this.restoreInto(context, sources, {
+      action: selection.restoreAction,
+      gaps: first.gaps ?? [],
+      ...(config && { preset: { config } }),
+    });
   }
 
   /**
@@ -76,7 +82,7 @@ export class RestorePrompts {
       // A configuration plan has its own confirmations.
       confirm: async ({ plan }) => (plan === undefined ? null : await this.confirm(context, plan)),
       run: async ({ plan, updates, sourceNames }, permit) => {
-        const result = plan && permit ? await this.run(permit, plan, sourceNames) : undefined;
+        const result = plan && permit ? await this.run(permit, plan, sourceNames, options.gaps) : undefined;
         for (const [source, rows] of groupBy(updates, ({ from }) => from.source)) {
           const streams = rows.map(({ stream }) => stream);
           await this.configurations.review({ context, source, streams, updateStreams: true, confirmed: [] });
@@ -121,7 +127,12 @@ export class RestorePrompts {
       .map(({ config }) => config.name);
   }
 
-  private async run(permit: WritePermit, plan: RestorePlan, sourceNames: readonly string[]): Promise<RestoreResult> {
+  private async run(
+    permit: WritePermit,
+    plan: RestorePlan,
+    sourceNames: readonly string[],
+    gaps: readonly string[] = [],
+  ): Promise<RestoreResult> {
     const { context } = permit;
     const confirmedDeletions = listStreamsToConfirm(plan.streams);
     // The plan already contains the effects of each stream's options.
@@ -131,11 +142,15 @@ export class RestorePrompts {
       { ...request, assumeLost: confirmedDeletions, confirmDamaged: confirmDamagedReplacement },
       plan,
     );
-    await this.reportResult(context, joinNames(sourceNames), result);
+    await this.reportResult(context, joinNames(sourceNames), { ...result, gaps });
     return result;
   }
 
-  private async reportResult(context: string, from: string, result: RestoreResult): Promise<void> {
+  private async reportResult(
+    context: string,
+    from: string,
+    result: RestoreResult & { gaps: readonly string[] },
+  ): Promise<void> {
     const restored = result.streams.filter((stream) => stream.outcome === 'restored');
     const page = restored.length === 0 ? undefined : this.services.pages.open(context, from, result);
     const showResultActions =
@@ -172,7 +187,7 @@ async function confirmStreamReplacement(
   const replaced = listStreamsToConfirm(streams);
   const lacksSafetyBackup = (name: string) =>
     streams.some((each) => each.name === name && (each.unanswered === true || each.emptyOriginal !== undefined));
-  const isMerged = (name: string) => streams.some((each) => each.name === name && each.action === 'merge');
+  const isMerged = (name: string) => streams.some((each) => each.name === name && isOnlyMerged(each));
   const isMergeOnly = replaced.every(isMerged);
   const formatPrompt = (name: string) => {
     if (isMerged(name))

@@ -15,10 +15,10 @@ const groupableKinds: readonly Finding['kind'][] = ['canceled', 'replacedEmpty',
  */
 export function summarizeRestore(
   context: string,
-  result: RestoreResult,
+  { gaps = [], ...result }: RestoreResult & { gaps?: readonly string[] },
   formatPath: (path: string) => string,
 ): Summary {
-  const assessment = assessRestore(context, result, { formatPath });
+  const assessment = assessRestore(context, result, { formatPath, gaps });
   const { conclusion, findings } = assessment;
   const streamsOf = (kind: Finding['kind']) => findings.flatMap((each) => (each.kind === kind && each.stream) || []);
   const groupedKinds = groupableKinds.filter((kind) => streamsOf(kind).length > 1);
@@ -34,7 +34,8 @@ export function summarizeRestore(
     (setAside
       ? t('The replace set aside up to {0} in the safety backups in {1}.', setAside, folder)
       : t('The safety backups of {0} are in {1}.', replaced, folder));
-  const [outcome = '', match] = describeRestoreOutcome(context, result);
+  const [outcome = '', comparison] = describeRestoreOutcome(context, result);
+  const match = gaps.length === 0 ? comparison : undefined;
   const text = joinSentences([
     conclusion,
     outcome,

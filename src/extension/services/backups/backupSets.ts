@@ -11,6 +11,7 @@ import {
   type BackupSource,
   type Catalog,
   type KnownBackups,
+  type RepairRequest,
   type SetChanges,
   type StreamFile,
 } from '../../../engine';
@@ -30,6 +31,7 @@ import {
   type ListedBackup,
   type BackupContents,
   type UnreadLocation,
+  describeUnreadLocation,
 } from './listedBackup';
 import { RemoteBackups, RemoteCatalogs } from './remoteBackups';
 import { SetChecks } from './setChecks';
@@ -221,6 +223,17 @@ export class BackupSets implements Disposable {
       ? this.catalog.read(folders, context, { signal })
       : this.catalog.readSets(localSets, context, { signal }));
     return await this.remoteCatalogs.extend(local);
+  }
+
+  /** Reads the current backups of a context, together with the sets and locations that cannot be read. */
+  async readForRestore(context: string): ReturnType<RepairRequest['readBackups']> {
+    this.remote.reload();
+    const { catalog, unread } = await this.readCatalog(context);
+    return {
+      catalog,
+      unreadableSets: await this.listUnreadableSets(context),
+      doubts: unread.map(describeUnreadLocation),
+    };
   }
 
   /** Returns the sets in a context's folders that its catalog omits, because their manifests cannot be read. */

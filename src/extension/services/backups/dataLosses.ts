@@ -5,7 +5,6 @@ import {
   planRepair,
   readLiveAccount,
   toLiveAccount,
-  type Catalog,
   type LiveAccount,
   type LiveReading,
   type StreamListing,
@@ -25,7 +24,6 @@ import type { RefreshRequest, RefreshRequests } from '../refreshRequests';
 import type { Transfers } from '../runs/transfers';
 import type { BackupSets } from './backupSets';
 import type { LastBackups } from './lastBackups';
-import { describeUnreadLocation } from './listedBackup';
 
 interface DataLossServices {
   contexts: Contexts;
@@ -36,18 +34,6 @@ interface DataLossServices {
   requests: RefreshRequests;
   notifier: Notifier;
   log: Log;
-}
-
-/** The result of comparing a server with its backups. */
-export interface DataLossCheck {
-  /** The repair plan of the selected streams. */
-  plan: StreamRepair[];
-  /** The plan of every stream that has an open loss. */
-  lost: StreamRepair[];
-  /** Sentences about what could not be read. If there are any, `lost` may lack streams or their newest backups. */
-  doubts: string[];
-  /** The backups that the server was compared with. */
-  catalog: Catalog;
 }
 
 interface TrackedContext {
@@ -114,20 +100,17 @@ export class DataLosses implements Disposable {
   }
 
   /**
-   * Compares the server with the backups of all locations now.
+   * Updates the losses of a context now, without a notification, and returns them.
    *
-   * @param streams The streams that the user selected for a repair. Default: none in particular.
    * @throws BackupError if the streams cannot be listed.
    */
-  async check(context: string, streams?: string[]): Promise<DataLossCheck> {
+  async check(context: string): Promise<StreamRepair[]> {
     const tracked = this.track(context);
     const startedAt = Date.now();
     keepNewerState(tracked, await this.services.connections.use(context, readLiveAccount));
-    const check = await this.findLosses(context, tracked);
-    this.publish(context, tracked, check.lost, startedAt);
-    return streams === undefined
-      ? check
-      : { ...check, plan: await planRepair(check.catalog, tracked.live, { streams }) };
+    const lost = await this.findLosses(context, tracked);
+    this.publish(context, tracked, lost, startedAt);
+    return lost;
   }
 
   /** Checks a context in the background. Uses only the backups if it may not connect or the server does not respond. */
@@ -170,7 +153,7 @@ export class DataLosses implements Disposable {
     const triggers = tracked.triggers;
     tracked.triggers = new Set();
     keepNewerState(tracked, await this.readIfAllowed(context).catch(() => undefined));
-    const { lost } = await this.findLosses(context, tracked);
+    const lost = await this.findLosses(context, tracked);
     if (this.tracked.get(context) !== tracked) return;
     if (transfers.listPendingChanges(context).length > 0) {
       for (const trigger of triggers) tracked.triggers.add(trigger);
@@ -192,27 +175,16 @@ export class DataLosses implements Disposable {
   }
 
   /** Reads the catalog after the server, so that it has the record of every change that the server shows. */
-  private async findLosses(context: string, { live, lost: known }: TrackedContext): Promise<DataLossCheck> {
+  private async findLosses(context: string, { live, lost: known }: TrackedContext): Promise<StreamRepair[]> {
     const { catalog, unread } = await this.services.backupSets.readCatalog(context);
     const plan = await planRepair(catalog, live);
     const found = plan.filter(({ loss }) => loss !== undefined);
-    const doubts = [
-      ...unread.map(describeUnreadLocation),
-      ...(live?.isComplete === false
-        ? [t('The list of streams is unreliable, because streams are being created or deleted.')]
-        : []),
-    ];
     // A known loss does not end because its evidence is unavailable.
     const names = new Set(found.map(({ name }) => name));
     const isUnknown = ({ name, backup }: StreamRepair) =>
       unread.some(({ url }) => backup === undefined || isWithin(backup.directory, url)) ||
       (live?.isComplete === false && !live.streams.has(name));
-    return {
-      plan,
-      lost: [...found, ...[...known.values()].filter((each) => !names.has(each.name) && isUnknown(each))],
-      doubts,
-      catalog,
-    };
+    return [...found, ...[...known.values()].filter((each) => !names.has(each.name) && isUnknown(each))];
   }
 
   private publish(context: string, tracked: TrackedContext, found: readonly StreamRepair[], checkedAt: number): void {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { AckPolicy, RetentionPolicy } from 'nats';
+import { AckPolicy, DeliverPolicy, RetentionPolicy } from 'nats';
 import { habits, type DeclaringApplication } from '../../../support/application/declaringApplication';
 import {
   backlog,
@@ -61,20 +61,30 @@ for (const { version, replicas } of swapServers) {
 describe('a plain restore', () => {
   const site = useSwapSite('2.15.2', 1);
 
-  it('reports a consumer that has started again from the beginning', async () => {
-    await site.loseBacklog();
-    await deleteStream(site.url(), 'ORDERS');
-    const replay = () =>
-      withClient(site.url(), async (nc, jsm) => {
-        await jsm.consumers.delete('ORDERS', 'worker');
-        await jsm.consumers.add('ORDERS', { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
-        const worker = await nc.jetstream().consumers.get('ORDERS', 'worker');
-        for await (const message of await worker.fetch({ max_messages: 30 })) message.ack();
-      });
-    const { code, out } = await site.start(['restore'], (step) =>
-      step === 'before the comparison' ? replay() : undefined,
-    ).ended;
-    assert.equal(code, 3, out);
-    assert.match(out, /consumer worker: start is the beginning of the stream/);
-  });
+  for (const [end, policy] of [
+    ['beginning', DeliverPolicy.All],
+    ['end', DeliverPolicy.New],
+  ] as const) {
+    it(`reports a consumer that has started again from the ${end}`, async () => {
+      await site.loseBacklog();
+      await deleteStream(site.url(), 'ORDERS');
+      const restart = () =>
+        withClient(site.url(), async (nc, jsm) => {
+          await jsm.consumers.delete('ORDERS', 'worker');
+          await jsm.consumers.add('ORDERS', {
+            durable_name: 'worker',
+            ack_policy: AckPolicy.Explicit,
+            deliver_policy: policy,
+          });
+          for (let count = 0; count < 30; count += 1) await nc.jetstream().publish('ORDERS.new');
+          const worker = await nc.jetstream().consumers.get('ORDERS', 'worker');
+          for await (const message of await worker.fetch({ max_messages: 30 })) message.ack();
+        });
+      const { code, out } = await site.start(['restore'], (step) =>
+        step === 'before the comparison' ? restart() : undefined,
+      ).ended;
+      assert.equal(code, 3, out);
+      assert.match(out, new RegExp(`consumer worker: start is the ${end} of the stream`));
+    });
+  }
 });

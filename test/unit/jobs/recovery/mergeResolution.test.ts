@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { addMergeResult } from '../../../../src/engine/jobs/recovery/interrupted/mergeResolution';
+import { addMergeResult } from '../../../../src/engine/jobs/restore/addMergeResult';
 import { assessRestore } from '../../../../src/engine/jobs/restore/assessRestore';
 import type { StreamRestoreResult } from '../../../../src/engine/results/runResults';
 

@@ -272,6 +272,8 @@ function buildResolutionRestoreRequest(
     overrides: replacement.overrides,
     inactive: replacement.inactive === true,
     renameBuckets: replacement.renameBuckets === true,
+    consumers: replacement.consumers,
+    repairs: new Map([[stream, replacement]]),
     confirmedDeletions: [stream],
     nextSequence,
     ...(filter && { filter }),

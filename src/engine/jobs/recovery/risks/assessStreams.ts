@@ -131,10 +131,10 @@ function assessReset(stream: SeenStream, streamsByName: ReadonlyMap<string, Seen
   const why = describeReset(backup, repair) + describeSalvage(stream) + describeMirrorAhead(stream, streamsByName);
   if (repair?.backup === undefined) return { verdict: 'behindBackup', why };
   // A replace needs the user's confirmation, and is the only repair in place of a stream that cannot be merged.
-  const modes = { merge: 'merge', replaceEmpty: 'replace-empty', restore: 'replace', none: 'replace' } as const;
-  const existing = modes[repair.actionIfNamed];
-  const options = { source: repair.backup.directory, streams: [name], existing, nextSequence: 'auto' };
-  return { verdict: 'behindBackup', why, command: { id: 'restoreStream', options } };
+  const { actionIfNamed: action } = repair;
+  const existing = action === 'merge' ? action : action === 'replaceEmpty' ? 'replace-empty' : 'replace';
+  const options = { source: repair.backup.directory, streams: [name], nextSequence: 'auto' };
+  return { verdict: 'behindBackup', why, command: { id: 'restoreStream', options: { ...options, existing } } };
 }
 
 function assessWithQuorum(

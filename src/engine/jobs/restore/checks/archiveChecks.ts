@@ -1,6 +1,7 @@
 import { BackupError } from '../../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../../model';
 import type { ServerRules } from '../../../nats/api/serverRules';
+import { createCorrectedStep } from '../../../nextStep';
 import { countOf } from '../../../util/text/format';
 
 /**
@@ -16,7 +17,9 @@ const maxMissingSequences = 2 ** 34;
  * @throws BackupError `notSupported`
  */
 export function checkArchive(config: StreamConfig, summary: ArchiveSummary, rules: ServerRules): void {
-  const createRejection = (text: string) => new BackupError('notSupported', `Stream ${config.name}: ${text}`);
+  const createRejection = (text: string, details = {}) =>
+    new BackupError('notSupported', `Stream ${config.name}: ${text}`, details);
+  const withFileStorage = { steps: [createCorrectedStep(config.name, { storage: 'file' })] };
   if (summary.hasTombstones && !rules.readsTombstones) {
     throw createRejection(
       `restoring it would corrupt its sequences. The archive contains deletion markers, introduced in 2.10, that ` +
@@ -32,6 +35,7 @@ export function checkArchive(config: StreamConfig, summary: ArchiveSummary, rule
   if (summary.format === 'v1' && config.storage === 'memory' && summary.lastSeq > 0n) {
     throw createRejection(
       'restoring this archive to memory storage would produce an empty stream that reuses its sequences. Restore it with storage "file", by overriding its configuration with {"storage": "file"}.',
+      withFileStorage,
     );
   }
   const missingSequences = Number(summary.lastSeq - summary.firstSeq) + 1 - summary.messages;
@@ -39,6 +43,7 @@ export function checkArchive(config: StreamConfig, summary: ArchiveSummary, rule
     throw createRejection(
       `it has gaps totaling ${countOf(missingSequences, 'sequence')} after its first message. With memory storage, the server ` +
         'tracks each one and would be blocked for ten minutes or more. Restore it with storage "file".',
+      withFileStorage,
     );
   }
 }

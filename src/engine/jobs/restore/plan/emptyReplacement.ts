@@ -36,12 +36,15 @@ export function isFilledByRun({ config }: StreamInfo, run: readonly PlannedStrea
 /**
  * Plans the deletion of a stream that has never held a message. No safety backup keeps its settings and consumers, so
  * the warnings list all of those that the backup does not have.
+ *
+ * @param isRecreated Whether a repair names the stream's own settings instead.
  */
 export async function planEmptyReplacement(
   api: JetStreamApi,
   live: StreamInfo,
   listing: ConsumerListing,
   { config, summary, source }: PlannedUpload,
+  isRecreated: boolean,
 ): Promise<Required<Pick<PlannedStream, 'replaces' | 'emptyOriginal'>> & { warnings: PlanWarning[] }> {
   const server = { version: api.rules.version, clustered: api.clustered };
   const saved = new Map([...summary.consumers, ...source.missingConsumers].map((each) => [each.name, each.config]));
@@ -68,7 +71,9 @@ export async function planEmptyReplacement(
     },
     warnings: [
       { text: 'The existing stream has never held a message. It will be deleted without a safety backup.' },
-      ...describeSettings('Settings of the existing stream', 'stream', live.config, config, server),
+      ...(isRecreated
+        ? []
+        : describeSettings('Settings of the existing stream', 'stream', live.config, config, server)),
       ...consumerChanges,
       ...(deleted.length === 0 ? [] : [`Consumers that are not in the backup will be deleted: ${deleted.join(', ')}.`]),
     ],

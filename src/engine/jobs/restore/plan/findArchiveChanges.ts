@@ -8,6 +8,7 @@ import { maxBigint } from '../../../util/bigintBounds';
 import { exceedsMaxPayload } from '../../source/notRestorable';
 import { chooseLastSequence } from '../rewrite/nextSequence';
 import { findBucketRename } from '../rewrite/renameBucket';
+import type { Declarations } from './recreatedStreams';
 import type { RestoreRequest } from './restorePlan';
 
 /**
@@ -18,10 +19,10 @@ import type { RestoreRequest } from './restorePlan';
  * @throws BackupError `invalidOption` if the stream cannot continue at the requested sequence.
  */
 export function findArchiveChanges(
-  { filter, renameBuckets, overrides, nextSequence, deletedLastSeq = 0n }: RestoreRequest,
+  { filter, renameBuckets, overrides, nextSequence, deletedLastSeq = 0n, consumers: requested }: RestoreRequest,
   { rules: { readsArchiveV2 }, server }: Pick<JetStreamApi, 'rules' | 'server'>,
   source: SourceStream,
-  { name, liveLastSeq }: { name: string; liveLastSeq: bigint },
+  { name, liveLastSeq, declared }: { name: string; liveLastSeq: bigint; declared?: Declarations | undefined },
   summary?: ArchiveSummary,
 ): ArchiveChanges | undefined {
   const { config = { name: source.name } } = source;
@@ -38,10 +39,14 @@ export function findArchiveChanges(
     live: maxBigint(liveLastSeq, deletedLastSeq),
   });
   const isContinued = lastSeq > backupLastSeq;
-  if (filter === undefined && rename === undefined && isReadable && !isContinued) return undefined;
+  const isRedefined =
+    requested !== undefined || (summary && declared?.differFrom([...summary.consumers, ...source.missingConsumers]));
+  if (filter === undefined && rename === undefined && isReadable && !isContinued && !isRedefined) return undefined;
+  const consumers = requested ?? declared?.consumers;
   return {
     ...(filter && { filter }),
     ...(rename && { rename }),
+    ...(consumers && { consumers }),
     ...(isContinued && { lastSeq }),
     ...(needsV1 && { format: 'v1' }),
   };

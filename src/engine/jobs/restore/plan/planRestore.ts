@@ -44,6 +44,7 @@ import { planClosedSwaps, withoutClosedUploads } from './planClosedSwap';
 import { prepareUpload, raiseToOriginLimits, type PreparedStream, type PreparedUpload } from './prepareUpload';
 import { probeReplacements } from './probeReplacements';
 import { readTarget } from './readTarget';
+import { Declarations, withRepairDetails } from './recreatedStreams';
 import { partitionReplacedStreams, planReplacement, subtractStreamUsage } from './replacement';
 import {
   createRejectedStream,
@@ -148,11 +149,14 @@ async function createPlan(
     const toVerify = chosen.filter((source) => !updates.includes(source) && !merges.names.has(source.name));
     if (merges.archives.length > 0 || toVerify.some((source) => !listed.has(restoredNameOf(source))))
       await assertOwnAccount(connection);
+    const declared = await Declarations.readAll(api, isEmptyOnly && request.isRepair ? going : []);
     // A stream that exists and stays is skipped or rejected, so a copy of its archive would not be used.
     const findChanges: FindChanges = (source, summary) => {
       const name = restoredNameOf(source);
       const liveLastSeq = replaced.get(name)?.state.lastSeq ?? 0n;
-      return listed.has(name) ? undefined : findArchiveChanges(request, api, source, { name, liveLastSeq }, summary);
+      return listed.has(name)
+        ? undefined
+        : findArchiveChanges(request, api, source, { name, liveLastSeq, declared: declared.get(name) }, summary);
     };
     const verified = await verifySources(toVerify, { ...request, backup, pool, findChanges }, ctx);
     const earlierUploads = uploadsOf(request.plannedEarlier ?? []);
@@ -175,7 +179,9 @@ async function createPlan(
     const preparedStreams = raiseToOriginLimits(
       [
         ...merges.archives.map((each) => prepareMergedUpload(each, server)),
-        ...(await mapYielding(verified, (each) => prepareUpload(each, names, request, server, isOwnBackup))),
+        ...(await mapYielding(verified, (each) =>
+          prepareUpload(each, { names, declared, isOwnBackup }, request, server),
+        )),
       ],
       server,
     );
@@ -218,7 +224,9 @@ async function createPlan(
       backups: [backup],
       ...(request.isRepair && { isRepair: true }),
       streams: await withOperationWarnings(
-        [...merges.finished, ...streams, ...(update?.planned ?? []), ...absent].map(withConfig),
+        [...merges.finished, ...streams, ...(update?.planned ?? []), ...absent].map((each) =>
+          withRepairDetails(withConfig(each), replaced.get(each.name) ?? kept.get(each.name), request, api),
+        ),
         request,
       ),
       ...(api.requiresExclusiveRestore && uploadsOf(streams).length > 0 ? { caution: standaloneRestoreWarning } : {}),

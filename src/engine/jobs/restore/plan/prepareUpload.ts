@@ -12,6 +12,7 @@ import type { TargetServer } from '../checks/targetServer';
 import { renameBucketConfig, type BucketRename } from '../rewrite/renameBucket';
 import { planOutputs } from './effects/outputs';
 import { buildRenameWarnings, type StreamRenames } from './newNames';
+import type { Declarations } from './recreatedStreams';
 import {
   toWarningFields,
   type PlannedStream,
@@ -35,17 +36,20 @@ export interface PreparedUpload extends Pick<
 /** A stream that is ready to upload, or the error that prevents its upload. */
 export type PreparedStream = PreparedUpload | (Pick<PreparedUpload, 'name' | 'renamedFrom'> & { error: BackupError });
 
-/**
- * Builds the configuration and consumers that are sent with a verified archive.
- *
- * @param isOwnBackup Whether the backup was created from the context that it is restored into.
- */
+interface UploadTargets {
+  names: StreamRenames;
+  /** The declarations that a repair keeps, by stream name. */
+  declared: ReadonlyMap<string, Declarations>;
+  /** Whether the backup was created from the context that it is restored into. */
+  isOwnBackup: boolean;
+}
+
+/** Builds the configuration and consumers that are sent with a verified archive. */
 export function prepareUpload(
   verified: SourceVerification,
-  names: StreamRenames,
+  { names, declared, isOwnBackup }: UploadTargets,
   request: RestoreRequest,
   server: TargetServer,
-  isOwnBackup: boolean,
 ): PreparedStream {
   const from = 'error' in verified ? verified.name : verified.source.name;
   const name = names.get(from) ?? from;
@@ -53,7 +57,8 @@ export function prepareUpload(
   if ('error' in verified) return { name, ...renamed, error: verified.error };
   const { source, found, download, rewritten } = verified;
   const { summary, sha256, identity } = found;
-  const { config, warnings } = buildRestoreConfig({ ...source.config, name }, summary, request.overrides, server);
+  const saved = declared.get(name)?.extend(source.config) ?? source.config;
+  const { config, warnings } = buildRestoreConfig({ ...saved, name }, summary, request.overrides, server);
   const upload = {
     source,
     summary,
@@ -93,6 +98,7 @@ export function prepareUpload(
             ...describeOriginalArchive(rewritten),
             ...describeLargeMessage(rewritten, server),
             ...describeConsumerStorage(rewritten),
+            ...describeDisplacedConsumers(rewritten),
           ]),
       ...warnings,
     ]),
@@ -152,6 +158,14 @@ function describeLargeMessage({ original, copy }: RewrittenUpload, { rules }: Ta
     "The backup has a message that exceeds the server's max_payload, so it is uploaded as a V1 archive, whose messages " +
       'the server does not check. Delivering such a message closes a leaf node connection.',
   ];
+}
+
+function describeDisplacedConsumers({ original, copy }: RewrittenUpload): string[] {
+  const kept = new Set(copy.summary.consumers.map(({ name }) => name));
+  const names = original.consumers.map(({ name }) => name).filter((name) => !kept.has(name));
+  return names.length === 0
+    ? []
+    : [`These consumers do not return, because newer ones take their messages: ${names.join(', ')}.`];
 }
 
 /** Warns about memory consumers in a conversion to V1, which holds only consumers with file storage. */

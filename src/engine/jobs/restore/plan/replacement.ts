@@ -65,7 +65,7 @@ export async function planReplacement(
   planned: PlannedStream,
   live: StreamInfo,
   listed: readonly StreamInfo[],
-  { askServer, safetyFolder, isRollback, liveBackup, nextSequence }: RestoreRequest,
+  { askServer, safetyFolder, isRollback, liveBackup, nextSequence, repairs }: RestoreRequest,
   isEmpty: boolean,
 ): Promise<PlannedStream> {
   const { upload } = planned;
@@ -92,7 +92,13 @@ export async function planReplacement(
   if (planned.merge !== undefined)
     return { ...replacement, action: 'merge', warnings: [...planned.warnings, ...publisherWarnings] };
   if (isEmpty) {
-    const empty = await planEmptyReplacement(api, live, consumers, upload);
+    const empty = await planEmptyReplacement(
+      api,
+      live,
+      consumers,
+      upload,
+      repairs?.get(planned.name)?.isRecreated === true,
+    );
     return { ...replacement, ...empty, ...toWarningFields([...empty.warnings, ...publisherWarnings], planned) };
   }
   const newerMessages = await findNewerMessages(api, live, upload);

@@ -16,8 +16,9 @@ import type {
 } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamState } from '../../../nats/api/replies';
-import type { NextStep } from '../../../nextStep';
+import type { Advice, NextStep } from '../../../nextStep';
 import type { PlannedEntry } from '../../../results/bucketResults';
+import type { StreamRepair } from '../../../results/recoveryResults';
 import type { MergeReport, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import type { IndexedArchive } from '../../../transfer/threads/mergeTask';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
@@ -99,6 +100,10 @@ export interface RestoreRequest {
   followsDeletion?: boolean;
   /** Whether the restore repairs a loss, so that it must survive an application that is running. Default: false. */
   isRepair?: boolean;
+  /** What the repair plan has found out about each stream, by its name. */
+  repairs?: ReadonlyMap<string, Pick<StreamRepair, 'isRecreated' | 'keptBackups'>> | undefined;
+  /** Consumer configurations for the only restored stream. See `ArchiveChanges.consumers`. */
+  consumers?: ConsumerConfig[] | undefined;
   /** Throws if another process has taken over the operation that this upload is a part of. */
   assertOwner?: (api: JetStreamApi) => Promise<void>;
   /** Absolute path of a current backup of the only stream to merge. Default: the plan takes a temporary one. */
@@ -182,6 +187,12 @@ export interface PlannedStream {
   steps?: NextStep[];
   /** The entries of `warnings` that require an action from the user after the restore. */
   nextSteps?: string[];
+  /** The entries of `warnings` that the result repeats, with the steps that it offers. */
+  advice?: Advice[];
+  /** Paths of the safety backups that are merged into the stream too, oldest first. */
+  keptBackups?: string[];
+  /** The configuration of an unused stream that loses some of its settings. It is saved, so that it can be applied again. */
+  displacedConfig?: StreamConfig;
   /** Sourcing consumers of the backup that no stream will use again. They are deleted after the restore. */
   staleConsumers?: string[];
   /** Whether the stream's limits remove messages of the backup as soon as they are restored. */
@@ -217,6 +228,10 @@ export function toWarningFields(added: readonly PlanWarning[], planned?: Warning
   };
 }
 
+export function withAdvice(planned: PlannedStream, advice: Advice): PlannedStream {
+  return { ...planned, warnings: [...planned.warnings, advice.text], advice: [...(planned.advice ?? []), advice] };
+}
+
 export interface PlannedMerge {
   report: MergeReport;
   /** The existing stream when the plan was created. */
@@ -227,7 +242,7 @@ export interface PlannedMerge {
   source: ReadableSource;
   sample: JsonObject;
   /** The inputs with which the run plans the merge again, because the stream changes in the meantime. */
-  options: Pick<RestoreRequest, 'overrides' | 'filter' | 'nextSequence' | 'isDeletedOriginal'> & {
+  options: Pick<RestoreRequest, 'overrides' | 'filter' | 'nextSequence' | 'isDeletedOriginal' | 'repairs'> & {
     source: OpenedBackup;
   };
   /** The verification of the backup's archive. Present for a stream. */
@@ -257,9 +272,15 @@ export interface EmptyOriginal {
 }
 
 /** Returns whether a stream is replaced only if the user confirms its name. */
-export function needsConfirmation({ action, emptyOriginal, merge }: PlannedStream): boolean {
+export function needsConfirmation({ action, emptyOriginal, merge, keptBackups }: PlannedStream): boolean {
+  if (keptBackups !== undefined) return true;
   if (action === 'merge') return merge?.entries === undefined;
   return action === 'replace' && (emptyOriginal?.needsConfirmation ?? true);
+}
+
+/** Returns whether a stream is deleted only for a merge, so that it keeps its messages. */
+export function isOnlyMerged({ keptBackups, ...planned }: PlannedStream): boolean {
+  return planned.action === 'merge' || (keptBackups !== undefined && !needsConfirmation(planned));
 }
 
 /** A source stream with the archive, configuration and state that a restore requires. */
@@ -274,6 +295,8 @@ export interface PlannedUpload {
   config: StreamConfig;
   /** The final configuration, if `config` has a placeholder subject and possibly a single replica. */
   openConfig?: StreamConfig;
+  /** Whether a closed upload fails with `changedMeanwhile` if a client disturbs its consumers, so that it can be repeated. */
+  canRepeat?: boolean;
   /**
    * Set if the archive's push consumers get different deliver subjects during the upload. `summary` already contains
    * the new subjects.

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { redefineConsumers } from '../../../archive/messages/redefineConsumers';
 import type { DownloadedArchive } from '../../../backupSet/location/s3/downloadArchive';
 import type { SourceStream } from '../../../backupSet/read/source';
 import { VerificationLog } from '../../../catalog/logs/verificationLog';
@@ -104,7 +105,7 @@ export async function verifySources(
         archive = await write({ ...changes, format });
       }
       await recordGap(source, archive.original, verifications);
-      return toRewrittenSource(described, archive);
+      return toRewrittenSource(described, archive, sent);
     } catch (error) {
       if (isCancelled(error)) throw error;
       const problem = toBackupError(backup.toSourceError(error));
@@ -136,10 +137,15 @@ export function checkSource(source: SourceStream, summary: ArchiveSummary): Read
   return toReadableSource(source, summary);
 }
 
-function toRewrittenSource(source: SourceStream, archive: RewrittenArchive): VerifiedSource {
+function toRewrittenSource(source: SourceStream, archive: RewrittenArchive, sent: StreamConfig): VerifiedSource {
   const original = checkSource(source, archive.original);
   const rewritten = { ...archive, originalState: original.state };
-  return { source: { ...original, state: archive.state }, found: archive.copy, rewritten };
+  const missingConsumers = redefineConsumers(
+    original.missingConsumers,
+    archive.changes.consumers ?? [],
+    sent.retention,
+  );
+  return { source: { ...original, state: archive.state, missingConsumers }, found: archive.copy, rewritten };
 }
 
 /** Reports damage only if the original fails verification, so that a faulty copy never marks a backup as damaged. */

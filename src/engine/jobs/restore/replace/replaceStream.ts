@@ -255,7 +255,7 @@ export function buildReplacement({ plan, planned }: { plan: RestorePlan; planned
   if (upload === undefined) return { source, stream: renamedFrom, overrides: {} };
   const clearedFields = Object.fromEntries(Object.keys(upload.source.config).map((field) => [field, null]));
   const { archivePath, folder } = upload.source;
-  const { filter = merge?.options.filter, rename } = upload.rewritten?.changes ?? {};
+  const { filter = merge?.options.filter, rename, consumers } = upload.rewritten?.changes ?? {};
   const { until, subjects } = filter ?? {};
   // A merge is repeated with the stream as it is then, so it records the user's options instead of their effect.
   const nextSeq = merge ? merge.options.nextSequence?.seq : nextSequence && upload.summary.lastSeq + 1n;
@@ -267,6 +267,8 @@ export function buildReplacement({ plan, planned }: { plan: RestorePlan; planned
     stream: renamedFrom,
     overrides: merge?.options.overrides ?? { config: { ...clearedFields, ...upload.config } },
     inactive: planned.outputs === 'inactive',
+    ...(merge?.options.repairs?.get(name)?.isRecreated && { isRecreated: true }),
+    ...(consumers && { consumers }),
     ...(rename && { renameBuckets: true }),
     ...(until && { until: 'seq' in until ? String(until.seq) : until.time }),
     ...(subjects && { subjects }),

@@ -2,6 +2,7 @@ import type { StreamObservation } from '../../../catalog/judgement/records';
 import { encodeArchiveSample, encodeLiveSample } from '../../../catalog/streamSample';
 import type { JsonObject, StreamInfo } from '../../../model';
 import type { StreamRestoreResult } from '../../../results/runResults';
+import { countSuperseded } from '../plan/merge/describeMerge';
 import type { PlannedMerge, PlannedStream, PlannedUpload } from '../plan/restorePlan';
 
 /**
@@ -45,7 +46,7 @@ export function buildMergeObservations(
 ): StreamObservation[] {
   const { before, after, time, isIntact } = change;
   const stream = before.config.name;
-  const superseded = report.omitted.superseded > 0 && ({ hasSuperseded: true } as const);
+  const superseded = countSuperseded(report) > 0 && ({ hasSuperseded: true } as const);
   const merge = isIntact && report.omitted.filtered === 0 ? { backup: sample, ...superseded } : {};
   return [
     { stream, time, sample: encodeLiveSample(before), isConfirmed: false },

@@ -36,7 +36,8 @@ export async function rewriteArchive(
   const original = { ...buildVerifyTask(source), ...(config && { config }), ...(state && { state }) };
   const file = await backup.createTemporaryFile(`write a temporary copy of stream ${name}`);
   try {
-    const task = { ...original, kind: 'rewrite' as const, sent, changes, path: file.path };
+    const omittedConsumers = source.missingConsumers.map((each) => each.name);
+    const task = { ...original, kind: 'rewrite' as const, sent, changes, omittedConsumers, path: file.path };
     return { ...(await pool.run(task, onProgress, signal)), changes, ...file };
   } catch (error) {
     await file.remove();

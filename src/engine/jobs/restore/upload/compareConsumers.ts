@@ -1,8 +1,10 @@
 import {
   configuredStartSequence,
+  filterSubjectsOf,
   inactiveThresholdMsOf,
   resumeAfterSequence,
 } from '../../../config/fields/consumerSettings';
+import { limitFields, limitOf } from '../../../config/fields/streamLimits';
 import { isSourcingConsumer, isUsersDurableConsumer } from '../../../config/names/serverOwned';
 import type {
   ArchiveSummary,
@@ -16,6 +18,7 @@ import type {
 import { textOf } from '../../../nats/api/replies';
 import { withoutBackupConsumers } from '../../../nats/connection/readOnly';
 import type { Difference, Explained, StreamFigures } from '../../../results/runResults';
+import { hasResettablePolicy } from '../../server/consumerPositioning';
 import type { ChangedConsumer } from '../plan/effects/consumerRecreation';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
@@ -119,6 +122,44 @@ export function findRestartedConsumers(
   });
 }
 
+/**
+ * Returns a difference, by name, for each durable consumer that has passed its backlog without delivering it. A client that
+ * creates a consumer before the server has restored it makes it start from its deliver policy, with a delivery count of zero.
+ */
+export function findSkippingConsumers(
+  { summary, config: stream }: Pick<PlannedUpload, 'summary' | 'config'>,
+  consumers: readonly ConsumerInfo[],
+): [string, Difference][] {
+  const { firstSeq, lastSeq, messages } = summary;
+  const positions = new Map(consumers.map(({ name, position }) => [name, position.delivered]));
+  const keepsAll =
+    limitFields.every((field) => limitOf(stream, field) === Infinity) &&
+    !stream['allow_rollup_hdrs'] &&
+    !stream['allow_msg_ttl'];
+  return summary.consumers.flatMap(
+    ({ name, config, position: { delivered: saved, ackFloor } }): [string, Difference][] => {
+      const { consumer: count = 0n, stream: seq = 0n } = positions.get(name) ?? {};
+      if (count === 0n || seq <= saved.stream || hasResettablePolicy(config) || !isUsersDurableConsumer(config))
+        return [];
+      // A server restarts the count itself if the ack floor is before the first message.
+      const hasLostCount = count < saved.consumer && saved.stream < lastSeq && ackFloor.stream >= firstSeq - 1n;
+      const hadBacklog =
+        filterSubjectsOf(config).length === 0 && messages > Math.max(0, Number(saved.stream - firstSeq) + 1);
+      if (!hasLostCount && !(keepsAll && hadBacklog && count <= seq - lastSeq)) return [];
+      return [
+        [
+          name,
+          {
+            what: `consumer ${name}: start`,
+            expected: `after sequence ${saved.stream}`,
+            actual: 'the end of the stream',
+          },
+        ],
+      ];
+    },
+  );
+}
+
 /** Returns the durable consumers to which the restore has given another start or storage. */
 export function findChangedConsumers(
   { source, rewritten }: PlannedUpload,
@@ -126,6 +167,7 @@ export function findChangedConsumers(
 ): ChangedConsumer[] {
   const candidates = [...source.missingConsumers, ...(rewritten?.original.consumers ?? [])];
   const savedConfigs = new Map(candidates.map(({ name, config }) => [name, config]));
+  for (const config of rewritten?.changes.consumers ?? []) savedConfigs.set(config.durable_name ?? '', config);
   return consumers.flatMap(({ name, config }) => {
     const saved = savedConfigs.get(name);
     if (saved === undefined || !isUsersDurableConsumer(saved)) return [];

@@ -14,7 +14,12 @@ import type { RelaxedLimit } from '../checks/findRelaxedLimits';
 import { predictLimitRemovals } from '../checks/limitRemovals';
 import type { ChangedConsumer } from '../plan/effects/consumerRecreation';
 import type { PlannedUpload } from '../plan/restorePlan';
-import { compareConsumers, findChangedConsumers, findRestartedConsumers } from './compareConsumers';
+import {
+  compareConsumers,
+  findChangedConsumers,
+  findRestartedConsumers,
+  findSkippingConsumers,
+} from './compareConsumers';
 import { createRestoredInfoReader } from './createRestoredInfoReader';
 import { diffValues } from './diffValues';
 import { findWaitingConsumers } from './findWaitingConsumers';
@@ -146,8 +151,8 @@ async function readAndCompareOnce(
     Date.now() + reply.clockAhead,
     await findWaitingConsumers(api, info, summary.consumers, listed),
   );
-  for (const [name, difference] of findRestartedConsumers(summary, listed, state.firstSeq))
-    if (!restarts.has(name)) restarts.set(name, difference);
+  const moved = [...findRestartedConsumers(summary, listed, state.firstSeq), ...findSkippingConsumers(upload, listed)];
+  for (const [name, difference] of moved) if (!restarts.has(name)) restarts.set(name, difference);
   const ahead = (await findConsumersAhead(api, info, listed)).flatMap(({ name, deliveredSeq, lastSeq }) =>
     diffValues(`consumer ${name}: position`, `at most ${lastSeq}`, deliveredSeq),
   );

@@ -4,6 +4,7 @@ import { formatScope } from '../../../catalog/backupScope';
 import type { Catalog } from '../../../catalog/catalog';
 import type { JobRecord } from '../../../catalog/jobs/jobLog';
 import { findPointWithNewerMessages } from '../../../catalog/judgement/findPointWithNewerMessages';
+import { selectPartialLoss, supersededReason } from '../../../catalog/judgement/partialLosses';
 import type { Reset } from '../../../catalog/judgement/streamHistory';
 import { describeServerChange } from '../../../catalog/queries/describeServerChange';
 import type { RestorePoint } from '../../../catalog/restorePoint';
@@ -39,13 +40,15 @@ export function assessStream(
   const latest: RestorePoint | undefined = isConfigurationOnly
     ? regularPoints.findLast((point) => point.isComplete && catalog.isGood(point))
     : latestWithData;
+  const partialLoss =
+    missingSince === undefined ? selectPartialLoss(partialLosses.filter((loss) => !loss.salvaged)) : undefined;
   const status = {
     name,
     ...(latest && { directory: latest.set.directory, takenAt: latest.takenAt }),
     ...(latest?.sample && { messages: latest.sample.messages }),
     hasOpenReset: resets.length > 0,
-    ...(missingSince === undefined &&
-      partialLosses.some((loss) => loss.salvaged === undefined) && { hasPartialLoss: true as const }),
+    ...(partialLoss && { hasPartialLoss: true as const }),
+    ...(partialLoss?.reason === supersededReason && { isMerged: true as const }),
   };
   const findings: [StreamBackupState, string][] = [];
   const isNewerThanLatest = (time: number) => time > (latest?.time ?? 0);

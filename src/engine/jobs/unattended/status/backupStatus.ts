@@ -17,6 +17,8 @@ export interface StreamStatus {
   hasOpenReset: boolean;
   /** Present if the stream has a recent loss that raises no alarm. */
   hasPartialLoss?: true;
+  /** Present if that loss consists of the values that a merge has left out in favor of newer ones. */
+  isMerged?: true;
   /** One or more sentences for each problem. */
   problems: string[];
 }

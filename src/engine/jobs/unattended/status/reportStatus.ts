@@ -61,8 +61,8 @@ export function reportStatus(status: BackupStatus, selection: StreamSelection = 
     ['incomplete', status.isDiskFull && 'full disk'],
   ];
   const findings = candidates.filter(([, text]) => text !== undefined);
-  const partlyLost = streams.flatMap(({ name, hasPartialLoss, hasOpenReset }) =>
-    hasPartialLoss && !hasOpenReset ? name : [],
+  const partlyLost = streams.flatMap(({ name, hasPartialLoss, hasOpenReset, isMerged }) =>
+    hasPartialLoss && !hasOpenReset && !isMerged ? name : [],
   );
   const steps = [...listLossSteps(status, selection), ...listPartialLossSteps(partlyLost)];
   const [worst] = findings;

@@ -1,4 +1,4 @@
-import { originStreamNamesOf, type RestoreRequest, type StreamConfig } from '../../../../engine';
+import { originStreamNamesOf, type RestoreRequest, type StreamConfig, type StreamRepair } from '../../../../engine';
 import { groupBy, stringifyJson } from '../../../../engine/helpers';
 
 /** The restore that one row requests. */
@@ -9,6 +9,8 @@ export interface StreamRequest {
   /** Name that the stream is restored under. */
   name: string;
   config: StreamConfig;
+  /** The stream's part of the repair plan, if the row follows it. */
+  repair?: StreamRepair | undefined;
   /** The options that a request to the engine applies to all of its streams. */
   options: Pick<
     RestoreRequest,
@@ -18,7 +20,7 @@ export interface StreamRequest {
 
 /** A restore request without the values that the window adds. */
 export type BatchRequest = StreamRequest['options'] &
-  Pick<RestoreRequest, 'streams' | 'plannedEarlier' | 'renameTo' | 'confirmedDeletions' | 'assumeLost'>;
+  Pick<RestoreRequest, 'streams' | 'plannedEarlier' | 'renameTo' | 'confirmedDeletions' | 'assumeLost' | 'repairs'>;
 
 /** Returns a text that is equal for two requests only if they restore a row in the same way. */
 export function keyOf({ name, options }: StreamRequest): string {
@@ -36,6 +38,7 @@ export function buildBatchRequest([first, ...others]: [StreamRequest, ...StreamR
     // Plan as if any existing stream may be assumed lost. `confirmAssumedLost` then asks the user about the streams for
     // which the plan relies on that assumption.
     assumeLost: replaced,
+    ...(first.options.isRepair && { repairs: new Map(batch.map(({ name, repair = {} }) => [name, repair])) }),
     ...(renamed.length > 0 && { renameTo: Object.fromEntries(renamed.map(({ stream, name }) => [stream, name])) }),
   };
 }

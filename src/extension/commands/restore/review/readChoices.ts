@@ -70,6 +70,8 @@ export function readChoices(rows: readonly ReviewRow[], existing: ExistingStream
     const filter = readFilter(row, errors);
     const nextSequence = readNextSequence(row, errors);
     if (Object.keys(errors).length > 0) return { ...choice, errors };
+    const isRepair = action === row.repair?.actionIfNamed;
+    const followsPlan = isRepair && name === row.stream && row.from.source === row.repair?.backup?.directory && !filter;
     const isFixed = row.preset.as !== undefined;
     const defaultInactive = isFixed ? false : 'copiesInSameAccount';
     const options: StreamRequest['options'] = {
@@ -79,12 +81,16 @@ export function readChoices(rows: readonly ReviewRow[], existing: ExistingStream
       inactive: row.typed.outputs === undefined ? defaultInactive : row.typed.outputs === 'inactive',
       // A promoted mirror already has the subjects of the bucket whose name it gets.
       renameBuckets: !isFixed,
-      ...(action === row.repair?.action && { isRepair: true }),
+      ...(isRepair && { isRepair: true }),
       ...(filter && { filter }),
       ...(nextSequence && { nextSequence }),
     };
     const config = { ...configOf(row), ...overrides.config };
-    return { ...choice, errors, request: { id: row.id, stream: row.stream, name, config, options } };
+    return {
+      ...choice,
+      errors,
+      request: { id: row.id, stream: row.stream, name, config, options, ...(followsPlan && { repair: row.repair }) },
+    };
   });
 }
 

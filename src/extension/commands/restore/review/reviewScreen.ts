@@ -39,6 +39,8 @@ export interface ReviewOptions {
   action?: RowAction | undefined;
   /** Warnings about the restore as a whole. */
   warnings?: readonly string[];
+  /** Sentences about data that the chosen backups may lack. They are warnings, and make the result incomplete. */
+  gaps?: readonly string[];
   /** A catalog that the command has just read. The review does not read that context's catalog again. */
   catalog?: Catalog;
 }
@@ -81,12 +83,10 @@ export class ReviewScreen {
     request: ReviewRequest<Confirmation, Result>,
     backups: ReviewBackups,
   ): Promise<Result | undefined> {
-    const { context } = request;
+    const { context, gaps = [], warnings = [] } = request;
     const { rows, encryptions } = await withWaitingIndicator(t('Reading the backup'), readRows(request, backups));
     for (const encryption of encryptions) if (!(await ensurePrivateKey(this.keys, encryption))) return undefined;
     const target = await this.readTarget(context);
-    // The safety backup of an unfinished operation can have newer messages than any restore point.
-    for (const row of rows) if (row.repair && target.unfinished.has(row.stream)) row.chosenAction = 'skip';
     endBackNavigation();
     const services: ReviewServices = {
       plan: (batch, signal) => this.plan({ ...batch, context, source: backups.open(batch) }, signal),
@@ -101,7 +101,7 @@ export class ReviewScreen {
       },
       onChange: () => panel.render(),
     };
-    const review: RestoreReview = new RestoreReview(context, rows, target, services, request.warnings);
+    const review: RestoreReview = new RestoreReview(context, rows, target, services, [...gaps, ...warnings]);
     let isOpen = true;
     let settle: (approved: ApprovedRestore | undefined) => void = () => undefined;
     const panel = openWebviewPanel({

@@ -24,11 +24,17 @@ export function describeMerge({ unit, returned, kept }: MergeReport): string {
   return `brings back ${countOf(returned, unit)} and keeps ${remainder}`;
 }
 
+/** Returns how many of the backup's values a client can no longer read after a merge, because newer ones win. */
+export function countSuperseded({ supersededKeys, omitted }: MergeReport): number {
+  return supersededKeys ?? omitted.superseded;
+}
+
 /** Returns a sentence for each reason why a stream still lacks messages or entries. */
 export function describeMergeOmissions({
   unit,
   omitted,
   behindMarkers = 0,
+  supersededKeys,
   supersededNames = [],
   gap,
 }: MergeReport): string[] {
@@ -37,10 +43,14 @@ export function describeMergeOmissions({
   return [
     ...describe(omitted.filtered, 'because of the filter, so a data loss stays open'),
     ...describe(omitted.expired, "that the stream's limits or retention would have removed by now"),
-    ...describe(omitted.superseded - behindMarkers, 'in favor of newer values'),
+    ...describe(
+      omitted.superseded - behindMarkers,
+      supersededKeys === undefined ? 'in favor of newer values' : "that the bucket's history does not keep",
+    ),
+    ...(supersededKeys ? [`Newer values or deletions supersede ${countOf(supersededKeys, 'key')} of the backup.`] : []),
     ...describe(behindMarkers, 'with a delete or purge marker'),
     ...listAfter(
-      `The ${unit}s that differ from the backup include`,
+      `The ${unit === 'object' ? 'objects' : 'keys'} that differ from the backup include`,
       supersededNames.map((name) => JSON.stringify(name)),
     ),
     ...(gap
@@ -88,7 +98,7 @@ export function describeStreamMerge({ report, ranges, effects, backupOnly }: Mer
     ...describeConsumerEffects(effects),
   ];
   return [
-    ...(report.returned === 0 ? [] : changes),
+    ...(report.returned === 0 ? describeRenumbering(report) : changes),
     ...describeMergeOmissions(report),
     ...listAfter('These consumers return from the backup', backupOnly.restored).map((text) => ({ text })),
     ...listAfter('These consumers are only in the backup, and can be restored separately', backupOnly.absent),

@@ -1,9 +1,11 @@
 import type { SourceStream } from '../../../../backupSet/read/source';
-import type { Bucket } from '../../../../model';
+import { subjectsOverlap } from '../../../../config/names/subjects';
+import type { Bucket, StreamConfig } from '../../../../model';
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import type { BucketResultsByKind } from '../../../../transfer/threads/bucketTasks';
 import type { TransferResult, TransferTask } from '../../../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../../../transfer/threads/workerPool';
+import { bucketOf, bucketSubjectsOf } from '../../../../util/bucketNames';
 import { fetchBucketArchive } from '../../../entries/bucketRun';
 import { reportProgress, type OperationContext } from '../../../run/operationContext';
 import { RunMeter } from '../../../run/runMeter';
@@ -50,4 +52,11 @@ export async function findMissingEntries(
     source,
     ctx,
   );
+}
+
+/** Returns the bucket that a stream holds. A stream that is only named like one is merged like any other. */
+export function findBucket({ name, subjects = [] }: StreamConfig): Bucket | undefined {
+  const bucket = bucketOf(name);
+  const own = bucket === undefined ? [] : bucketSubjectsOf(bucket);
+  return subjects.some((subject) => own.some((each) => subjectsOverlap(subject, each))) ? bucket : undefined;
 }

@@ -2,11 +2,10 @@ import { mergeRefusedError } from '../../../../archive/merge/mergeInput';
 import type { SourceStream } from '../../../../backupSet/read/source';
 import { encodeArchiveSample } from '../../../../catalog/streamSample';
 import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../../../config/names/pausedSubject';
-import { subjectsOverlap } from '../../../../config/names/subjects';
 import { BackupError, isCancelled, isDamageCode, toBackupError } from '../../../../errors';
 import type { ArchiveSummary, Bucket, StreamConfig, StreamInfo } from '../../../../model';
-import { bucketOf, bucketSubjectsOf } from '../../../../util/bucketNames';
 import { findMergeObstacle } from '../../../repairPlan/findMergeObstacle';
+import { describeMergeInPlace } from '../../../repairPlan/planRepair';
 import type { OperationContext } from '../../../run/operationContext';
 import { canStopIntake } from '../../../safety/intakeWarnings';
 import { statisticsOfState } from '../../../sets/verify/archiveStatistics';
@@ -15,6 +14,7 @@ import type { TargetServer } from '../../checks/targetServer';
 import {
   createRejectedStream,
   toWarningFields,
+  withAdvice,
   type PlannedMerge,
   type PlannedStream,
   type PlannedUpload,
@@ -24,7 +24,7 @@ import {
 } from '../restorePlan';
 import { checkSource, verifySources, type VerifiedSource } from '../verifySources';
 import { describeBucketMerge, describeMergeSource, describeStreamMerge, describeUnusedOptions } from './describeMerge';
-import { findMissingEntries, type MergePlanning } from './mergePlanning';
+import { findBucket, findMissingEntries, type MergePlanning } from './mergePlanning';
 import { writeMergedArchive } from './writeMergedArchive';
 
 /** A merged archive that still has to be checked against the server, like that of a replace. */
@@ -62,10 +62,7 @@ export async function planMerges(
     if (live === undefined) continue;
     merges.names.add(name);
     try {
-      const bucket = findBucket(live.config);
-      const planned = await (bucket
-        ? planBucket(source, live, bucket, planning, ctx)
-        : planStream(source, live, planning, ctx));
+      const planned = await planMerge(source, live, planning, ctx);
       if ('action' in planned) merges.finished.push(planned);
       else merges.archives.push(planned);
     } catch (thrown) {
@@ -77,11 +74,23 @@ export async function planMerges(
   return merges;
 }
 
-/** Returns the bucket that a stream holds. A stream that is only named like one is merged like any other. */
-function findBucket({ name, subjects = [] }: StreamConfig): Bucket | undefined {
-  const bucket = bucketOf(name);
-  const own = bucket === undefined ? [] : bucketSubjectsOf(bucket);
-  return subjects.some((subject) => own.some((each) => subjectsOverlap(subject, each))) ? bucket : undefined;
+async function planMerge(
+  source: SourceStream,
+  live: StreamInfo,
+  planning: MergePlanning,
+  ctx: OperationContext,
+): Promise<MergedStream | PlannedStream> {
+  const { repairs, liveBackup } = planning.request;
+  const bucket = findBucket(live.config);
+  if (bucket === undefined || liveBackup !== undefined) return await planStream(source, live, planning, ctx);
+  if (bucket.kind !== 'kv' || !repairs?.get(source.name)?.isRecreated)
+    return await planBucket(source, live, bucket, planning, ctx);
+  return await planStream(source, live, planning, ctx).catch(async (thrown: unknown) => {
+    const { code, message } = toBackupError(thrown);
+    if (code !== 'notSupported' && code !== 'limitExceeded') throw thrown;
+    const text = `${describeMergeInPlace('it cannot be merged like a stream')} ${message}`;
+    return withAdvice(await planBucket(source, live, bucket, planning, ctx), { text });
+  });
 }
 
 async function planStream(
@@ -162,9 +171,13 @@ function buildPlannedMerge(
   source: ReadableSource,
   summary: ArchiveSummary,
   found: Pick<PlannedMerge, 'report' | 'live' | 'entries' | 'verified'>,
-  { request: { overrides, filter, nextSequence, isDeletedOriginal = false }, backup, plannedAt }: MergePlanning,
+  {
+    request: { overrides, filter, nextSequence, repairs, isDeletedOriginal = false },
+    backup,
+    plannedAt,
+  }: MergePlanning,
 ): PlannedMerge {
-  const options = { source: backup, overrides, nextSequence, isDeletedOriginal, ...(filter && { filter }) };
+  const options = { source: backup, overrides, nextSequence, repairs, isDeletedOriginal, ...(filter && { filter }) };
   return { ...found, plannedAt, source, sample: encodeArchiveSample(source.config, source.state, summary), options };
 }
 

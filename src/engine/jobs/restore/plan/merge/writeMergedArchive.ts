@@ -16,7 +16,7 @@ import { withoutMessages, type OperationContext } from '../../../run/operationCo
 import { buildVerifyTask } from '../../../sets/verify/archiveStatistics';
 import { chooseLastSequence } from '../../rewrite/nextSequence';
 import type { RestoreRequest } from '../restorePlan';
-import { runMergeTask, type MergePlanning } from './mergePlanning';
+import { findBucket, runMergeTask, type MergePlanning } from './mergePlanning';
 
 /**
  * Merges a stream of a backup with a current backup of the live stream. The result belongs to the plan's backup.
@@ -52,6 +52,8 @@ export async function writeMergedArchive(
       sent: withOverrides(config, request.overrides),
       filter,
       isDeletedOriginal,
+      isRecreated: request.repairs?.get(name)?.isRecreated === true,
+      isBucket: findBucket(config) !== undefined,
       nextSeq: Number(nextSeq),
       configOption: isDeletedOriginal ? 'an update of the stream' : optionName('config'),
       path: file.path,

@@ -1,0 +1,41 @@
+import { filterSubjectsOf } from '../../config/fields/consumerSettings';
+import { filtersOverlap } from '../../config/names/subjects';
+import type { ConsumerConfig, StreamConfig } from '../../model';
+import type { ArchivedConsumer } from '../bytes/consumerState';
+
+type NamedConsumer = Pick<ArchivedConsumer, 'name' | 'config'>;
+
+/**
+ * Gives the saved consumers the configurations of their names, and keeps their positions. Omits those that a work queue
+ * would reject, because another consumer now has their subjects.
+ */
+export function redefineConsumers<T extends NamedConsumer>(
+  saved: readonly T[],
+  configs: readonly ConsumerConfig[],
+  retention: StreamConfig['retention'],
+): T[] {
+  const byName = new Map(configs.map((config) => [config.durable_name, config]));
+  const isDisplaced = ({ config }: T) =>
+    retention === 'workqueue' &&
+    configs.some((other) => filtersOverlap(filterSubjectsOf(config), filterSubjectsOf(other)));
+  return saved.flatMap((consumer) => {
+    const config = byName.get(consumer.name);
+    return config !== undefined ? { ...consumer, config } : isDisplaced(consumer) ? [] : consumer;
+  });
+}
+
+/** Returns an unused consumer for each configuration that has no saved one. Only the deliver policy `all` reads the archive's messages. */
+export function createUnsavedConsumers(
+  savedNames: readonly string[],
+  configs: readonly ConsumerConfig[],
+  lastSeq: bigint,
+): ArchivedConsumer[] {
+  const names = new Set(savedNames);
+  return configs.flatMap((config) => {
+    const { durable_name: name = '', deliver_policy: policy = 'all' } = config;
+    const start = { consumer: 0n, stream: policy === 'all' ? 0n : lastSeq };
+    return names.has(name)
+      ? []
+      : { name, config, state: { delivered: start, ackFloor: start, pending: [], redelivered: [] } };
+  });
+}

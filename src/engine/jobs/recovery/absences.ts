@@ -1,0 +1,134 @@
+/** What a server lacks compared with its backups, although the states of its streams show no loss. */
+import { ManifestCache } from '../../backupSet/manifest/manifestCache';
+import { listSavedConsumers } from '../../backupSet/manifest/savedConsumers';
+import type { Catalog } from '../../catalog/catalog';
+import { findRewind } from '../../catalog/judgement/compareStates';
+import { listRegularPoints } from '../../catalog/judgement/streamHistory';
+import type { LiveAccount } from '../../catalog/liveState';
+import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
+import type { DataRestorePoint } from '../../catalog/restorePoint';
+import { toLiveSample } from '../../catalog/streamSample';
+import { isBackupError, isCancelled, messageOf } from '../../errors';
+import type { ConnectionSettings, StreamInfo } from '../../model';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { orDenial } from '../../nats/api/orDenial';
+import type { StreamRepair } from '../../results/recoveryResults';
+import type { Absence } from '../../results/repairResults';
+import { mapYielding } from '../../util/async/eventLoopYielder';
+import { inParallel } from '../../util/async/inParallel';
+import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
+import { countOf, joinFirstNames } from '../../util/text/format';
+import { isMqttStream } from '../repairPlan/decideMqttRepair';
+import { findRecreation, hasStartedEmpty } from '../repairPlan/findRecreation';
+import { createConsumerStep } from '../repairPlan/listRepairSteps';
+import { planRestore } from '../restore/plan/planRestore';
+import { discardRestorePlan } from '../restore/plan/restorePlan';
+import type { OperationContext } from '../run/operationContext';
+
+/** Number of a stream's latest backups that are searched for deleted consumers. The last one may have run after the deletion. */
+const searchedBackupCount = 2;
+
+/** Finds the durable consumers that the backups of the selected streams have, and the server lacks. */
+export class MissingConsumers {
+  private readonly manifests = new ManifestCache();
+  private readonly streams: StreamInfo[];
+
+  constructor(
+    private readonly api: JetStreamApi,
+    private readonly catalog: Catalog,
+    private readonly live: LiveAccount,
+    selection: StreamSelection,
+  ) {
+    this.streams = [...live.streams].flatMap(([name, info]) => (info && isStreamSelected(name, selection) ? info : []));
+  }
+
+  /** Returns the names of those that were lost with a recreated stream, by the stream's name. */
+  async findLost(): Promise<Map<string, string[]>> {
+    const points = await mapYielding(
+      this.streams,
+      ({ config }) => findRecreation(this.catalog, config.name, this.live)?.point ?? [],
+    );
+    const find = async (point: DataRestorePoint): Promise<[string, string[]]> => [
+      point.stream,
+      [...(await this.find(point.stream, [point])).keys()],
+    ];
+    return new Map(await inParallel(points.flat(), maxConcurrentApiRequests, find));
+  }
+
+  /** Lists those of the surviving streams, each with the step that restores it. */
+  async listDeleted(plan: readonly StreamRepair[]): Promise<Absence[]> {
+    const repairs = new Map(plan.map((repair) => [repair.name, repair]));
+    const candidates = await mapYielding(this.streams, (info) => {
+      const { name: stream } = info.config;
+      const { action = 'none', backup } = repairs.get(stream) ?? {};
+      const history = this.catalog.histories.get(stream);
+      if (history === undefined || (action !== 'none' && action !== 'merge')) return [];
+      const current = toLiveSample(info);
+      const points = listRegularPoints(history)
+        .filter(({ set }, at, { length }) => at >= length - searchedBackupCount || set.directory === backup?.directory)
+        .filter((point) => point.consumers && this.catalog.isGood(point) && !hasStartedEmpty(point.sample, current))
+        .filter(({ sample }) => action === 'merge' || findRewind(sample, current) === undefined);
+      return points.length === 0 ? [] : { stream, points };
+    });
+    const absences = await inParallel(candidates.flat(), maxConcurrentApiRequests, async ({ stream, points }) => {
+      const missing = await this.find(stream, points);
+      const text = `${stream} lacks these consumers of its backup: ${joinFirstNames([...missing.keys()], 10)}.`;
+      const steps = [...missing].map(([consumer, source]) => createConsumerStep(stream, consumer, source));
+      return missing.size === 0 ? [] : { stream, text, steps };
+    });
+    return absences.flat();
+  }
+
+  /** Returns the newest set that has each missing consumer, by the consumer's name. Returns none if the user may not list consumers. */
+  private async find(stream: string, points: readonly DataRestorePoint[]): Promise<Map<string, string>> {
+    const saved = new Map<string, string>();
+    for (const { set } of points) {
+      const manifest = await this.manifests.read(set.directory).catch(ignoreUnreadable);
+      if (manifest) for (const name of listSavedConsumers(manifest, stream).keys()) saved.set(name, set.directory);
+    }
+    const existing = saved.size === 0 ? [] : await orDenial(this.api.listConsumerNames(stream));
+    if (isBackupError(existing)) return new Map();
+    const added = existing.filter((name) => !saved.delete(name));
+    // The consumers of a work queue must not overlap, and a newer one has presumably taken over.
+    return added.length > 0 && this.live.streams.get(stream)?.config.retention === 'workqueue' ? new Map() : saved;
+  }
+}
+
+/**
+ * Compares each named stream that has no known loss with its backup, message by message. A queue is not compared, because its
+ * consumers remove messages.
+ *
+ * @throws BackupError `cancelled`
+ */
+export async function countAbsentMessages(
+  settings: ConnectionSettings,
+  plan: readonly StreamRepair[],
+  live: LiveAccount,
+  ctx: OperationContext,
+): Promise<Absence[]> {
+  const absences: Absence[] = [];
+  for (const { name: stream, reason, backup, isUnmergeable } of plan) {
+    const { retention = 'limits' } = live.streams.get(stream)?.config ?? {};
+    if (reason !== 'intact' || !backup?.messages || retention !== 'limits' || isUnmergeable || isMqttStream(stream))
+      continue;
+    const merge = { source: backup.directory, streams: [stream], existing: 'merge' as const };
+    const reportFailure = (cause: string) =>
+      absences.push({ stream, text: `The messages of ${stream} were not compared with its backup. ${cause}` });
+    try {
+      const trial = await planRestore({ ...merge, settings, overrides: {}, confirmedDeletions: [], parallel: 1 }, ctx);
+      await discardRestorePlan(trial);
+      const { error, merge: planned } = trial.streams[0] ?? {};
+      if (error !== undefined) reportFailure(error.message);
+      else if (planned?.report.returned) {
+        const { returned, unit } = planned.report;
+        const text = `${stream} lacks ${countOf(returned, unit)} of its backup from ${backup.startedAt}.`;
+        const goal = `bring the ${unit}s of ${stream} back, unless they were removed on purpose`;
+        absences.push({ stream, text, steps: [{ kind: 'restore', ...merge, goal }] });
+      }
+    } catch (error) {
+      if (isCancelled(error)) throw error;
+      reportFailure(messageOf(error));
+    }
+  }
+  return absences;
+}

@@ -1,0 +1,39 @@
+import { isDataRestorePoint } from '../../catalog/restorePoint';
+import { chooseRemedy, replacement, type Decision, type Remedy, type RepairOptions } from './decideRepair';
+
+/** The streams in which a server keeps the state of its MQTT clients. */
+export const mqttStreams = '$MQTT_*';
+
+export function isMqttStream(stream: string): boolean {
+  return stream.startsWith('$MQTT_');
+}
+
+const leftAlone: Remedy = {
+  action: 'none',
+  reason: 'mqtt',
+  why: 'The MQTT streams lost data, and have been used since. They refer to each other, so they can only be replaced together.',
+};
+
+/**
+ * Repairs all MQTT streams from one backup, or none of them. A session names its consumers in the other streams, and a
+ * device whose session and consumers do not match receives nothing, even if it subscribes again.
+ *
+ * @param members The decisions for each stream on its own.
+ */
+export function decideMqttRepair(members: readonly Decision[], { streams = [], existing }: RepairOptions): Decision[] {
+  const isNamed = streams.some(isMqttStream);
+  const [oldest] = members
+    .filter(({ remedy, restraint }) => remedy.action !== 'none' && (isNamed || restraint === undefined))
+    .flatMap(({ choice }) => choice.base ?? [])
+    .sort((a, b) => a.time - b.time);
+  if (oldest === undefined) return [...members];
+  const unresponsive = members.find(({ presence }) => presence.kind === 'unresponsive');
+  const isUsed = members.some(({ presence }) => presence.kind === 'used');
+  const common = unresponsive?.remedy ?? (isUsed && existing !== 'replace' ? leftAlone : undefined);
+  return members.map(({ name, history, presence, loss, evidence, choice }) => {
+    const point = history.points.filter(isDataRestorePoint).find(({ set }) => set === oldest.set) ?? choice.point;
+    const isReplaced = isUsed && point !== undefined && presence.kind !== 'missing';
+    const remedy = common ?? (isReplaced ? replacement : chooseRemedy(presence, point !== undefined));
+    return { name, history, presence, loss, remedy, choice: { point, base: point }, ...(!common && { evidence }) };
+  });
+}

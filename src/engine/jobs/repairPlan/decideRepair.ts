@@ -1,0 +1,202 @@
+import type { Catalog } from '../../catalog/catalog';
+import { hasSurvived } from '../../catalog/judgement/compareStates';
+import { selectPartialLoss, supersededReason } from '../../catalog/judgement/partialLosses';
+import type { StreamHistory } from '../../catalog/judgement/streamHistory';
+import { expectsResets, type LiveAccount } from '../../catalog/liveState';
+import { isSalvaged } from '../../catalog/restorePoint';
+import { hasLimitsRetention, toLiveSample } from '../../catalog/streamSample';
+import type { OpenLoss, StreamRepair } from '../../results/recoveryResults';
+import { dayMs } from '../../util/dayMs';
+import type { StreamSelection } from '../../util/streamSelection';
+import { countOf, joinFirstNames } from '../../util/text/format';
+import { isUnusedStream } from '../server/emptyStreams';
+import { findMergeObstacle } from './findMergeObstacle';
+import { findRecreation, hasStartedEmpty, type Recreation } from './findRecreation';
+import { selectRepairPoint, type RepairChoice } from './selectRepairPoint';
+
+/** Age from which a loss counts as old if the stream is in use again. */
+const oldLossAgeMs = dayMs;
+
+/** The state of a stream on the server. */
+type Presence =
+  | { kind: 'unresponsive' | 'missing' | 'unused' }
+  | { kind: 'used'; messages: number; mergeObstacle?: string | undefined };
+
+export type Remedy = Pick<StreamRepair, 'action' | 'reason' | 'why'>;
+type Restraint = Omit<Remedy, 'action'>;
+
+export interface RepairOptions extends StreamSelection {
+  /** What happens to a lost stream that has been used since. Default: `merge`. */
+  existing?: 'merge' | 'replace' | undefined;
+  /**
+   * Returns false if the user has not confirmed the merge of a stream, and cannot be prompted. The plan then adds no merge
+   * that release 0.4.0 did not need, so that the scripts for that release keep running. Default: true for every stream.
+   */
+  canConfirm?: ((stream: string) => boolean) | undefined;
+}
+
+/** The facts from which the repairs of an account are decided. */
+export interface RepairInput extends RepairOptions {
+  /** The catalog, with the findings that a backup would record now. */
+  catalog: Catalog;
+  live: LiveAccount | undefined;
+  /** Time of the account's latest loss, in milliseconds since 1970. */
+  latestLoss: number;
+  /** The durable consumers that each recreated stream lacks, by its name. Default: none are known. */
+  lostConsumers?: ReadonlyMap<string, readonly string[]> | undefined;
+}
+
+/** The repair that one stream needs. */
+export interface Decision {
+  name: string;
+  history: StreamHistory;
+  presence: Presence;
+  choice: RepairChoice;
+  remedy: Remedy;
+  loss?: OpenLoss | undefined;
+  /** The sentence that states what the stream has lost. */
+  evidence?: string | undefined;
+  /** The reason why the stream is left out unless the user names it. */
+  restraint?: Restraint | undefined;
+  isRecreated?: boolean;
+}
+
+/** Decides which backup and which action one stream needs. */
+export function decideRepair(name: string, history: StreamHistory, input: RepairInput): Decision {
+  const { catalog, live, latestLoss, existing } = input;
+  const presence = live === undefined ? findRecordedPresence(history) : findLivePresence(name, live);
+  const isAvailable = presence.kind === 'used' || presence.kind === 'unused';
+  const stream = { name, history, presence };
+  const recreation = live && findRecreation(catalog, name, live);
+  const quietLoss = recreation && decideRecreation(stream, recreation, input);
+  if (quietLoss !== undefined) return quietLoss;
+
+  const choice = selectRepairPoint(history, isAvailable);
+  const partialLoss = selectPartialLoss(history.partialLosses);
+  const hasRemedy = partialLoss !== undefined && (partialLoss.reason !== supersededReason || existing === 'replace');
+  if (isAvailable && history.resets.length === 0 && !hasRemedy) return { ...stream, choice, remedy: intact };
+  const loss = findOpenLoss(history, presence, { now: catalog.input.now, latestLoss, live: live?.time });
+  const info = live?.streams.get(name);
+  const sample = info && toLiveSample(info);
+  const isExpected = loss && sample && choice.base && expectsResets(name, history) && hasSurvived(choice.base, sample);
+  return {
+    ...stream,
+    choice,
+    loss,
+    remedy: chooseRemedy(presence, choice.point !== undefined, existing),
+    evidence: loss && `The stream lost data: ${loss.reason}${loss.isUnrecorded ? '' : ` (as of ${loss.seenAt})`}.`,
+    restraint: isExpected ? expectedPurge : findRestraint(history, presence, loss),
+    isRecreated: Boolean(loss && sample && choice.base && hasStartedEmpty(choice.base.sample, sample)),
+  };
+}
+
+const expectedPurge: Restraint = { reason: 'expectedReset', why: 'It was purged, which its backups expect.' };
+
+/** Returns the repair of a recreated stream that raises no alarm, if it has lost a backlog or durable consumers. */
+function decideRecreation(
+  stream: Pick<Decision, 'name' | 'history' | 'presence'>,
+  { point, isCertain }: Recreation,
+  { lostConsumers, existing, canConfirm }: RepairInput,
+): Decision | undefined {
+  const { name, history, presence } = stream;
+  const consumers = lostConsumers?.get(name) ?? [];
+  const backlog = hasLimitsRetention(point.sample) ? 0 : point.sample.messages;
+  if (backlog + consumers.length === 0) return undefined;
+  const lost =
+    backlog > 0 ? `its backlog of ${countOf(backlog, 'message')}` : `these consumers: ${joinFirstNames(consumers, 10)}`;
+  const remedy = chooseRemedy(presence, true, existing);
+  const decision = { ...stream, choice: { point, base: point }, remedy, isRecreated: true };
+  if (!isCertain || expectsResets(name, history)) {
+    const why = `It was created again. Unless that was a restore or was intended, it has lost ${lost}.`;
+    return { ...decision, restraint: { reason: 'possibleLoss', why } };
+  }
+  const evidence = `It was created again, and has lost ${lost}.`;
+  const isUnconfirmed = remedy.action === 'merge' && canConfirm?.(name) === false;
+  return { ...decision, evidence, ...(isUnconfirmed && { restraint: { reason: 'unconfirmed', why: evidence } }) };
+}
+
+function findLivePresence(stream: string, { streams, isComplete }: LiveAccount): Presence {
+  const info = streams.get(stream);
+  if (info === undefined) return { kind: isComplete && !streams.has(stream) ? 'missing' : 'unresponsive' };
+  if (isUnusedStream(info)) return { kind: 'unused' };
+  return { kind: 'used', messages: info.state.messages, mergeObstacle: findMergeObstacle(info.config) };
+}
+
+function findRecordedPresence({ missingSince, baseline, latest }: StreamHistory): Presence {
+  if (missingSince !== undefined) return { kind: 'missing' };
+  const state = baseline ?? latest?.sample;
+  return state?.serverLastSeq === '0' ? { kind: 'unused' } : { kind: 'used', messages: latest?.sample.messages ?? 0 };
+}
+
+/** @param times The current time, and those of the account's latest loss and of the live state, in milliseconds since 1970. */
+function findOpenLoss(
+  { resets }: StreamHistory,
+  presence: Presence,
+  times: { now: number; latestLoss: number; live: number | undefined },
+): OpenLoss | undefined {
+  const last = resets.at(-1);
+  if (last === undefined) return undefined;
+  const { seenAt, after, reason } = last;
+  const isEarlier = (after?.set.started ?? seenAt) < times.latestLoss;
+  const isAged = times.now - seenAt > oldLossAgeMs;
+  const hasMessages = presence.kind === 'used' && presence.messages > 0;
+  // Restoring a missing stream disturbs no client, so it takes more to leave one out.
+  const isOld = presence.kind === 'missing' ? isEarlier && isAged : isEarlier || (isAged && hasMessages);
+  return {
+    reason,
+    seenAt: new Date(seenAt).toISOString(),
+    isOld,
+    count: resets.length,
+    ...(seenAt === times.live && { isUnrecorded: true }),
+  };
+}
+
+/** Returns the reason why a stream is repaired only if the user names it, if there is one. */
+function findRestraint(
+  { onlyCopy, partialLosses, resets }: StreamHistory,
+  { kind }: Presence,
+  loss: OpenLoss | undefined,
+): Restraint | undefined {
+  const last = resets.at(-1);
+  if (kind === 'used' && last?.hadMessages && last.before === undefined && resets.some(({ before }) => before))
+    return { reason: 'oldLoss', why: `The stream lost data: ${last.reason}. Only an earlier loss has a good backup.` };
+  if (kind === 'unresponsive' || loss?.isOld === false) return undefined;
+  if (loss !== undefined)
+    return { reason: 'oldLoss', why: `It has an earlier data loss, from ${loss.seenAt}: ${loss.reason}.` };
+  if (kind !== 'missing') {
+    const { isEstimate, reason } = selectPartialLoss(partialLosses) ?? {};
+    return { reason: 'partialLoss', why: `A check found a ${isEstimate ? 'possible ' : ''}partial loss (${reason}).` };
+  }
+  if (onlyCopy === undefined)
+    return { reason: 'deleted', why: 'It no longer exists, and seems to have been deleted on purpose.' };
+  const copy = isSalvaged(onlyCopy) ? 'was salvaged from a store directory' : 'is a safety backup';
+  return { reason: 'onlyCopy', why: `It no longer exists, and its only copy ${copy}.` };
+}
+
+const intact: Remedy = { action: 'none', reason: 'intact', why: 'It has no open data loss.' };
+
+export const replacement: Remedy = {
+  action: 'replace',
+  reason: 'used',
+  why: 'A replace moves the messages that it has received since to a safety backup.',
+};
+
+export function chooseRemedy(presence: Presence, hasBackup: boolean, existing?: RepairOptions['existing']): Remedy {
+  if (presence.kind === 'unresponsive') {
+    const why = 'It does not respond, and may still have its messages. Recover its servers first.';
+    return { action: 'none', reason: 'unresponsive', why };
+  }
+  if (!hasBackup) return { action: 'none', reason: 'noBackup', why: 'No good backup has its earlier messages.' };
+  if (presence.kind === 'missing') return { action: 'restore', reason: 'missing', why: 'A restore creates it again.' };
+  if (presence.kind !== 'used')
+    return {
+      action: 'replaceEmpty',
+      reason: 'unused',
+      why: 'It has held no message since, so the backup replaces it.',
+    };
+  if (existing === 'replace') return replacement;
+  const { mergeObstacle } = presence;
+  if (mergeObstacle !== undefined)
+    return { action: 'none', reason: 'unmergeable', why: `It cannot be merged, because ${mergeObstacle}.` };
+  return { action: 'merge', reason: 'used', why: 'A merge keeps the messages that it has received since.' };
+}

@@ -1,0 +1,30 @@
+import { saveConfigurations, undoFolderOf } from '../../backupSet/configuration/saveConfigurations';
+import { stepsFieldOf, type NextStep } from '../../nextStep';
+import type { StreamRestoreResult } from '../../results/runResults';
+import type { RestorePlan } from './plan/restorePlan';
+
+/** Repeats a plan's advice in the results of the streams that it has repaired, and saves the settings that they have lost. */
+export async function addPlannedAdvice(
+  results: readonly StreamRestoreResult[],
+  { streams, context }: RestorePlan,
+  safetyFolder: string,
+): Promise<StreamRestoreResult[]> {
+  const repaired = new Set(results.flatMap(({ restoredAs, error }) => (error === undefined ? restoredAs : [])));
+  const advised = new Map(
+    streams.filter(({ name, advice }) => advice && repaired.has(name)).map((each) => [each.name, each]),
+  );
+  const displaced = [...advised.values()].flatMap(({ displacedConfig }) => displacedConfig ?? []);
+  const save = () =>
+    saveConfigurations(undoFolderOf(safetyFolder, context), { streams: displaced, consumers: new Map() });
+  // Without the files, the advice still lists the values.
+  const source = displaced.length === 0 ? undefined : await save().catch(() => undefined);
+  return results.map((result) => {
+    const { name, advice: planned, displacedConfig } = advised.get(result.restoredAs) ?? {};
+    if (name === undefined || planned === undefined) return result;
+    const goal = `give ${name} the settings with which it was recreated`;
+    const steps: NextStep[] =
+      source && displacedConfig ? [{ kind: 'applyConfiguration', source, streams: [name], goal }] : [];
+    const advice = planned.map((each) => ({ ...each, ...stepsFieldOf([each, { steps }]) }));
+    return { ...result, advice: [...(result.advice ?? []), ...advice], ...stepsFieldOf([result, ...advice]) };
+  });
+}

@@ -1,0 +1,114 @@
+/** The parts of a repair's plan that keep it from taking anything away from a stream that an application has created again. */
+import { formatChangedValues } from '../../../config/fields/describeField';
+import { withOverrides } from '../../../config/fields/overrides';
+import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
+import { subjectCovers, subjectsOverlap } from '../../../config/names/subjects';
+import { withoutServerMetadata } from '../../../config/text/canonicalJson';
+import { findEffectiveChanges } from '../../../config/verdict/formatToMatch';
+import type { ConsumerConfig, ConsumerSnapshot, StreamConfig, StreamInfo } from '../../../model';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { NextStep } from '../../../nextStep';
+import { inParallel } from '../../../util/async/inParallel';
+import { countOf } from '../../../util/text/format';
+import { withAdvice, type PlannedStream, type RestoreRequest } from './restorePlan';
+
+/** What an application has declared for a stream that it has not used yet. */
+export class Declarations {
+  private constructor(
+    private readonly api: JetStreamApi,
+    private readonly config: StreamConfig,
+    readonly consumers: ConsumerConfig[],
+  ) {}
+
+  /** Reads the declarations of each stream, by its name. */
+  static async readAll(api: JetStreamApi, streams: readonly StreamInfo[]): Promise<Map<string, Declarations>> {
+    const entries = await inParallel(streams, maxConcurrentApiRequests, async ({ config }) => {
+      const { consumers } = await api.readConsumerListing(config.name);
+      const durable = consumers.map((each) => withoutServerMetadata(each.config)).filter(isUsersDurableConsumer);
+      return [config.name, new Declarations(api, config, durable)] as const;
+    });
+    return new Map(entries);
+  }
+
+  /** Returns the backup's configuration with the additional subjects and the higher replica count. */
+  extend(saved: StreamConfig): StreamConfig {
+    const { subjects = [], mirror } = saved;
+    const added = (this.config.subjects ?? []).filter((each) => !subjects.some((other) => subjectCovers(other, each)));
+    // The subjects of one stream must not overlap.
+    const kept = subjects.filter((each) => !added.some((other) => subjectsOverlap(other, each)));
+    return {
+      ...saved,
+      ...(added.length > 0 && mirror === undefined && { subjects: [...kept, ...added] }),
+      num_replicas: Math.max(saved.num_replicas ?? 1, this.config.num_replicas ?? 1),
+    };
+  }
+
+  /** Returns whether a backup lacks one of the durable consumers, or defines it differently. */
+  differFrom(saved: readonly ConsumerSnapshot[]): boolean {
+    const server = { version: this.api.rules.version, clustered: this.api.clustered, related: this.config };
+    const savedConfigs = new Map(saved.map(({ name, config }) => [name, config]));
+    const isSaved = (config: ConsumerConfig) => {
+      const other = savedConfigs.get(config.durable_name ?? '');
+      return other !== undefined && findEffectiveChanges('consumer', config, other, server).length === 0;
+    };
+    return !this.consumers.every(isSaved);
+  }
+}
+
+/** Adds the safety backups that a repair merges too, and the settings in which a recreated stream differs from its backup. */
+export function withRepairDetails(
+  planned: PlannedStream,
+  live: StreamInfo | undefined,
+  request: RestoreRequest,
+  api: JetStreamApi,
+): PlannedStream {
+  const { isRecreated, keptBackups = [] } = request.repairs?.get(planned.name) ?? {};
+  if (planned.action === 'refused') return planned;
+  const described = isRecreated && live ? withDifferingSettings(planned, live.config, request, api) : planned;
+  if (keptBackups.length === 0) return described;
+  const texts = keptBackups.map(
+    ({ startedAt, messages }) =>
+      `The safety backup from ${startedAt} is merged too, with ${countOf(messages, 'message')} that an earlier merge kept.`,
+  );
+  return {
+    ...described,
+    warnings: [...texts, ...described.warnings],
+    keptBackups: keptBackups.map(({ directory }) => directory),
+  };
+}
+
+function withDifferingSettings(
+  planned: PlannedStream,
+  live: StreamConfig,
+  { source, overrides }: RestoreRequest,
+  { rules: { version }, clustered }: JetStreamApi,
+): PlannedStream {
+  const { name, merge, upload, emptyOriginal } = planned;
+  const result = upload?.config ?? live;
+  const other = merge?.source.config ?? (emptyOriginal && { ...live, ...pickExtendedFields(result) });
+  if (other === undefined) return planned;
+  const changes = findEffectiveChanges('stream', result, withOverrides(other, overrides), { version, clustered });
+  if (changes.length === 0) return planned;
+  const list = changes.map((change) => `${change.field}: ${formatChangedValues('stream', change)}`).join('; ');
+  const canApply = changes.every(({ verdict }) => verdict !== 'refused');
+  if (merge === undefined) {
+    const text = `It gets the settings of its backup. Those of the recreated stream differ (${list}).`;
+    return withAdvice({ ...planned, ...(canApply && { displacedConfig: withOverrides(other, overrides) }) }, { text });
+  }
+  const step: NextStep = {
+    kind: 'restore',
+    source,
+    streams: [name],
+    existing: 'update',
+    goal: `give ${name} the settings of its backup`,
+  };
+  const text = `It keeps its current settings. Those of its backup differ (${list}).`;
+  return withAdvice(planned, { text, ...(canApply && { steps: [step] }) });
+}
+
+function pickExtendedFields({
+  subjects,
+  num_replicas = 1,
+}: StreamConfig): Pick<StreamConfig, 'subjects' | 'num_replicas'> {
+  return { ...(subjects && { subjects }), num_replicas };
+}
