@@ -3,6 +3,7 @@ import { AckPolicy, DeliverPolicy, RetentionPolicy, type ConsumerConfig, type St
 import { findOperations } from '../../../src/engine/jobs/journal/findOperations';
 import { numbered } from '../engine/useMergeSite';
 import { useTool } from '../engine/useTool';
+import { eventually } from '../eventually';
 import { startCluster } from '../servers/cluster';
 import { startNatsServer } from '../servers/natsServer';
 import { startRelay, type Relay } from '../servers/network/relay';
@@ -93,7 +94,9 @@ export function useSwapSite(version: string, replicas: number, serverConfig = ''
       await withClient(servers.url, async (nc, jsm) => {
         const js = nc.jetstream();
         await jsm.streams.add({ ...stream });
-        for (const payload of history.slice(0, 10)) await js.publish('ORDERS.old', payload);
+        // A cluster can confirm a stream before the connected server knows its subjects.
+        for (const payload of history.slice(0, 10))
+          await eventually(() => js.publish('ORDERS.old', payload, { msgID: payload }));
         await jsm.consumers.add('ORDERS', { ...consumer });
         for (const payload of history.slice(10)) await js.publish('ORDERS.old', payload);
         const worker = await js.consumers.get('ORDERS', 'worker');

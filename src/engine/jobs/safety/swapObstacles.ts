@@ -61,7 +61,7 @@ export async function findSingleReplicaObstacle(api: JetStreamApi): Promise<stri
 export async function findConsumerObstacle(api: JetStreamApi): Promise<string | undefined> {
   return api.rules.scalesDeclaredConsumers
     ? await findSingleReplicaObstacle(api)
-    : `nats-server ${api.rules.version} can reset a consumer that is declared during the restore`;
+    : `nats-server ${api.rules.version} can reset a consumer that is declared during the restore, which then starts again and repeats deliveries`;
 }
 
 /** Returns how many more streams like `config` the account allows at least. */

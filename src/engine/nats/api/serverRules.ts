@@ -81,7 +81,7 @@ export interface ServerRules {
    */
   supportsClosedUpload: boolean;
   /**
-   * Whether consumers survive a scale-up of their stream while a client declares them (2.12.15 at the latest). Server 2.10.29
+   * Whether consumers survive the upload and scale-up of their stream while a client declares them (2.12.15 at the latest). Server 2.10.29
    * applies the declaration to the old replicas, so that the consumer keeps one replica, or loses its position and skips messages.
    */
   scalesDeclaredConsumers: boolean;

@@ -18,6 +18,12 @@ import { describeDifference } from '../upload/diffValues';
 import { uploadStreams } from '../upload/uploadStreams';
 import { deleteClosedUpload } from './deleteClosedUpload';
 
+/** Maximum number of uploads if clients keep disturbing the consumers. See `ServerRules.scalesDeclaredConsumers`. */
+const maxAttempts = 8;
+
+const repetitionWarning =
+  'It was uploaded again, because a client disturbed one of its consumers. Its consumers may have received some messages twice.';
+
 interface ClosedUpload {
   request: RestoreRequest;
   plan: RestorePlan;
@@ -36,19 +42,27 @@ interface ClosedUpload {
 export async function uploadClosed(upload: ClosedUpload, ctx: OperationContext): Promise<StreamRestoreResult> {
   const { planned, guard } = upload;
   try {
-    const first = await uploadAndOpen(upload, planned.upload !== undefined && needsSingleReplica(planned.upload), ctx);
-    const { error, leftBehind } = first.result;
-    // Some applications delete a stream that they cannot update.
-    const hasVanished = error?.code === 'streamNotFound';
-    // The account's tier for one replica can have lower limits.
-    const isRejected = first.hadSingleReplica && isAccountLimit(error?.serverCode) && leftBehind === 'nothing';
-    if (!hasVanished && !isRejected) return first.result;
-    const text = hasVanished
-      ? `Stream ${planned.name} was deleted before it could be opened. Uploading it again.`
-      : `Uploading stream ${planned.name} with all its replicas instead. Stop the applications that declare its consumers.`;
-    ctx.emit({ kind: 'message', level: 'warning', text });
-    await deleteClosedUpload(guard, ctx);
-    return (await uploadAndOpen(upload, first.hadSingleReplica && hasVanished, ctx)).result;
+    let isSingle = planned.upload !== undefined && needsSingleReplica(planned.upload);
+    let wasDisturbed = false;
+    for (let attempt = 1; ; attempt += 1) {
+      const canRepeat = attempt < maxAttempts && !ctx.signal.aborted;
+      const { result, hadSingleReplica } = await uploadAndOpen(upload, { isSingle, canRepeat }, ctx);
+      const { error, leftBehind } = result;
+      // Some applications delete a stream that they cannot update.
+      const hasVanished = attempt === 1 && error?.code === 'streamNotFound';
+      // The account's tier for one replica can have lower limits.
+      const isRejected = hadSingleReplica && isAccountLimit(error?.serverCode) && leftBehind === 'nothing';
+      const isDisturbed = canRepeat && hadSingleReplica && error?.code === 'changedMeanwhile';
+      if (!hasVanished && !isRejected && !isDisturbed)
+        return wasDisturbed ? { ...result, advice: [{ text: repetitionWarning }] } : result;
+      const text = isRejected
+        ? `Uploading stream ${planned.name} with all its replicas instead. Stop the applications that declare its consumers.`
+        : `Stream ${planned.name} was ${hasVanished ? 'deleted' : 'changed'} before it could be opened. Uploading it again.`;
+      ctx.emit({ kind: 'message', level: 'warning', text });
+      await deleteClosedUpload(guard, ctx);
+      isSingle = hadSingleReplica && !isRejected;
+      wasDisturbed ||= isDisturbed;
+    }
   } catch (thrown) {
     return createFailedResult(
       planned,
@@ -59,15 +73,15 @@ export async function uploadClosed(upload: ClosedUpload, ctx: OperationContext):
 
 async function uploadAndOpen(
   { request, plan, planned, guard, canRollBack, observe }: ClosedUpload,
-  prefersSingleReplica: boolean,
+  { isSingle, canRepeat }: Record<'isSingle' | 'canRepeat', boolean>,
   ctx: OperationContext,
 ): Promise<{ result: StreamRestoreResult; hadSingleReplica: boolean }> {
   const { upload } = planned;
   if (upload === undefined || planned.action === 'refused')
     return { result: createNotRestoredResult(planned), hadSingleReplica: false };
   const { config } = upload;
-  const closed = await guard.close(config, upload.summary.lastSeq, prefersSingleReplica, ctx.signal);
-  const sent = closed === undefined ? upload : { ...upload, config: closed, openConfig: config };
+  const closed = await guard.close(config, upload.summary.lastSeq, isSingle, ctx.signal);
+  const sent = closed === undefined ? upload : { ...upload, config: closed, openConfig: config, canRepeat };
   const hadSingleReplica = sent.config.num_replicas !== config.num_replicas;
   const { streams } = await uploadStreams(
     { ...request, assertOwner: guard.assertOwner },

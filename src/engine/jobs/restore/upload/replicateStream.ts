@@ -89,6 +89,19 @@ export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, 
   return shortfall;
 }
 
+/**
+ * Fails an upload that differs from its archive, if a client can have caused that and another attempt follows.
+ *
+ * @throws BackupError `changedMeanwhile`
+ */
+export function rejectDisturbedUpload({ rules }: JetStreamApi, { config, canRepeat }: PlannedUpload): void {
+  if (canRepeat && !rules.scalesDeclaredConsumers)
+    throw new BackupError(
+      'changedMeanwhile',
+      `A consumer of stream ${config.name} changed before the stream could be opened.`,
+    );
+}
+
 async function scaleUp(api: JetStreamApi, stream: string, replicas: number): Promise<void> {
   const { config } = await api.streamInfo(stream);
   await api.updateStream({ ...withoutServerMetadata(config), num_replicas: replicas });
@@ -123,6 +136,8 @@ async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas:
     seenStates.add(state);
     const isConfirmed = wasSettled && groups.every(isSettled);
     wasSettled = groups.every(isSettled);
+    if (isLeftUnreplicated(groups) && performance.now() - lastProgressTime > consumerMigrationTimeoutMs)
+      rejectDisturbedUpload(api, upload);
     const timeoutMs = isMigratingConsumers(groups) ? consumerMigrationTimeoutMs : stallTimeoutMs;
     return isConfirmed || performance.now() - lastProgressTime > timeoutMs;
   };
@@ -132,6 +147,15 @@ async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas:
   if (groups[0]?.cluster?.leader === undefined)
     throw new BackupError('timeout', `Stream ${stream} has no leader after it was given ${replicas} replicas.`);
   return isMigratingConsumers(groups) ? [] : groups.filter((group) => !isSettled(group));
+}
+
+/** Returns whether the stream is replicated, but a consumer has been assigned to no other server. */
+function isLeftUnreplicated([own, ...consumers]: readonly Group[]): boolean {
+  return (
+    own !== undefined &&
+    hasAllReplicas(own) &&
+    consumers.some(({ cluster, size }) => size > 1 && cluster?.replicas.length === 0)
+  );
 }
 
 /** Returns whether the stream is replicated, and the server is still adding replicas to consumers that are available. */

@@ -15,7 +15,7 @@ import { withChangedConsumers } from '../plan/effects/consumerRecreation';
 import { createFailedResult, type PlannedStream, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
 import { compareRestoredStream, type RestoreComparison, type RestoreSuccessReply } from './compareRestoredStream';
 import { recreateConsumers } from './recreateConsumers';
-import { replicateStream } from './replicateStream';
+import { rejectDisturbedUpload, replicateStream } from './replicateStream';
 import type { TemporaryLimits } from './temporaryLimits';
 
 /** Maximum attempts to create a consumer if it starts at an earlier sequence than expected. */
@@ -128,11 +128,13 @@ export class RestoreFinisher {
     const first = await compare();
     const { name, num_replicas: replicas = 1 } = upload.openConfig ?? upload.config;
     if (replicas === (upload.config.num_replicas ?? 1)) return { ...first, nextSteps: [] };
+    if (first.differences.length > 0 && !first.lost) rejectDisturbedUpload(this.api, upload);
     const text = `Replicating stream ${name} to ${replicas} servers`;
     this.ctx.emit({ kind: 'message', level: 'info', text, brief: text });
     await this.assertOwner?.(this.api);
     const { differences, nextSteps } = await replicateStream(this.api, upload, replicas);
     const found = first.differences.length > 0 ? first : await compare();
+    if (found.differences.length > 0 && !found.lost) rejectDisturbedUpload(this.api, upload);
     return { ...found, differences: [...found.differences, ...differences], nextSteps };
   }
 
