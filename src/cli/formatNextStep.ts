@@ -8,7 +8,7 @@ import {
   type NextStep,
   type RestoreStep,
 } from '../engine';
-import { asOfTimeOf, countOf, joinNames, stringifyJson } from '../engine/helpers';
+import { asOfTimeOf, countOf, joinNames } from '../engine/helpers';
 import { commandTable, placement, recipients, type CommandSpec } from './commandTable';
 import { findContext } from './findContext';
 import { connectionFlags, storageFlags } from './flags';
@@ -155,7 +155,10 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
           ...formatFlag('stream', step.streams),
           ...formatFlag('exclude', step.exclude),
           ...formatFlag('existing', step.existing),
-          ...repeatFlags({ ...selectTargetFlags(invocation), ...formatConfig(step) }, targetFlags),
+          ...repeatFlags(
+            { ...selectTargetFlags(invocation), ...(step.config && { config: step.config }) },
+            targetFlags,
+          ),
         ],
         archives: 'reads',
         saves: 'messages',
@@ -267,10 +270,6 @@ function selectTargetFlags({ command, flags }: Invocation): Invocation['flags'] 
   return isSameTarget ? Object.fromEntries(targetFlags.map((name) => [name, flags[name]])) : {};
 }
 
-function formatConfig({ config }: Pick<RestoreStep, 'config'>): { config?: string } {
-  return config === undefined ? {} : { config: stringifyJson(config) };
-}
-
 function formatRestoreFlags(step: RestoreStep, invocation: Invocation): string[] {
   const kept = step.isAlternative ? invocation.flags : selectTargetFlags(invocation);
   // The step's choice is about the original stream, not about a copy.
@@ -280,7 +279,7 @@ function formatRestoreFlags(step: RestoreStep, invocation: Invocation): string[]
   const exclude = [...(step.streams === undefined ? (kept.exclude ?? []) : []), ...(step.exclude ?? [])];
   const options = {
     ...kept,
-    ...formatConfig(step),
+    ...(step.config && { config: step.config }),
     ...(step.renameTo !== undefined && { 'rename-to': step.renameTo }),
     ...(step.needsSubjects && { config: '<FILE WITH NEW SUBJECTS>' }),
   };

@@ -1,5 +1,3 @@
-import type { JsonObject } from './model';
-
 /**
  * Something that the user can do next. The engine never names a command of a front end in its texts. It attaches steps to
  * findings, results and errors, which the tool renders as command lines and VS Code as buttons.
@@ -13,7 +11,7 @@ export type NextStep = StepAction & {
 
 type StepAction =
   /** Plans and runs the repair of lost streams. Without `streams`, the plan selects them. */
-  | { kind: 'repair'; streams?: string[]; exclude?: string[]; existing?: 'replace'; config?: JsonObject }
+  | { kind: 'repair'; streams?: string[]; exclude?: string[]; existing?: 'replace'; config?: string }
   /** Creates or updates streams from the configuration files in a folder or a backup. */
   | { kind: 'applyConfiguration'; source: string; streams: string[] }
   /** Shows the state of the servers, and the steps that recover them. */
@@ -51,8 +49,8 @@ export interface RestoreStep {
   renameTo?: string;
   /** True if the user must give the renamed stream other subjects, because its original exists. */
   needsSubjects?: boolean;
-  /** Stream configuration fields to change. */
-  config?: JsonObject;
+  /** JSON text with the stream configuration fields to change. */
+  config?: string;
   /** True if the step is an alternative to the restore that returned it, and keeps its selection and other options. */
   isAlternative?: true;
 }
@@ -105,7 +103,7 @@ export function createRepairStep({
 }
 
 /** Returns the step that repeats a refused restore with a configuration that removes the cause. */
-export function createCorrectedStep(stream: string, config: JsonObject): RestoreStep {
+export function createCorrectedStep(stream: string, config: string): RestoreStep {
   return { kind: 'restore', streams: [stream], config, isAlternative: true };
 }
 

@@ -2,7 +2,7 @@ import { highestSequence } from '../archive/bytes/limits';
 import { BucketRenamer } from '../archive/messages/bucketRenamer';
 import { createMessageFilter, keepsEntireRange } from '../archive/messages/messageFilter';
 import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
-import { createUnsavedConsumers, redefineConsumers } from '../archive/messages/redefineConsumers';
+import { createUnsavedConsumers, redefineConsumers } from '../archive/merge/redefineConsumers';
 import { subjectCountOf, type LastMessage, type StreamContent } from '../archive/write/streamContent';
 import { readCompressionFormat } from '../disk/compressionFormat';
 import { requestKeys } from '../encryption/keyRequests';

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { BackupStatus } from '../../../src/engine/jobs/unattended/status/backupStatus';
 import { useTempDir } from '../../support/disk/tempDir';
 import { applicationIncidents } from '../../support/incidents/applicationIncidents';
+import { bucketIncidents } from '../../support/incidents/bucketIncidents';
 import type { Incident } from '../../support/incidents/incident';
 import { IncidentSite, type SiteOptions } from '../../support/incidents/incidentSite';
 import { serverIncidents } from '../../support/incidents/serverIncidents';
@@ -9,7 +10,7 @@ import { streamIncidents } from '../../support/incidents/streamIncidents';
 import { natsServerVersions } from '../../support/servers/tools';
 import { useS3Server } from '../../support/storage/s3Server';
 
-const incidents = [...serverIncidents, ...streamIncidents, ...applicationIncidents];
+const incidents = [...serverIncidents, ...streamIncidents, ...applicationIncidents, ...bucketIncidents];
 
 describe('the printed commands, with backups in a folder,', () => {
   const selected = incidents.filter(({ setup }) => !setup?.includes('s3'));

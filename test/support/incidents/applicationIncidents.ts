@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { DeliverPolicy, RetentionPolicy, StorageType } from 'nats';
-import type { Incident } from './incident';
+import { assertNeedsNoRepair, repairAll, type Incident } from './incident';
 import type { IncidentSite } from './incidentSite';
 
 const interest = { retention: RetentionPolicy.Interest };
 const workQueue = { retention: RetentionPolicy.Workqueue };
 const inMemory = { storage: StorageType.Memory };
 const hour = 3600e9;
-const repairAll = "repair --yes --confirm '*'";
 
 const readConfig = (site: IncidentSite, stream: string) =>
   site.connect(async (jsm) => (await jsm.streams.info(stream)).config);
@@ -16,33 +15,6 @@ const readConfig = (site: IncidentSite, stream: string) =>
 async function readBacklogs(site: IncidentSite, stream: string): Promise<Record<string, number>> {
   const consumers = await site.connect((jsm) => jsm.consumers.list(stream).next());
   return Object.fromEntries(consumers.map((each) => [each.name, each.num_pending + each.num_ack_pending]));
-}
-
-/** Returns the revisions of the first key. */
-function readRevisions(site: IncidentSite): Promise<number[]> {
-  return site.connect(async (_, connection) => {
-    const revisions = [];
-    const bucket = await connection.jetstream().views.kv('CONFIG');
-    for await (const { revision } of await bucket.history({ key: 'key1' })) revisions.push(revision);
-    return revisions;
-  });
-}
-
-async function assertNeedsNoRepair(site: IncidentSite): Promise<void> {
-  for (const command of ['repair', 'backup', 'status', 'repair']) {
-    const { exitCode, output } = await site.run(command);
-    assert.equal(exitCode, 0, output);
-    assert.doesNotMatch(output, /^ +jetstream-backup /m);
-  }
-}
-
-/** The recreated bucket has one entry: the default 99 for its first key. */
-async function recreateBucket(site: IncidentSite, histories: [number, number], keyCount = 25): Promise<void> {
-  await site.create('KV_CONFIG', keyCount, { max_msgs_per_subject: histories[0] });
-  await site.backUp();
-  await site.wipe();
-  await site.create('KV_CONFIG', 0, { max_msgs_per_subject: histories[1] });
-  await site.connect((_, connection) => connection.jetstream().publish('$KV.CONFIG.key1', '99'));
 }
 
 async function recreateDrainedStream(site: IncidentSite, count: number): Promise<void> {
@@ -84,60 +56,8 @@ async function deleteOnlySubscriber(site: IncidentSite): Promise<void> {
   await site.connect((jsm) => jsm.consumers.delete('NEWS', 'billing'));
 }
 
-/** Incidents in which an application needs more than its messages: consumers, settings and revisions. */
+/** Incidents in which an application needs more than its messages: consumers and settings. */
 export const applicationIncidents: Incident[] = [
-  {
-    title: 'a recreated bucket whose history and revisions matter',
-    setup: ['cluster'],
-    arrange: (site) => recreateBucket(site, [5, 5]),
-    start: repairAll,
-    exits: 0,
-    paste: [],
-    contents: { KV_CONFIG: '1-25 99-99' },
-    prints: [/supersede 1 key/, /--key/],
-    async check(site) {
-      assert.deepEqual(await readRevisions(site), [1, 26]);
-      await assertNeedsNoRepair(site);
-    },
-  },
-  {
-    title: 'a bucket that was recreated with a shorter history and a default for its only key',
-    arrange: (site) => recreateBucket(site, [5, 1], 1),
-    start: repairAll,
-    exits: 0,
-    paste: [],
-    contents: { KV_CONFIG: '99-99' },
-    check: async (site) => assert.deepEqual(await readRevisions(site), [2]),
-  },
-  {
-    title: 'a recreated bucket in a script that confirms no merge',
-    arrange: (site) => recreateBucket(site, [1, 1]),
-    start: 'repair --yes --json --quiet',
-    exits: 0,
-    paste: [],
-    contents: { KV_CONFIG: '2-25 99-99' },
-    prints: [/KV_CONFIG: The recreated bucket gets its keys back without their history/],
-    check: async (site) => assert.deepEqual(await readRevisions(site), [1]),
-  },
-  {
-    title: 'a recreated bucket whose defaults the operator rejects in the plan',
-    setup: ['cluster'],
-    async arrange(site) {
-      await recreateBucket(site, [1, 1]);
-      const { exitCode, output } = await site.run(`${repairAll} --existing replace`);
-      assert.deepEqual([exitCode, /add --confirm KV_CONFIG$/m.test(output)], [2, true], output);
-    },
-    start: 'repair',
-    paste: [{ matching: '--existing replace', exits: 0 }],
-    contents: { KV_CONFIG: '1-25' },
-  },
-  {
-    title: 'a recreated bucket whose defaults the operator rejects after the merge',
-    arrange: (site) => recreateBucket(site, [1, 1]),
-    start: repairAll,
-    paste: [{ matching: '--existing replace', exits: 0 }],
-    contents: { KV_CONFIG: '1-25' },
-  },
   {
     title: 'a drained interest stream that was recreated without its subscriber',
     setup: ['cluster'],

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import type { IncidentSite } from './incidentSite';
 
 /** Each incident starts with the messages 1 to 40 in ORDERS and 1 to 30 in EVENTS, and without a backup. */
@@ -22,4 +23,14 @@ export interface Incident {
   prints?: RegExp[];
   /** Makes further assertions about the final state. */
   check?(site: IncidentSite, transcript: string): Promise<void>;
+}
+
+export const repairAll = "repair --yes --confirm '*'";
+
+export async function assertNeedsNoRepair(site: IncidentSite): Promise<void> {
+  for (const command of ['repair', 'backup', 'status', 'repair']) {
+    const { exitCode, output } = await site.run(command);
+    assert.equal(exitCode, 0, output);
+    assert.doesNotMatch(output, /^ +jetstream-backup /m);
+  }
 }

@@ -2,6 +2,7 @@ import { limitFields, limitOf, type LimitField } from '../../config/fields/strea
 import type { BackupError } from '../../errors';
 import type { JsonObject, StreamConfig } from '../../model';
 import { createCorrectedStep } from '../../nextStep';
+import { stringifyJson } from '../../util/json/losslessJson';
 import { formatDuration, groupDigits } from '../../util/text/format';
 import { splitIntoHalves } from '../bytes/integers';
 import { lifetimeOf, readTtlHeader } from '../bytes/messageTtl';
@@ -124,7 +125,7 @@ export class MergeLimits {
       merged.name,
       `its ${field} of ${value} ${predicate}`,
       advice,
-      correction && { steps: [createCorrectedStep(merged.name, correction)] },
+      correction && { steps: [createCorrectedStep(merged.name, stringifyJson(correction))] },
     );
   }
 }

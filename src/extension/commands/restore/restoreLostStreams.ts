@@ -20,7 +20,6 @@ import type { RowCommand } from '../options/command';
 import { getSingleContext } from '../options/selection';
 import { groupByBackup } from './groupByBackup';
 import type { RestorePrompts } from './restorePrompts';
-import type { RestorePreset } from './review/reviewRow';
 
 const maxNames = 10;
 
@@ -46,7 +45,7 @@ async function reviewRepair(
   services: RepairServices,
   restores: RestorePrompts,
   context: string,
-  { config, ...options }: Pick<RepairRequest, 'streams' | 'exclude' | 'existing'> & RestorePreset,
+  { config, ...options }: Pick<RepairRequest, 'streams' | 'exclude' | 'existing'> & { config?: string },
 ): Promise<void> {
   const { losses, backupSets, transfers, notifier } = services;
   const compare = async (isFollowUp: boolean) => {
@@ -77,7 +76,7 @@ async function reviewRepair(
     gaps,
     warnings: [...[...unfinished, ...absences].map(({ text }) => text), ...unrestorable],
     catalog,
-    ...(config && { preset: { config } }),
+    config,
   });
   if (result === undefined) return;
   const overtaken = listSecondAttempts(

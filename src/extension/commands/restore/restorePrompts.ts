@@ -60,7 +60,7 @@ export class RestorePrompts {
     await this.restoreInto(context, sources, {
       action: selection.restoreAction,
       gaps: first.gaps ?? [],
-      ...(config && { preset: { config } }),
+      config,
     });
   }
 

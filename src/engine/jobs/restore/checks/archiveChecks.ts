@@ -19,7 +19,7 @@ const maxMissingSequences = 2 ** 34;
 export function checkArchive(config: StreamConfig, summary: ArchiveSummary, rules: ServerRules): void {
   const createRejection = (text: string, details = {}) =>
     new BackupError('notSupported', `Stream ${config.name}: ${text}`, details);
-  const withFileStorage = { steps: [createCorrectedStep(config.name, { storage: 'file' })] };
+  const withFileStorage = { steps: [createCorrectedStep(config.name, '{"storage":"file"}')] };
   if (summary.hasTombstones && !rules.readsTombstones) {
     throw createRejection(
       `restoring it would corrupt its sequences. The archive contains deletion markers, introduced in 2.10, that ` +

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { redefineConsumers } from '../../../archive/messages/redefineConsumers';
+import { redefineConsumers } from '../../../archive/merge/redefineConsumers';
 import type { DownloadedArchive } from '../../../backupSet/location/s3/downloadArchive';
 import type { SourceStream } from '../../../backupSet/read/source';
 import { VerificationLog } from '../../../catalog/logs/verificationLog';

@@ -33,6 +33,8 @@ import type { ExistingStream, RestorePreset, ReviewRow, ReviewSource } from './r
 /** Settings with which a command opens the review. */
 export interface ReviewOptions {
   preset?: RestorePreset;
+  /** The initial text of each row's field for further changes. */
+  config?: string | undefined;
   /** The repair plan, which determines the default actions. */
   repair?: { plan: readonly StreamRepair[]; planAgain(): Promise<readonly StreamRepair[]> };
   /** The action to preselect for the streams that offer it. */
@@ -215,7 +217,7 @@ export class ReviewScreen {
 }
 
 async function readRows(request: ReviewOptions & Pick<ReviewRequest<never, never>, 'sources'>, backups: ReviewBackups) {
-  const { preset = {}, action: chosenAction } = request;
+  const { preset = {}, action: chosenAction, config } = request;
   const repairs = new Map(request.repair?.plan.map((repair) => [repair.name, repair]));
   const rows: ReviewRow[] = [];
   const encryptions: SetEncryption[] = [];
@@ -227,7 +229,17 @@ async function readRows(request: ReviewOptions & Pick<ReviewRequest<never, never
       const repair = repairs.get(stream);
       const backup = describe(stream, repair);
       const sources = [from, ...(backup.offers ?? []).map((offer) => toReviewSource(offer.backup))];
-      rows.push({ id: rows.length, stream, ...backup, sources, preset, repair, chosenAction, typed: {}, isExpanded });
+      rows.push({
+        id: rows.length,
+        stream,
+        ...backup,
+        sources,
+        preset,
+        repair,
+        chosenAction,
+        typed: config ? { config } : {},
+        isExpanded,
+      });
     }
   }
   return { rows, encryptions };

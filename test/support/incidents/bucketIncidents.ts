@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { assertNeedsNoRepair, repairAll, type Incident } from './incident';
+import type { IncidentSite } from './incidentSite';
+
+/** Returns the revisions of the first key. */
+function readRevisions(site: IncidentSite): Promise<number[]> {
+  return site.connect(async (_, connection) => {
+    const revisions = [];
+    const bucket = await connection.jetstream().views.kv('CONFIG');
+    for await (const { revision } of await bucket.history({ key: 'key1' })) revisions.push(revision);
+    return revisions;
+  });
+}
+
+/** The recreated bucket has one entry: the default 99 for its first key. */
+async function recreateBucket(site: IncidentSite, histories: [number, number], keyCount = 25): Promise<void> {
+  await site.create('KV_CONFIG', keyCount, { max_msgs_per_subject: histories[0] });
+  await site.backUp();
+  await site.wipe();
+  await site.create('KV_CONFIG', 0, { max_msgs_per_subject: histories[1] });
+  await site.connect((_, connection) => connection.jetstream().publish('$KV.CONFIG.key1', '99'));
+}
+
+/** Incidents in which an application has recreated a KV bucket and written a default to it. */
+export const bucketIncidents: Incident[] = [
+  {
+    title: 'a recreated bucket whose history and revisions matter',
+    setup: ['cluster'],
+    arrange: (site) => recreateBucket(site, [5, 5]),
+    start: repairAll,
+    exits: 0,
+    paste: [],
+    contents: { KV_CONFIG: '1-25 99-99' },
+    prints: [/supersede 1 key/, /--key/],
+    async check(site) {
+      assert.deepEqual(await readRevisions(site), [1, 26]);
+      await assertNeedsNoRepair(site);
+    },
+  },
+  {
+    title: 'a bucket that was recreated with a shorter history and a default for its only key',
+    arrange: (site) => recreateBucket(site, [5, 1], 1),
+    start: repairAll,
+    exits: 0,
+    paste: [],
+    contents: { KV_CONFIG: '99-99' },
+    check: async (site) => assert.deepEqual(await readRevisions(site), [2]),
+  },
+  {
+    title: 'a recreated bucket in a script that confirms no merge',
+    arrange: (site) => recreateBucket(site, [1, 1]),
+    start: 'repair --yes --json --quiet',
+    exits: 0,
+    paste: [],
+    contents: { KV_CONFIG: '2-25 99-99' },
+    prints: [/KV_CONFIG: The recreated bucket gets its keys back without their history/],
+    check: async (site) => assert.deepEqual(await readRevisions(site), [1]),
+  },
+  {
+    title: 'a recreated bucket whose defaults the operator rejects in the plan',
+    setup: ['cluster'],
+    async arrange(site) {
+      await recreateBucket(site, [1, 1]);
+      const { exitCode, output } = await site.run(`${repairAll} --existing replace`);
+      assert.deepEqual([exitCode, /add --confirm KV_CONFIG$/m.test(output)], [2, true], output);
+    },
+    start: 'repair',
+    paste: [{ matching: '--existing replace', exits: 0 }],
+    contents: { KV_CONFIG: '1-25' },
+  },
+  {
+    title: 'a recreated bucket whose defaults the operator rejects after the merge',
+    arrange: (site) => recreateBucket(site, [1, 1]),
+    start: repairAll,
+    paste: [{ matching: '--existing replace', exits: 0 }],
+    contents: { KV_CONFIG: '1-25' },
+  },
+];
