@@ -15,6 +15,8 @@ export interface MessageRequest {
   id: string;
   /** Default: the entry's latest message. */
   seq?: bigint | undefined;
+  /** Likely size of the value. A server gets more concurrent requests for values that are expected to be small. */
+  expectedBytes?: number | undefined;
 }
 
 /** A part of the list of a bucket's entries. */

@@ -9,7 +9,9 @@ import type { BucketSource, IdBatch, MessageRequest } from './revisions';
 import { BucketSubjects } from './bucketSubjects';
 
 /** Maximum number of requests in flight. */
-const maxConcurrentRequests = 64;
+const maxConcurrentRequests = 256;
+/** Size in bytes that is assumed for a message if a request has no estimate. */
+const unknownMessageBytes = 64 * 1024;
 /** Expected total size of the messages in the replies to concurrent requests. */
 const maxInFlightBytes = 4 * 1024 * 1024;
 const readTimeoutMs = 30_000;
@@ -20,6 +22,8 @@ const readTimeoutMs = 30_000;
  */
 export class ServerBucket implements BucketSource {
   readonly place: string;
+  /** Number of entries that are requested concurrently. It doubles with each round trip until a large value arrives. */
+  private readWidth = 4;
 
   private constructor(
     readonly bucket: Bucket,
@@ -58,13 +62,29 @@ export class ServerBucket implements BucketSource {
     }
   }
 
+  /** Keeps a window of requests in flight, and yields the messages in the order of the requests. */
   async *readEntries(requests: readonly MessageRequest[]): AsyncGenerator<RawMessage, void> {
-    for (let at = 0, width = 4; at < requests.length;) {
-      const replies = await Promise.all(requests.slice(at, at + width).map((request) => this.readEntry(request)));
-      const messages = replies.filter((message) => message !== undefined);
-      at += width;
-      width = limitWidth(2 * width, messages);
-      yield* messages;
+    const inFlight: { bytes: number; reply: Promise<RawMessage | undefined> }[] = [];
+    let bytesInFlight = 0;
+    for (let at = 0; at < requests.length || inFlight.length > 0;) {
+      // Requests that start together share one write to the socket.
+      const shouldRefill = inFlight.length <= 0.75 * this.readWidth;
+      for (; shouldRefill && at < requests.length && inFlight.length < this.readWidth; at++) {
+        const request = requests[at]!;
+        // An object's size says nothing about its metadata message.
+        const bytes = (this.bucket.kind === 'kv' ? request.expectedBytes : undefined) ?? unknownMessageBytes;
+        if (inFlight.length > 0 && bytesInFlight + bytes > maxInFlightBytes) break;
+        const reply = this.readEntry(request);
+        // The rejection is handled when the promise leaves the window.
+        reply.catch(() => undefined);
+        inFlight.push({ bytes, reply });
+        bytesInFlight += bytes;
+      }
+      const { bytes, reply } = inFlight.shift()!;
+      const message = await reply;
+      bytesInFlight -= bytes;
+      this.readWidth = limitWidth(this.readWidth + 1, message?.body.length ?? 0);
+      if (message !== undefined) yield message;
     }
   }
 
@@ -82,7 +102,8 @@ export class ServerBucket implements BucketSource {
         messages.push(message);
         from = message.seq + 1n;
       }
-      width = limitWidth(messages.length === width ? 2 * width : messages.length, messages);
+      const largest = Math.max(unknownMessageBytes, ...messages.map(({ body }) => body.length));
+      width = limitWidth(messages.length === width ? 2 * width : messages.length, largest);
       yield* messages;
     }
   }
@@ -90,6 +111,12 @@ export class ServerBucket implements BucketSource {
   /** Reads the first message at or after a sequence that matches a subject filter. */
   async readNext(filter: string, from: bigint): Promise<RawMessage | undefined> {
     return await readNextRawMessage(this.api.connection, this.info.config.name, from, filter, readTimeoutMs);
+  }
+
+  /** Reads the entry's message that has the highest sequence in the bucket. */
+  async readNewest(): Promise<RawMessage | undefined> {
+    const filter = this.subjects.subjectOf('>');
+    return await readLastRawMessage(this.api.connection, this.info.config.name, filter, readTimeoutMs);
   }
 
   async readEntry({ id, seq }: MessageRequest): Promise<RawMessage | undefined> {
@@ -117,8 +144,7 @@ export async function readBucketInfo(api: JetStreamApi, bucket: Bucket): Promise
   throw new BackupError('streamNotFound', text);
 }
 
-/** Limits the number of concurrent requests by the size of the most recent replies. */
-function limitWidth(width: number, recent: readonly RawMessage[]): number {
-  const largest = Math.max(1, ...recent.map(({ body }) => body.length));
-  return Math.max(1, Math.min(width, maxConcurrentRequests, Math.floor(maxInFlightBytes / largest)));
+/** Limits the number of concurrent requests by the size of a recent reply. */
+function limitWidth(width: number, replyBytes: number): number {
+  return Math.max(1, Math.min(width, maxConcurrentRequests, Math.floor(maxInFlightBytes / replyBytes)));
 }

@@ -22,6 +22,15 @@ export function canEvict(config: StreamConfig): boolean {
   return config.discard !== 'new' && (Number(config.max_bytes) > 0 || Number(config.max_msgs) > 0);
 }
 
+/** Returns the first of a bucket's limits that a usage is above. */
+export function findExceededLimit(config: StreamConfig, usage: Usage) {
+  const limits = [
+    { field: 'max_bytes', unit: 'bytes', limit: Number(config.max_bytes) },
+    { field: 'max_msgs', unit: 'messages', limit: Number(config.max_msgs) },
+  ] as const;
+  return limits.find(({ unit, limit }) => limit > 0 && usage[unit] > limit);
+}
+
 /**
  * Checks that writing an entry evicts nothing, and returns the bucket's estimated usage afterward.
  *
@@ -38,12 +47,9 @@ export function reserveCapacity(
   if (!canEvict(config)) return used;
   const added = measureWrite(target, saved, live);
   const peak = { messages: used.messages + added.messages, bytes: used.bytes + added.bytes };
-  for (const [field, unit] of [
-    ['max_bytes', 'bytes'],
-    ['max_msgs', 'messages'],
-  ] as const) {
-    const limit = Number(config[field] ?? -1);
-    if (limit <= 0 || peak[unit] <= limit) continue;
+  const exceeded = findExceededLimit(config, peak);
+  if (exceeded !== undefined) {
+    const { field, unit, limit } = exceeded;
     const text =
       `Cannot write the ${describeEntry(target.server, saved.entry.name)}, because the bucket would discard its ` +
       `oldest data: it would hold up to ${peak[unit]} ${unit}, but its ${field} is ${limit}. ` +
@@ -55,13 +61,19 @@ export function reserveCapacity(
   return freed === undefined ? peak : { messages: peak.messages - freed.chunks - 1, bytes: peak.bytes - freed.size };
 }
 
+/** Returns an upper bound for the stored size of an entry's value and headers. */
+export function measureEntry({ server }: WritableBucket, saved: Revision, live: Revision | undefined): number {
+  const headers = buildEntryHeaders(saved, server.info.config, live?.entry.revision ?? 0n);
+  const subjectBytes = Buffer.byteLength(server.subjects.subjectOf(saved.id));
+  return maxRecordOverhead + subjectBytes + measureMessage(headers, saved.entry.size);
+}
+
 /** Returns an upper bound for the growth of a bucket during the write of an entry. */
-function measureWrite(target: WritableBucket, saved: Revision, live: Revision | undefined): Usage {
+export function measureWrite(target: WritableBucket, saved: Revision, live: Revision | undefined): Usage {
   const { subjects, info, bucket } = target.server;
   const { id, entry, object } = saved;
   const subjectBytes = Buffer.byteLength(subjects.subjectOf(id));
-  const headers = buildEntryHeaders(saved, info.config, live?.entry.revision ?? 0n);
-  const entryBytes = maxRecordOverhead + subjectBytes + measureMessage(headers, entry.size);
+  const entryBytes = measureEntry(target, saved, live);
   if (object === undefined) {
     // The server applies a key's history limit before the limits of the bucket.
     const isReplaced = live !== undefined && Number(info.config['max_msgs_per_subject']) === 1;

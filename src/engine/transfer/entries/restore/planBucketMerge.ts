@@ -39,6 +39,12 @@ export async function planBucketMerge(
   const supersededNames: string[] = [];
   /** The server's revision of each entry to check, by name. */
   const candidates = new Map<string, bigint | undefined>();
+  const known = { saved: new Map<string, Revision>(), live: new Map<string, Revision>() };
+  const addCandidate = (saved: Revision, live: Revision | undefined) => {
+    candidates.set(saved.entry.name, live?.entry.revision);
+    known.saved.set(saved.id, saved);
+    if (live !== undefined) known.live.set(saved.id, live);
+  };
   const classify = (saved: Revision, live: Revision | undefined) => {
     const isSame = live !== undefined && haveSameContent(saved, live);
     if (hasExpired(saved, options.config) && hasExpired(saved, server.info.config)) {
@@ -47,13 +53,16 @@ export async function planBucketMerge(
       if (omitted.superseded++ < maxListedNames) supersededNames.push(saved.entry.name);
       if (live.entry.state !== 'present') behindMarkers++;
     } else if (!isSame || saved.object !== undefined) {
-      if (isSelected(saved)) candidates.set(saved.entry.name, live?.entry.revision);
+      if (isSelected(saved)) addCandidate(saved, live);
       else omitted.filtered++;
     }
   };
   const batch: Revision[] = [];
   const classifyBatch = async () => {
-    const live = await readRevisions(server, batch);
+    const live = await readRevisions(
+      server,
+      batch.map(({ id, entry }) => ({ id, expectedBytes: entry.size })),
+    );
     for (const saved of batch.splice(0)) classify(saved, live.get(saved.id));
   };
   for await (const message of backup.readLatest(() => true)) {
@@ -66,6 +75,8 @@ export async function planBucketMerge(
     target,
     [...candidates.keys()].map((name) => ({ name })),
     context,
+    // An object can have metadata under several IDs, of which the plan chooses one.
+    backup.bucket.kind === 'kv' ? known : undefined,
   );
   // A client may have written an entry since it was classified.
   const entries = plan.entries.filter(

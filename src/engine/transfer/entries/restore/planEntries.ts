@@ -13,23 +13,32 @@ import { buildEntryHeaders, entryChangedError, ttlHeader, type WritableBucket } 
 
 type RequestedEntry = EntrySelector & { expectedRevision?: bigint };
 
-/** Determines what a restore would do with each entry. Reads every object in the backup that it would write. */
+/**
+ * Determines what a restore would do with each entry. Reads every object in the backup that it would write.
+ *
+ * @param known The revisions of the requested entries by ID, if the caller has read them.
+ */
 export async function planEntries(
   backup: BucketSource,
   target: WritableBucket,
   requested: readonly RequestedEntry[],
   context: TaskContext,
+  known?: Record<'saved' | 'live', Map<string, Revision>>,
 ): Promise<BucketResultsByKind['planEntries']> {
   const { server } = target;
   const idOf = await findIds(backup, requested);
-  const savedById = await readRevisions(
-    backup,
-    requested.map(({ name, revision }) => ({ id: idOf(name), seq: revision })),
-  );
-  const liveById = await readRevisions(
-    server,
-    requested.map(({ name }) => ({ id: idOf(name) })),
-  );
+  const savedById =
+    known?.saved ??
+    (await readRevisions(
+      backup,
+      requested.map(({ name, revision }) => ({ id: idOf(name), seq: revision })),
+    ));
+  const liveById =
+    known?.live ??
+    (await readRevisions(
+      server,
+      requested.map(({ name }) => ({ id: idOf(name), expectedBytes: savedById.get(idOf(name))?.entry.size })),
+    ));
   const advance = trackProgress(context, server.info.config.name, 'verify', 0);
   let usage: Usage = server.info.state;
 

@@ -5,11 +5,12 @@ import { findIds, readRevisions, toRevision, type BucketSource, type Revision } 
 import { trackProgress, type TaskContext } from '../taskContext';
 import { saveOverwritten } from './saveOverwritten';
 import { entryChangedError, type WritableBucket } from './writableBucket';
-import { toFailure, writeEntry } from './writeEntry';
+import { toFailure, writeEntry, type EntryWrite } from './writeEntry';
+import { WriteWindow } from './writeWindow';
 
 /**
- * Runs a plan: saves the values that it overwrites, then writes the entries one at a time. A failure of one entry does
- * not stop the others.
+ * Runs a plan: saves the values that it overwrites, then writes the entries. A failure of one entry does not stop the
+ * others.
  *
  * @throws BackupError `changedMeanwhile` if the bucket was recreated. Nothing has been written in that case.
  */
@@ -67,11 +68,13 @@ class EntryRestore {
   /** Finishes the entries that changed since the plan, and those that need no write. */
   async checkServer(): Promise<void> {
     const { server } = this.target;
+    // A key that was missing has no value to save, and the condition of its write detects a change.
+    const checked = [...this.pending].filter(([, planned]) => server.bucket.kind !== 'kv' || planned.server);
     this.live = await readRevisions(
       server,
-      [...this.pending.keys()].map((id) => ({ id })),
+      checked.map(([id, planned]) => ({ id, expectedBytes: planned.server?.size ?? 0 })),
     );
-    for (const [id, planned] of this.pending) {
+    for (const [id, planned] of checked) {
       if (!isSameRevision(this.live.get(id)?.entry, planned.server)) this.finishAsChanged(id, planned);
       else if (planned.action === 'none') this.finish(id, { name: planned.name, outcome: 'unchanged' });
     }
@@ -98,19 +101,35 @@ class EntryRestore {
     const total = [...pending.values()].reduce((sum, planned) => sum + (planned.backup?.size ?? 0), 0);
     const advance = trackProgress(this.context, target.server.info.config.name, 'upload', total);
     const requests = [...pending].map(([id, planned]) => ({ id, seq: planned.backup?.revision }));
-    for await (const message of backup.readEntries(requests)) {
-      const saved = toRevision(backup, message);
-      const { id, entry, object } = saved;
-      if (!isSameRevision(entry, pending.get(id)?.backup)) continue;
-      advance(object === undefined ? entry.size : 0);
-      const live = this.live.get(id);
-      const result = await writeEntry({ backup, target, saved, live, advance }, message.body);
-      const wasOverwritten = result.outcome === 'restored' && live?.entry.state === 'present';
-      this.finish(id, { name: entry.name, ...result, ...(wasOverwritten && { overwritten: live.entry.revision }) });
-      // Stop early, so that the remaining entries are reported as not written instead of unknown.
-      const { lostReason } = target.server.api.connection;
-      if (lostReason !== undefined) throw lostReason;
+    const window = new WriteWindow(target);
+    try {
+      for await (const message of backup.readEntries(requests)) {
+        const saved = toRevision(backup, message);
+        if (!isSameRevision(saved.entry, pending.get(saved.id)?.backup)) continue;
+        const live = this.live.get(saved.id);
+        await window.add(saved, live, () => {
+          // Stop early, so that the remaining entries are reported as not written instead of unknown.
+          const { lostReason } = target.server.api.connection;
+          if (lostReason !== undefined) throw lostReason;
+          advance(saved.object === undefined ? saved.entry.size : 0);
+          return this.write({ backup, target, saved, live, advance }, message.body);
+        });
+      }
+    } finally {
+      // An entry without a result is reported as not written, so every write that has started needs its own.
+      await window.drain();
     }
+  }
+
+  private async write(write: EntryWrite, body: Uint8Array): Promise<void> {
+    const { saved, live } = write;
+    const result = await writeEntry(write, body);
+    const wasOverwritten = result.outcome === 'restored' && live?.entry.state === 'present';
+    this.finish(saved.id, {
+      name: saved.entry.name,
+      ...result,
+      ...(wasOverwritten && { overwritten: live.entry.revision }),
+    });
   }
 
   private finishAsChanged(id: string, { name }: { name: string }): void {

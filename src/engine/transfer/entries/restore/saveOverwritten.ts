@@ -143,7 +143,7 @@ async function* readInSequenceOrder(
   revisions: readonly Revision[],
 ): AsyncGenerator<RawMessage, void> {
   const requests = revisions
-    .map(({ id, entry }) => ({ id, seq: entry.revision }))
+    .map(({ id, entry }) => ({ id, seq: entry.revision, expectedBytes: entry.size }))
     .sort((a, b) => Number(a.seq - b.seq));
   const cursors: Cursor[] = [{ seq: 0n, messages: server.readEntries(requests) }];
   for (const nuid of new Set(

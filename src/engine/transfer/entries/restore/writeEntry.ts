@@ -19,7 +19,7 @@ const maxBytesInFlight = 2 * 1024 * 1024;
 const rejectionCodes: readonly BackupError['code'][] = ['invalidOption', 'limitExceeded', 'changedMeanwhile'];
 
 /** The restore of one entry. */
-interface EntryWrite {
+export interface EntryWrite {
   backup: BucketSource;
   target: WritableBucket;
   saved: Revision;
@@ -85,7 +85,8 @@ async function commitEntry({ target, saved, live }: EntryWrite, body: Uint8Array
   } catch (thrown) {
     ({ code, message: cause } = toBackupError(thrown));
   }
-  const text = `The ${describeEntry(server, name)} may or may not have been written. Check its value. ${cause}`;
+  // The text names no entry, so that all writes that were in flight when a connection was lost share one finding.
+  const text = `Bucket ${server.bucket.name} ${server.place} may or may not have stored the write. Check its values. ${cause}`;
   return { outcome: 'unknown', error: toPlainError(new BackupError(code, text)) };
 }
 

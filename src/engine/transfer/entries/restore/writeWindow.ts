@@ -1,0 +1,58 @@
+import type { Revision } from '../revisions';
+import { canEvict, findExceededLimit, measureEntry, measureWrite, type Usage } from './bucketCapacity';
+import type { WritableBucket } from './writableBucket';
+
+/** Maximum number of keys that have been sent, but not read back yet. */
+const maxKeysInFlight = 256;
+/** Maximum total size of those keys. A larger key is written alone. */
+const maxBytesInFlight = 1024 * 1024;
+
+/** Starts the writes of a restore in order, and limits how many of them are in flight. */
+export class WriteWindow {
+  private readonly inFlight: { bytes: number; done: Promise<void> }[] = [];
+  private bytesInFlight = 0;
+  /** Upper bound for the bucket's usage after the writes so far, without those of other clients. */
+  private usage: Usage;
+
+  constructor(private readonly target: WritableBucket) {
+    this.usage = target.server.info.state;
+  }
+
+  /**
+   * Waits until the window has capacity for an entry, and starts its write. Await each call before the next one.
+   *
+   * @param start May throw instead of starting the write. Its promise must not reject.
+   */
+  async add(saved: Revision, live: Revision | undefined, start: () => Promise<void>): Promise<void> {
+    const { target, usage } = this;
+    // An object has its own window of chunks. The check for evictions needs the bucket's state after the previous write.
+    if (target.server.bucket.kind !== 'kv' || canEvict(target.server.info.config)) return await start();
+    const bytes = measureEntry(target, saved, live);
+    while (this.inFlight.length > 0 && !this.hasCapacityFor(bytes)) await this.finishOldest();
+    this.inFlight.push({ bytes, done: start() });
+    this.bytesInFlight += bytes;
+    const added = measureWrite(target, saved, live);
+    this.usage = { messages: usage.messages + added.messages, bytes: usage.bytes + Math.max(0, added.bytes) };
+  }
+
+  /** Waits for all writes in flight. */
+  async drain(): Promise<void> {
+    while (this.inFlight.length > 0) await this.finishOldest();
+  }
+
+  private hasCapacityFor(entryBytes: number): boolean {
+    const messages = this.inFlight.length + 1;
+    const bytes = this.bytesInFlight + entryBytes;
+    if (messages > maxKeysInFlight || bytes > maxBytesInFlight) return false;
+    // A cluster (2.12 and later) counts each write in flight against the limits, even one that replaces a value. A
+    // nearly full bucket would reject keys that it accepts one at a time.
+    const peak = { messages: this.usage.messages + messages, bytes: this.usage.bytes + bytes };
+    return findExceededLimit(this.target.server.info.config, peak) === undefined;
+  }
+
+  private async finishOldest(): Promise<void> {
+    const { bytes, done } = this.inFlight.shift()!;
+    await done;
+    this.bytesInFlight -= bytes;
+  }
+}
