@@ -87,11 +87,15 @@ export async function apiRequest(
   body?: JsonObject,
   timeoutMs = 5000,
 ): Promise<JsonObject> {
-  const { buffer, byteOffset, length } = await sendRequest(connection, tokens, operation, body, timeoutMs);
+  const data = await sendRequest(connection, tokens, operation, body, timeoutMs);
+  return throwIfErrorReply(await parseLongReply(data, operation), operation);
+}
+
+async function parseLongReply({ buffer, byteOffset, length }: Uint8Array, operation: string): Promise<JsonObject> {
   const reply = await parseReplyInSlices(Buffer.from(buffer, byteOffset, length)).catch((cause: unknown) => {
     throw invalidJsonError(operation, cause);
   });
-  return throwIfErrorReply(objectOf(reply), operation);
+  return objectOf(reply);
 }
 
 /**
@@ -104,15 +108,13 @@ export async function requestMessage(
   stream: string,
   operation: string,
   query: JsonObject,
-  timeoutMs?: number,
+  timeoutMs = 5000,
 ): Promise<JsonObject | undefined> {
-  try {
-    const reply = await apiRequest(connection, ['STREAM', 'MSG', 'GET', stream], operation, query, timeoutMs);
-    return objectOf(reply['message']);
-  } catch (error) {
-    if (toBackupError(error).serverCode === serverCodes.noMessage) return undefined;
-    throw error;
-  }
+  const data = await sendRequest(connection, ['STREAM', 'MSG', 'GET', stream], operation, query, timeoutMs);
+  const reply = await parseLongReply(data, operation);
+  // A merge requests thousands of missing keys, and creating an error for each would be slow.
+  if (objectOf(reply['error'])['err_code'] === serverCodes.noMessage) return undefined;
+  return objectOf(throwIfErrorReply(reply, operation)['message']);
 }
 
 /**

@@ -2,9 +2,13 @@ import { ErrorCode, NatsError, type Msg } from 'nats/lib/nats-base-client/core';
 import type { MuxSubscription } from 'nats/lib/nats-base-client/muxsubscription';
 import { RequestOne } from 'nats/lib/nats-base-client/request';
 
+/** The client library also cancels a request after its reply. A new error for each would cost a stack trace. */
+const finishedError = NatsError.errorForCode(ErrorCode.Cancelled);
+
 /** A request that keeps waiting if another client replies. */
 export class ServerRequest extends RequestOne {
   private hasIgnoredReply = false;
+  private isFinished = false;
 
   constructor(
     inbox: MuxSubscription,
@@ -16,8 +20,13 @@ export class ServerRequest extends RequestOne {
   }
 
   override resolver(error: Error | null, message: Msg): void {
-    if (error !== null || this.isServerReply(message.data)) super.resolver(error, message);
+    this.isFinished = error !== null || this.isServerReply(message.data);
+    if (this.isFinished) super.resolver(error, message);
     else this.hasIgnoredReply = true;
+  }
+
+  override cancel(error?: NatsError): void {
+    super.cancel(this.isFinished ? finishedError : error);
   }
 
   async waitForReply(): Promise<Uint8Array> {
