@@ -27,9 +27,14 @@ export function measureMessage(headers: Headers, bodySize: number): number {
 /**
  * Returns whether an error of {@link publishToStream} proves that the message was not stored.
  */
-export function isPublishRejection({ code, serverCode = 0, cause }: BackupError): boolean {
-  const hasNoResponders = cause instanceof BackupError && cause.code === 'jetStreamNotEnabled';
-  return serverCode > 0 || hasNoResponders || code === 'permissionDenied' || code === 'readOnlyContext';
+export function isPublishRejection(error: BackupError): boolean {
+  const { code, serverCode = 0 } = error;
+  return serverCode > 0 || hasNoResponders(error) || code === 'permissionDenied' || code === 'readOnlyContext';
+}
+
+/** Returns whether {@link publishToStream} failed because no stream received the subject. */
+export function hasNoResponders({ cause }: BackupError): boolean {
+  return cause instanceof BackupError && cause.code === 'jetStreamNotEnabled';
 }
 
 /**

@@ -93,6 +93,18 @@ export function toRevision({ bucket, subjects }: BucketSource, message: RawMessa
   return { ...revision, object, entry: { ...entry, size, ...(digest && { digest }), ...(link && { link }) } };
 }
 
+export function headerOf({ headers }: Pick<Revision, 'headers'>, header: string): string | undefined {
+  return headers.find(([name]) => name === header)?.[1];
+}
+
+/** Header with the time of the revision that a restore has repeated at the end of a bucket. */
+export const originalTimeHeader = 'JetStream-Backup-Original-Time';
+
+/** Returns when a client wrote a revision. A repetition must not make its value newer than one that replaced it. */
+export function writeTimeOf(revision: Revision): string {
+  return headerOf(revision, originalTimeHeader) ?? revision.entry.time;
+}
+
 /** Reads revisions by their entry's ID. At most one may be requested for each entry. */
 export async function readRevisions(
   source: BucketSource,
@@ -143,7 +155,7 @@ function contentOf({ sha256, size, nuid, json }: ObjectMetadata, { link }: Bucke
 
 /** Follows nats.go, in which a client's operation takes precedence over a server's marker. */
 function stateOf(headers: Revision['headers']): EntryState {
-  const valueOf = (header: string) => headers.find(([name]) => name === header)?.[1] ?? '';
+  const valueOf = (header: string) => headerOf({ headers }, header) ?? '';
   const operation = valueOf('KV-Operation');
   const state =
     operation === '' ? statesByMarkerReason.get(valueOf('Nats-Marker-Reason')) : statesByOperation.get(operation);

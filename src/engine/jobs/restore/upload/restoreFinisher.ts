@@ -14,6 +14,7 @@ import { predictLimitRemovals } from '../checks/limitRemovals';
 import { withChangedConsumers } from '../plan/effects/consumerRecreation';
 import { createFailedResult, type PlannedStream, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
 import { compareRestoredStream, type RestoreComparison, type RestoreSuccessReply } from './compareRestoredStream';
+import { fillLastSequence } from './fillLastSequence';
 import { recreateConsumers } from './recreateConsumers';
 import { rejectDisturbedUpload, replicateStream } from './replicateStream';
 import type { TemporaryLimits } from './temporaryLimits';
@@ -35,12 +36,23 @@ export class RestoreFinisher {
     private readonly assertOwner: RestoreRequest['assertOwner'],
   ) {}
 
+  /** Checks a restored stream, and completes a KV bucket that is already open. */
+  async finish(
+    planned: PlannedStream,
+    upload: PlannedUpload,
+    reply: RestoreSuccessReply,
+    temporary: TemporaryLimits,
+  ): Promise<StreamRestoreResult> {
+    const result = await this.check(planned, upload, reply, temporary);
+    return upload.openConfig === undefined ? await fillLastSequence(this.api, planned, result, this.ctx.emit) : result;
+  }
+
   /**
    * Recreates missing consumers, sets limits back and compares the restored stream with its backup. The server has already confirmed the
    * restore, so an error during these steps is reported as `notCompared` instead of a failure. A closed stream is never left
    * unchecked, so its steps ignore cancellation, and an error fails its restore.
    */
-  async finish(
+  private async check(
     planned: PlannedStream,
     upload: PlannedUpload,
     reply: RestoreSuccessReply,

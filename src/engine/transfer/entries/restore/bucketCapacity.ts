@@ -1,7 +1,7 @@
 import { maxRecordOverhead } from '../../../archive/v1/messageBlock';
 import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
-import { measureMessage } from '../../../nats/messages/publishToStream';
+import { measureMessage, type Headers } from '../../../nats/messages/publishToStream';
 import { stringifyJson } from '../../../util/json/losslessJson';
 import { describeEntry, type Revision } from '../revisions';
 import { buildEntryHeaders, type WritableBucket } from './writableBucket';
@@ -62,18 +62,27 @@ export function reserveCapacity(
 }
 
 /** Returns an upper bound for the stored size of an entry's value and headers. */
-export function measureEntry({ server }: WritableBucket, saved: Revision, live: Revision | undefined): number {
-  const headers = buildEntryHeaders(saved, server.info.config, live?.entry.revision ?? 0n);
+export function measureEntry(
+  { server }: WritableBucket,
+  saved: Revision,
+  live: Revision | undefined,
+  headers = buildEntryHeaders(saved, server.info.config, live?.entry.revision ?? 0n),
+): number {
   const subjectBytes = Buffer.byteLength(server.subjects.subjectOf(saved.id));
   return maxRecordOverhead + subjectBytes + measureMessage(headers, saved.entry.size);
 }
 
 /** Returns an upper bound for the growth of a bucket during the write of an entry. */
-export function measureWrite(target: WritableBucket, saved: Revision, live: Revision | undefined): Usage {
+export function measureWrite(
+  target: WritableBucket,
+  saved: Revision,
+  live: Revision | undefined,
+  headers?: Headers,
+): Usage {
   const { subjects, info, bucket } = target.server;
   const { id, entry, object } = saved;
   const subjectBytes = Buffer.byteLength(subjects.subjectOf(id));
-  const entryBytes = measureEntry(target, saved, live);
+  const entryBytes = measureEntry(target, saved, live, headers);
   if (object === undefined) {
     // The server applies a key's history limit before the limits of the bucket.
     const isReplaced = live !== undefined && Number(info.config['max_msgs_per_subject']) === 1;

@@ -7,7 +7,7 @@ import { entryNounOf } from '../../../util/bucketNames';
 import { parseTimeToNanoseconds } from '../../../util/serverTime';
 import type { BucketResultsByKind } from '../../threads/bucketTasks';
 import type { ArchivedBucket } from '../archivedBucket';
-import { haveSameContent, readRevisions, toRevision, type Revision } from '../revisions';
+import { haveSameContent, headerOf, readRevisions, toRevision, writeTimeOf, type Revision } from '../revisions';
 import type { TaskContext } from '../taskContext';
 import { planEntries } from './planEntries';
 import { ttlHeader, type WritableBucket } from './writableBucket';
@@ -49,7 +49,7 @@ export async function planBucketMerge(
     const isSame = live !== undefined && haveSameContent(saved, live);
     if (hasExpired(saved, options.config) && hasExpired(saved, server.info.config)) {
       omitted.expired++;
-    } else if (live !== undefined && !isSame && live.entry.time >= saved.entry.time) {
+    } else if (live !== undefined && !isSame && writeTimeOf(live) >= writeTimeOf(saved)) {
       if (omitted.superseded++ < maxListedNames) supersededNames.push(saved.entry.name);
       if (live.entry.state !== 'present') behindMarkers++;
     } else if (!isSame || saved.object !== undefined) {
@@ -108,6 +108,6 @@ function createRevisionFilter({ subjects }: ArchivedBucket, filter: MessageFilte
 
 /** Returns whether an entry has outlived its TTL. Writing it again would bring back an expired lock or session. */
 function hasExpired({ entry, headers }: Revision, config: StreamConfig): boolean {
-  const ttl = headers.find(([name]) => name === ttlHeader)?.[1];
+  const ttl = headerOf({ headers }, ttlHeader);
   return (Date.now() - Date.parse(entry.time)) * 1e6 >= lifetimeOf(config, ttl);
 }

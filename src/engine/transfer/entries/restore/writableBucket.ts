@@ -9,7 +9,7 @@ import { parseSubject, type Subject } from '../../../nats/connection/subject';
 import { measureMessage, publishToStream, type Headers } from '../../../nats/messages/publishToStream';
 import { bucketSubjectsOf } from '../../../util/bucketNames';
 import { createSubjectMatcher } from '../../../util/subjectFilter';
-import { describeEntry, type Revision } from '../revisions';
+import { describeEntry, originalTimeHeader, type Revision } from '../revisions';
 import type { ServerBucket } from '../serverBucket';
 
 const defaultApiPrefix = '$JS.API';
@@ -170,6 +170,7 @@ export const ttlHeader = 'Nats-TTL';
 export function buildEntryHeaders({ headers, object }: Revision, config: StreamConfig, expected: bigint): Headers {
   const condition = ['Nats-Expected-Last-Subject-Sequence', String(expected)] as const;
   if (object !== undefined) return [['Nats-Rollup', 'sub'], condition];
-  const isKept = (name: string) => (name === ttlHeader ? config['allow_msg_ttl'] === true : !/^Nats-/i.test(name));
+  const isKept = (name: string) =>
+    name === ttlHeader ? config['allow_msg_ttl'] === true : !/^Nats-/i.test(name) && name !== originalTimeHeader;
   return [...headers.filter(([name]) => isKept(name)), condition];
 }
