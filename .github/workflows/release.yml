@@ -31,6 +31,10 @@ jobs:
             echo "::error::CHANGELOG.md has no heading '## $version'."
             exit 1
           fi
+          if grep -qiE '^#+ +\[?Unreleased' CHANGELOG.md; then
+            echo "::error::CHANGELOG.md still has an 'Unreleased' section. Move its entries to '## $version'."
+            exit 1
+          fi
           if git ls-remote --exit-code --tags origin "v$version"; then
             echo "::error::$version is published already. Raise the version in package.json."
             exit 1
