@@ -23,7 +23,7 @@ export interface RepairOptions extends Cancellable, Writing {
   streams?: string | string[];
   /** Names or patterns of the streams to omit. */
   exclude?: string | string[];
-  /** What happens to a lost stream that has been used since. `replace` moves its newer messages to a safety backup. Default: `merge`. */
+  /** The action for a lost stream that has been used since. `replace` moves its newer messages to a safety backup. Default: `merge`. */
   existing?: 'merge' | 'replace';
   /** Whether to return the plan and change nothing. Default: false. */
   dryRun?: boolean;

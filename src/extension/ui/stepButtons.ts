@@ -196,7 +196,6 @@ function formatTitle({ id, targets }: StepCommand): string {
 
 function formatRestoreTitle({ source, streams = [], existing, renameTo }: RestoreStep): string | undefined {
   if (renameTo !== undefined) return t('Restore a Copy of {0}…', labelOf(streams));
-  if (existing === 'update') return t('Apply Settings of {0}…', labelOf(streams));
   if (existing === 'replace') return t('Replace {0}…', labelOf(streams));
   // Several backups can be offered for one stream.
   if (existing === 'merge' && source !== undefined) return t('Merge {0} from {1}…', labelOf(streams), basename(source));

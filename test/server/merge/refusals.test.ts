@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { headers } from 'nats';
 import { plainSettings } from '../../support/engine/engineRun';
 import { backUpStream } from '../../support/engine/replaceRun';
 import { numbered, useMergeSite } from '../../support/engine/useMergeSite';
@@ -35,7 +36,6 @@ describe('a merge that is refused', () => {
 
   for (const [config, reason] of [
     [{ allow_msg_counter: true }, /it has counters.*under a new name/],
-    [{ allow_msg_schedules: true }, /would fire again/],
     [{ mirror: { name: 'OTHER' }, subjects: [] }, /it is a mirror/],
     [{ sources: [{ name: 'OTHER' }] }, /it has sources/],
     [{ storage: 'memory' }, /needs a verified backup of its current messages/],
@@ -47,6 +47,15 @@ describe('a merge that is refused', () => {
       await assertRefused(reason);
     });
   }
+
+  it('names the reason for a stream that holds a schedule', async () => {
+    await site.recreate({ allow_msg_schedules: true, subjects: ['timer', 'alarm'] });
+    const schedule = headers();
+    schedule.set('Nats-Schedule', '@at 2100-01-01T00:00:00Z');
+    schedule.set('Nats-Schedule-Target', 'alarm');
+    await withClient(server.url, (nc) => nc.jetstream().publish('timer', '', { headers: schedule }));
+    await assertRefused(/would fire again/);
+  });
 
   for (const [field, limit] of Object.entries({ max_msgs: 5, max_bytes: 300, max_msgs_per_subject: 5, max_age: 1e8 })) {
     it(`succeeds once a lowered ${field} is raised, as the error suggests`, async () => {

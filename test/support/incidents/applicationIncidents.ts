@@ -167,11 +167,15 @@ export const applicationIncidents: Incident[] = [
   },
   {
     title: 'a second wipe in a script that confirms no merge',
-    arrange: wipeAfterMerge,
+    async arrange(site) {
+      await wipeAfterMerge(site);
+      assert.equal((await site.run('repair --yes')).exitCode, 3);
+    },
     start: 'repair --yes',
     exits: 3,
     paste: [{ exits: 0 }],
     contents: { ORDERS: '1-50' },
+    check: assertNeedsNoRepair,
   },
   {
     title: 'a second and a third wipe, each with new messages',
@@ -217,7 +221,7 @@ export const applicationIncidents: Incident[] = [
   {
     title: 'a wiped queue that has passed its old sequence',
     setup: ['cluster'],
-    arrange: (site) => outrunQueue(site, () => site.wipe()),
+    arrange: (site) => outrunQueue(site, () => site.wipe().then(() => site.create('ORDERS'))),
     start: repairAll,
     exits: 0,
     paste: [],
@@ -229,7 +233,7 @@ export const applicationIncidents: Incident[] = [
   },
   {
     title: 'a queue that may have been recreated or restored',
-    arrange: (site) => outrunQueue(site, () => site.delete('JOBS')),
+    arrange: (site) => outrunQueue(site, () => site.wipe()),
     start: repairAll,
     exits: 0,
     paste: [{ exits: 0 }],

@@ -74,5 +74,10 @@ export const bucketIncidents: Incident[] = [
     start: repairAll,
     paste: [{ matching: '--existing replace', exits: 0 }],
     contents: { KV_CONFIG: '1-25' },
+    async check(site) {
+      await site.wipe();
+      assert.equal((await site.run(repairAll)).exitCode, 0);
+      assert.equal((await site.readContents())['KV_CONFIG'], '1-25');
+    },
   },
 ];

@@ -1,6 +1,7 @@
-import { filterSubjectsOf } from '../../config/fields/consumerSettings';
+import { configuredStartSequence, filterSubjectsOf } from '../../config/fields/consumerSettings';
 import { filtersOverlap } from '../../config/names/subjects';
 import type { ConsumerConfig, StreamConfig } from '../../model';
+import { minBigint } from '../../util/bigintBounds';
 import type { ArchivedConsumer } from '../bytes/consumerState';
 
 type NamedConsumer = Pick<ArchivedConsumer, 'name' | 'config'>;
@@ -24,7 +25,7 @@ export function redefineConsumers<T extends NamedConsumer>(
   });
 }
 
-/** Returns an unused consumer for each configuration that has no saved one. Only the deliver policy `all` reads the archive's messages. */
+/** Returns an unused consumer for each configuration that has no saved one. It starts at the end, unless its deliver policy names a sequence. */
 export function createUnsavedConsumers(
   savedNames: readonly string[],
   configs: readonly ConsumerConfig[],
@@ -33,7 +34,11 @@ export function createUnsavedConsumers(
   const names = new Set(savedNames);
   return configs.flatMap((config) => {
     const { durable_name: name = '', deliver_policy: policy = 'all' } = config;
-    const start = { consumer: 0n, stream: policy === 'all' ? 0n : lastSeq };
+    const hasStart = policy === 'all' || policy === 'by_start_sequence';
+    const start = {
+      consumer: 0n,
+      stream: hasStart ? minBigint(configuredStartSequence(config) - 1n, lastSeq) : lastSeq,
+    };
     return names.has(name)
       ? []
       : { name, config, state: { delivered: start, ackFloor: start, pending: [], redelivered: [] } };

@@ -1,4 +1,4 @@
-/** What a server lacks compared with its backups, although the states of its streams show no loss. */
+/** The consumers and messages that a server lacks compared with its backups, although the states of its streams show no loss. */
 import { ManifestCache } from '../../backupSet/manifest/manifestCache';
 import { listSavedConsumers } from '../../backupSet/manifest/savedConsumers';
 import type { Catalog } from '../../catalog/catalog';
@@ -8,10 +8,9 @@ import type { LiveAccount } from '../../catalog/liveState';
 import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
 import type { DataRestorePoint } from '../../catalog/restorePoint';
 import { toLiveSample } from '../../catalog/streamSample';
-import { isBackupError, isCancelled, messageOf } from '../../errors';
+import { isCancelled, messageOf } from '../../errors';
 import type { ConnectionSettings, StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
-import { orDenial } from '../../nats/api/orDenial';
 import type { StreamRepair } from '../../results/recoveryResults';
 import type { Absence } from '../../results/repairResults';
 import { mapYielding } from '../../util/async/eventLoopYielder';
@@ -31,6 +30,7 @@ const searchedBackupCount = 2;
 /** Finds the durable consumers that the backups of the selected streams have, and the server lacks. */
 export class MissingConsumers {
   private readonly manifests = new ManifestCache();
+  private readonly failures: Absence[] = [];
   private readonly streams: StreamInfo[];
 
   constructor(
@@ -42,7 +42,7 @@ export class MissingConsumers {
     this.streams = [...live.streams].flatMap(([name, info]) => (info && isStreamSelected(name, selection) ? info : []));
   }
 
-  /** Returns the names of those that were lost with a recreated stream, by the stream's name. */
+  /** Returns the names of the consumers that were lost with a recreated stream, by the stream's name. */
   async findLost(): Promise<Map<string, string[]>> {
     const points = await mapYielding(
       this.streams,
@@ -55,7 +55,7 @@ export class MissingConsumers {
     return new Map(await inParallel(points.flat(), maxConcurrentApiRequests, find));
   }
 
-  /** Lists those of the surviving streams, each with the step that restores it. */
+  /** Lists the consumers that surviving streams lack, with the steps that restore them, and the streams that could not be checked. */
   async listDeleted(plan: readonly StreamRepair[]): Promise<Absence[]> {
     const repairs = new Map(plan.map((repair) => [repair.name, repair]));
     const candidates = await mapYielding(this.streams, (info) => {
@@ -76,21 +76,33 @@ export class MissingConsumers {
       const steps = [...missing].map(([consumer, source]) => createConsumerStep(stream, consumer, source));
       return missing.size === 0 ? [] : { stream, text, steps };
     });
-    return absences.flat();
+    return [...absences.flat(), ...this.failures];
   }
 
-  /** Returns the newest set that has each missing consumer, by the consumer's name. Returns none if the user may not list consumers. */
+  /** Returns the newest set that has each missing consumer, by the consumer's name. */
   private async find(stream: string, points: readonly DataRestorePoint[]): Promise<Map<string, string>> {
     const saved = new Map<string, string>();
     for (const { set } of points) {
       const manifest = await this.manifests.read(set.directory).catch(ignoreUnreadable);
       if (manifest) for (const name of listSavedConsumers(manifest, stream).keys()) saved.set(name, set.directory);
     }
-    const existing = saved.size === 0 ? [] : await orDenial(this.api.listConsumerNames(stream));
-    if (isBackupError(existing)) return new Map();
-    const added = existing.filter((name) => !saved.delete(name));
-    // The consumers of a work queue must not overlap, and a newer one has presumably taken over.
-    return added.length > 0 && this.live.streams.get(stream)?.config.retention === 'workqueue' ? new Map() : saved;
+    if (saved.size === 0) return saved;
+    try {
+      const added = (await this.api.listConsumerNames(stream)).filter((name) => !saved.delete(name));
+      // A repair leaves out the consumers of a work queue whose subjects a newer one has taken.
+      const wasRepaired = this.catalog.evidence.observations
+        .get(stream)
+        ?.some(({ time }) => time > (points[0]?.time ?? 0));
+      const isQueue = this.live.streams.get(stream)?.config.retention === 'workqueue';
+      return isQueue && wasRepaired && added.length > 0 ? new Map() : saved;
+    } catch (error) {
+      if (isCancelled(error)) throw error;
+      this.failures.push({
+        stream,
+        text: `The consumers of ${stream} were not compared with its backup. ${messageOf(error)}`,
+      });
+      return new Map();
+    }
   }
 }
 
@@ -107,10 +119,9 @@ export async function countAbsentMessages(
   ctx: OperationContext,
 ): Promise<Absence[]> {
   const absences: Absence[] = [];
-  for (const { name: stream, reason, backup, isUnmergeable } of plan) {
+  for (const { name: stream, reason, backup } of plan) {
     const { retention = 'limits' } = live.streams.get(stream)?.config ?? {};
-    if (reason !== 'intact' || !backup?.messages || retention !== 'limits' || isUnmergeable || isMqttStream(stream))
-      continue;
+    if (reason !== 'intact' || !backup?.messages || retention !== 'limits' || isMqttStream(stream)) continue;
     const merge = { source: backup.directory, streams: [stream], existing: 'merge' as const };
     const reportFailure = (cause: string) =>
       absences.push({ stream, text: `The messages of ${stream} were not compared with its backup. ${cause}` });

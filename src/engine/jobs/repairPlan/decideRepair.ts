@@ -26,7 +26,7 @@ export type Remedy = Pick<StreamRepair, 'action' | 'reason' | 'why'>;
 type Restraint = Omit<Remedy, 'action'>;
 
 export interface RepairOptions extends StreamSelection {
-  /** What happens to a lost stream that has been used since. Default: `merge`. */
+  /** The action for a lost stream that has been used since. Default: `merge`. */
   existing?: 'merge' | 'replace' | undefined;
   /**
    * Returns false if the user has not confirmed the merge of a stream, and cannot be prompted. The plan then adds no merge
@@ -63,7 +63,7 @@ export interface Decision {
 
 /** Decides which backup and which action one stream needs. */
 export function decideRepair(name: string, history: StreamHistory, input: RepairInput): Decision {
-  const { catalog, live, latestLoss, existing } = input;
+  const { catalog, live, latestLoss, existing, canConfirm } = input;
   const presence = live === undefined ? findRecordedPresence(history) : findLivePresence(name, live);
   const isAvailable = presence.kind === 'used' || presence.kind === 'unused';
   const stream = { name, history, presence };
@@ -78,6 +78,11 @@ export function decideRepair(name: string, history: StreamHistory, input: Repair
   const loss = findOpenLoss(history, presence, { now: catalog.input.now, latestLoss, live: live?.time });
   const info = live?.streams.get(name);
   const sample = info && toLiveSample(info);
+  const isUnconfirmed =
+    presence.kind === 'used' &&
+    existing !== 'replace' &&
+    info?.config['allow_msg_schedules'] === true &&
+    canConfirm?.(name) === false;
   const isExpected = loss && sample && choice.base && expectsResets(name, history) && hasSurvived(choice.base, sample);
   return {
     ...stream,
@@ -85,11 +90,17 @@ export function decideRepair(name: string, history: StreamHistory, input: Repair
     loss,
     remedy: chooseRemedy(presence, choice.point !== undefined, existing),
     evidence: loss && `The stream lost data: ${loss.reason}${loss.isUnrecorded ? '' : ` (as of ${loss.seenAt})`}.`,
-    restraint: isExpected ? expectedPurge : findRestraint(history, presence, loss),
+    restraint: isExpected
+      ? expectedPurge
+      : (findRestraint(history, presence, loss) ?? (isUnconfirmed ? unconfirmedMerge : undefined)),
     isRecreated: Boolean(loss && sample && choice.base && hasStartedEmpty(choice.base.sample, sample)),
   };
 }
 
+const unconfirmedMerge: Restraint = {
+  reason: 'unconfirmed',
+  why: 'The stream lost data, and its merge was not confirmed.',
+};
 const expectedPurge: Restraint = { reason: 'expectedReset', why: 'It was purged, which its backups expect.' };
 
 /** Returns the repair of a recreated stream that raises no alarm, if it has lost a backlog or durable consumers. */
@@ -107,7 +118,7 @@ function decideRecreation(
   const remedy = chooseRemedy(presence, true, existing);
   const decision = { ...stream, choice: { point, base: point }, remedy, isRecreated: true };
   if (!isCertain || expectsResets(name, history)) {
-    const why = `It was created again. Unless that was a restore or was intended, it has lost ${lost}.`;
+    const why = `It was created again. Unless that was a restore or was intended, it has lost ${lost}.${backlog > 0 ? ' After a restore, a repair would repeat finished jobs.' : ''}`;
     return { ...decision, restraint: { reason: 'possibleLoss', why } };
   }
   const evidence = `It was created again, and has lost ${lost}.`;

@@ -1,11 +1,14 @@
 import type { Catalog } from '../../catalog/catalog';
 import { findRewind, hasMessageOf } from '../../catalog/judgement/compareStates';
 import { mayBeSameDeployment } from '../../catalog/judgement/deployment';
-import { listRegularPoints, type Reset, type StreamHistory } from '../../catalog/judgement/streamHistory';
+import { listRegularPoints, type StreamHistory } from '../../catalog/judgement/streamHistory';
 import type { LiveAccount } from '../../catalog/liveState';
 import type { DataRestorePoint } from '../../catalog/restorePoint';
 import { toLiveSample, type StreamSample } from '../../catalog/streamSample';
 import { dayMs } from '../../util/dayMs';
+
+/** Time within which an application is assumed to create all its streams. */
+const maxSetupMs = 60_000;
 
 /** A stream that was created again, and started empty. */
 export interface Recreation {
@@ -41,41 +44,50 @@ export function findRecreation(catalog: Catalog, stream: string, live: LiveAccou
     if (point.time >= live.time || live.time - next.time > dayMs) return undefined;
     if (!catalog.isGood(point)) continue;
     if (point.sample.created !== next.sample.created) {
-      if (!hasStartedEmpty(point.sample, next.sample) || isSettled(catalog, history, point, live)) return undefined;
-      const isEvident = next.sample.lastSeq === '0' || hasRewound(point.sample, next.sample);
-      return { point, isCertain: isEvident || wasWiped(catalog, history, point, next.time === live.time) };
+      if (!hasStartedEmpty(point.sample, next.sample)) return undefined;
+      const settledAt = findLastDecisionTime(catalog, history, point, live);
+      const created = Date.parse(next.sample.created ?? '');
+      if (wasWiped(catalog, live, point, { created, settledAt })) return { point, isCertain: true };
+      const isCertain = next.sample.lastSeq === '0' || hasRewound(point.sample, next.sample);
+      return settledAt > point.time ? undefined : { point, isCertain };
     }
     next = point;
   }
   return undefined;
 }
 
-function isSettled(catalog: Catalog, history: StreamHistory, point: DataRestorePoint, live: LiveAccount): boolean {
-  const isChanged = (catalog.evidence.observations.get(point.stream) ?? []).some(
-    ({ time, target, isConfirmed, isRestored, isAccepted }) =>
-      time > point.time &&
+/** Returns the time at which the user last restored, changed or accepted a stream, or 0. */
+function findLastDecisionTime(
+  catalog: Catalog,
+  history: StreamHistory,
+  { stream }: DataRestorePoint,
+  live: LiveAccount,
+): number {
+  const changes = (catalog.evidence.observations.get(stream) ?? []).filter(
+    ({ target, isConfirmed, isRestored, isAccepted }) =>
       (isConfirmed || isRestored || isAccepted) &&
       (target === undefined || mayBeSameDeployment(target, live.deployment)),
   );
   // The loss of a stream without messages counts as repaired as soon as the stream exists again.
   const closed = [...history.acceptedResets, ...history.repairedResets.filter(({ hadMessages }) => hadMessages)];
-  return isChanged || closed.some(({ seenAt }) => seenAt > point.time);
+  return Math.max(0, ...changes.map(({ time }) => time), ...closed.map(({ seenAt }) => seenAt));
 }
 
-/**
- * Returns whether another stream was lost directly after the same backup, and no merge of this one can have followed.
- *
- * @param isLastBackup Whether no backup has run since. After one, prune may have removed the record of a restore.
- */
+/** Returns whether a stream was created together with another one that has an open loss, and has not been saved for a merge since. */
 function wasWiped(
-  catalog: Catalog,
-  { points }: StreamHistory,
+  { histories }: Catalog,
+  live: LiveAccount,
   point: DataRestorePoint,
-  isLastBackup: boolean,
+  { created, settledAt }: Record<'created' | 'settledAt', number>,
 ): boolean {
-  if (points.some(({ set, time }) => set.safety !== undefined && time > point.time)) return false;
-  const isSameLoss = ({ before }: Reset) => before?.set === point.set;
-  for (const { resets, repairedResets } of catalog.histories.values())
-    if (resets.some(isSameLoss) || (isLastBackup && repairedResets.some(isSameLoss))) return true;
+  if (histories.get(point.stream)?.points.some(({ set, time }) => set.safety !== undefined && time > created))
+    return false;
+  for (const [name, info] of live.streams) {
+    const lost = histories.get(name)?.resets.at(-1)?.before;
+    if (info === undefined || lost === undefined || info.created === lost.sample.created) continue;
+    const time = Date.parse(info.created);
+    const isTogether = Math.abs(time - created) <= maxSetupMs && Math.min(time, created) > settledAt;
+    if (isTogether && hasStartedEmpty(lost.sample, toLiveSample(info))) return true;
+  }
   return false;
 }

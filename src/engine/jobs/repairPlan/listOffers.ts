@@ -1,11 +1,12 @@
 import type { Catalog } from '../../catalog/catalog';
-import { findLoss, hasMessageOf } from '../../catalog/judgement/compareStates';
+import { findLoss, hasMessageOf, isRestoreOf } from '../../catalog/judgement/compareStates';
 import { mayBeSameDeployment, type Deployment } from '../../catalog/judgement/deployment';
 import { findPointWithNewerMessages } from '../../catalog/judgement/findPointWithNewerMessages';
+import type { StreamObservation } from '../../catalog/judgement/records';
 import type { StreamHistory } from '../../catalog/judgement/streamHistory';
 import { findNewerSafetyBackup } from '../../catalog/queries/findNewerSafetyBackup';
 import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from '../../catalog/restorePoint';
-import { toLiveSample } from '../../catalog/streamSample';
+import { decodeSample, toLiveSample } from '../../catalog/streamSample';
 import type { StreamInfo } from '../../model';
 import type { RepairOffer } from '../../results/recoveryResults';
 import { countOf } from '../../util/text/format';
@@ -46,7 +47,7 @@ export function listOffers(
 
 /**
  * Returns the safety backups of the merges between a restore point and the latest loss, oldest first. No regular backup has
- * all the messages that those merges kept.
+ * all the messages that those merges kept. Omits the backups whose messages the user has discarded or brought back since.
  */
 export function listKeptPoints(
   catalog: Catalog,
@@ -54,15 +55,24 @@ export function listKeptPoints(
   { point, base }: RepairChoice,
   live: Deployment | undefined,
 ): DataRestorePoint[] {
-  const lossTime = resets.at(-1)?.seenAt;
-  if (base === undefined || point !== base || lossTime === undefined) return [];
-  const isOwn = (target: Deployment | undefined) =>
+  if (base === undefined || point !== base) return [];
+  const isOwn = ({ target }: StreamObservation) =>
     target === undefined || [base.set.verdict?.deployment, live].some((each) => mayBeSameDeployment(target, each));
   const observations = (catalog.evidence.observations.get(base.stream) ?? []).toSorted((a, b) => a.time - b.time);
+  const own = observations.filter(isOwn);
+  // The restore of a missing stream closes its loss before any safety backup is merged.
+  const lossTime = resets.at(-1)?.seenAt ?? own.findLast(({ isRestored }) => isRestored)?.time ?? 0;
+  // The state before a confirmed change is recorded first.
+  const discardTime =
+    own.findLast(({ isConfirmed, merge }, at) => isConfirmed && !merge && own[at - 1]?.sample?.['messages'])?.time ?? 0;
+  const returned = own.flatMap(({ time, merge }) =>
+    time >= lossTime && merge?.backup ? decodeSample(merge.backup) : [],
+  );
   return points.filter(isDataRestorePoint).filter((safety) => {
-    if (safety.set.safety !== 'replace' || safety.time <= base.time || !catalog.isGood(safety)) return false;
+    if (safety.set.safety !== 'replace' || safety.time <= Math.max(base.time, discardTime)) return false;
+    if (!catalog.isGood(safety) || returned.some((merged) => isRestoreOf(safety.sample, merged))) return false;
     const change = observations.find(({ time, isConfirmed }) => isConfirmed && time >= safety.time);
-    const wasMerged = change?.merge !== undefined && change.time < lossTime && isOwn(change.target);
+    const wasMerged = change?.merge !== undefined && change.time < lossTime && isOwn(change);
     return wasMerged && findPointWithNewerMessages([safety], base) !== undefined;
   });
 }

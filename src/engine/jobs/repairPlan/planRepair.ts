@@ -34,13 +34,16 @@ export async function planRepair(
   const named = new Set(options.streams);
   const histories = [...catalog.histories];
   const hasMqtt = histories.some(([name]) => isMqttStream(name) && isStreamSelected(name, options));
-  const selected = histories.filter(([name]) =>
-    isStreamSelected(name, hasMqtt && isMqttStream(name) ? { exclude: options.exclude } : options),
-  );
+  const selected = histories.filter(([name]) => (isMqttStream(name) ? hasMqtt : isStreamSelected(name, options)));
   const separate = await mapYielding(selected, ([name, history]) => decideRepair(name, history, input));
   const mqtt = separate.filter(({ name }) => isMqttStream(name));
   const decisions = [...separate.filter(({ name }) => !isMqttStream(name)), ...decideMqttRepair(mqtt, options)]
-    .filter(({ name, remedy }) => remedy.reason !== 'intact' || named.has(name))
+    .filter(
+      ({ name, remedy, history, choice }) =>
+        remedy.reason !== 'intact' ||
+        named.has(name) ||
+        listKeptPoints(catalog, history, choice, live?.deployment).length > 0,
+    )
     .sort((a, b) => compareNames(a.name, b.name));
   const plan = await mapYielding(decisions, (each) => toStreamRepair(each, named.has(each.name), input));
   const refilled = new Set(
@@ -66,8 +69,11 @@ function toStreamRepair(
   const advice = isHeldBack && remedy.action !== 'none' ? 'It is repaired only if you select it by name.' : remedy.why;
   const isConfirmable = canConfirm?.(name) ?? true;
   const isInPlace = isRecreated && remedy.action === 'merge' && bucketOf(name)?.kind === 'kv' && !isConfirmable;
-  const isMerging = remedy.action !== 'none' && remedy.action !== 'replace' && !isMqttStream(name);
-  const kept = isMerging ? listKeptPoints(catalog, history, choice, live?.deployment) : [];
+  const isMerging = remedy.action !== 'none' && isConfirmable;
+  const kept =
+    remedy.action !== 'replace' && !isMqttStream(name)
+      ? listKeptPoints(catalog, history, choice, live?.deployment)
+      : [];
   const keptUntil = kept.at(-1)?.time ?? 0;
   const isCovered = (time: number) => time > (choice.base?.time ?? 0) && time <= keptUntil;
   const offers = listOffers(catalog, history, choice, info).filter(
@@ -95,11 +101,11 @@ function toStreamRepair(
     ...(loss && { loss }),
     ...(info && findMergeObstacle(info.config) !== undefined && { isUnmergeable: true }),
     ...(isRecreated && !isInPlace && { isRecreated }),
-    ...(isConfirmable && kept.length > 0 && { keptBackups: kept.map(toVerifiedBackup) }),
+    ...(isMerging && kept.length > 0 && { keptBackups: kept.map(toVerifiedBackup) }),
     cautions: isInPlace
       ? [...cautions, { kind: 'inPlace', text: describeMergeInPlace('its merge was not confirmed') }]
       : cautions,
-    offers: isConfirmable ? offers : [...kept.map(toKeptOffer), ...offers],
+    offers: isMerging ? offers : [...kept.map(toKeptOffer), ...offers],
   };
 }
 

@@ -3,7 +3,7 @@ import { stepsFieldOf, type NextStep } from '../../nextStep';
 import type { StreamRestoreResult } from '../../results/runResults';
 import type { RestorePlan } from './plan/restorePlan';
 
-/** Repeats a plan's advice in the results of the streams that it has repaired, and saves the settings that they have lost. */
+/** Repeats a plan's advice in the results of the streams that it has repaired, and saves the settings that they did not get. */
 export async function addPlannedAdvice(
   results: readonly StreamRestoreResult[],
   { streams, context }: RestorePlan,
@@ -19,9 +19,9 @@ export async function addPlannedAdvice(
   // Without the files, the advice still lists the values.
   const source = displaced.length === 0 ? undefined : await save().catch(() => undefined);
   return results.map((result) => {
-    const { name, advice: planned, displacedConfig } = advised.get(result.restoredAs) ?? {};
+    const { name, advice: planned, displacedConfig, merge } = advised.get(result.restoredAs) ?? {};
     if (name === undefined || planned === undefined) return result;
-    const goal = `give ${name} the settings with which it was recreated`;
+    const goal = `give ${name} the settings ${merge ? 'of its backup' : 'with which it was recreated'}`;
     const steps: NextStep[] =
       source && displacedConfig ? [{ kind: 'applyConfiguration', source, streams: [name], goal }] : [];
     const advice = planned.map((each) => ({ ...each, ...stepsFieldOf([each, { steps }]) }));

@@ -5,7 +5,7 @@ import { countOf, formatBytes, groupDigits } from '../../util/text/format';
 import { describePlannedChanges } from '../configuration/assessConfiguration';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
 import type { RunStatus } from '../run/exitCodes';
-import { clientRestartReminder, describeClientRestart } from '../server/clientRestart';
+import { describeClientRestart } from '../server/clientRestart';
 import { describeKnownServer } from '../server/knownServer';
 import { keepExpiredAdvice } from './checks/limitRemovals';
 import {
@@ -169,7 +169,7 @@ function findClientEffects(streams: readonly StreamRestoreResult[]): Finding[] {
   const hadReaders = streams.some(({ consumersInUse = [] }) => consumersInUse.length > 0);
   return [
     ...findPublisherOutage(streams.flatMap(({ replaced }) => replaced ?? [])),
-    ...toFindings(hadReaders ? 'warning' : 'note', [describeClientRestart(streams, clientRestartReminder)], {
+    ...toFindings(hadReaders ? 'warning' : 'note', [describeClientRestart(streams, 'result')], {
       kind: 'clients',
     }),
   ];

@@ -48,8 +48,8 @@ export async function mergeKeptBackups(
     0,
   );
   const merged = total.merged && { ...total.merged, returned, kept: results[0]?.merged?.kept ?? 0 };
-  // The restore has closed the loss, so no later repair would merge the remaining backups.
+  // The restore has closed the loss, so a later repair only offers the remaining backups.
   const steps = merge || results.length === 1 ? [] : pending.map((source) => createSafetyMergeStep(name, source));
   const advice = [{ text: 'It was restored, but lacks messages that an earlier merge had kept.', steps }];
-  return { ...total, ...(merged && { merged }), ...(steps.length > 0 && { advice }) };
+  return { ...total, ...(merged && { merged }), ...(steps.length > 0 && { advice, steps }) };
 }

@@ -10,7 +10,7 @@ export const clientRestartAdvice =
   'Consume in nats.go stops permanently, and after a wipe, ordered consumers can miss new messages.';
 
 /** Advice for the result of a restore, whose plan has given the reasons. */
-export const clientRestartReminder = 'Now restart the clients that consume or watch the restored streams.';
+const clientRestartReminder = 'Now restart the clients that consume or watch the restored streams.';
 
 /** Returns the names of the consumers that a client is reading from. */
 export function listConsumersInUse(consumers: readonly ConsumerInfo[]): string[] {
@@ -23,15 +23,16 @@ export function listConsumersInUse(consumers: readonly ConsumerInfo[]): string[]
  */
 export function describeClientRestart(
   streams: readonly { name: string; restoredAs?: string; consumersInUse?: string[] }[],
-  advice = clientRestartAdvice,
+  occasion: 'plan' | 'result' = 'plan',
 ): string | undefined {
+  const advice = occasion === 'plan' ? clientRestartAdvice : clientRestartReminder;
   if (streams.every(({ consumersInUse }) => consumersInUse === undefined)) return undefined;
   const names = streams.flatMap(({ name, restoredAs = name, consumersInUse = [] }) =>
     consumersInUse.map((consumer) => `${consumer} on ${restoredAs}`),
   );
   if (names.length === 0) return advice;
   const list = joinFirstNames(names, maxListedConsumers);
-  return advice === clientRestartAdvice
+  return occasion === 'plan'
     ? `First stop the clients of these consumers, which are in use: ${list}. ${advice}`
     : `${advice} These consumers were in use: ${list}.`;
 }

@@ -61,7 +61,10 @@ async function reviewRepair(
   const { plan, gaps, unfinished, absences = [], catalog } = comparison;
   const listed = plan.filter(({ reason }) => reason !== 'intact');
   const isReviewed = ({ action, loss, reason, configuration }: StreamRepair) =>
-    action !== 'none' || reason === 'unmergeable' || (loss !== undefined && reason !== 'mqtt' && !configuration);
+    action !== 'none' ||
+    reason === 'unmergeable' ||
+    reason === 'possibleLoss' ||
+    (loss !== undefined && reason !== 'mqtt' && !configuration);
   // Without a loss, a review would show only streams that it skips.
   if (!listed.some(isReviewed)) return reportNoRepair(notifier, context, comparison);
   const sources = groupByBackup(listed);
@@ -89,7 +92,8 @@ async function reviewRepair(
     { ...result, plan: reviewed.plan, unfinished, absences },
     (await compare(true)).plan,
   );
-  if (overtaken.length > 0) await reviewRepair(services, restores, context, { ...options, streams: overtaken });
+  if (overtaken.length > 0)
+    await reviewRepair(services, restores, context, { ...options, ...(config && { config }), streams: overtaken });
 }
 
 /** Reports what the server still lacks, and returns whether it lacks anything. A restore has already reported its own failures. */
@@ -107,7 +111,7 @@ function reportRemainder(
       reason === 'mqtt' || (loss !== undefined && (repaired.has(name) || configuration)),
   );
   const reported = new Set(assessRestore(context, { ...result, streams }).findings.map(({ text }) => text));
-  const plan = result.plan.filter(({ name }) => repaired.has(name));
+  const plan = result.plan.filter(({ name, reason }) => repaired.has(name) || reason === 'intact');
   const {
     status,
     findings: all,

@@ -7,12 +7,11 @@ import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { findEffectiveChanges } from '../../../config/verdict/formatToMatch';
 import type { ConsumerConfig, ConsumerSnapshot, StreamConfig, StreamInfo } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
-import type { NextStep } from '../../../nextStep';
 import { inParallel } from '../../../util/async/inParallel';
 import { countOf } from '../../../util/text/format';
 import { withAdvice, type PlannedStream, type RestoreRequest } from './restorePlan';
 
-/** What an application has declared for a stream that it has not used yet. */
+/** The settings and consumers that an application has declared for a stream that it has not used yet. */
 export class Declarations {
   private constructor(
     private readonly api: JetStreamApi,
@@ -64,7 +63,10 @@ export function withRepairDetails(
 ): PlannedStream {
   const { isRecreated, keptBackups = [] } = request.repairs?.get(planned.name) ?? {};
   if (planned.action === 'refused') return planned;
-  const described = isRecreated && live ? withDifferingSettings(planned, live.config, request, api) : planned;
+  const described =
+    isRecreated && live
+      ? withDifferingSettings(withDroppedSubjects(planned, live.config), live.config, request, api)
+      : planned;
   if (keptBackups.length === 0) return described;
   const texts = keptBackups.map(
     ({ startedAt, messages }) =>
@@ -80,10 +82,10 @@ export function withRepairDetails(
 function withDifferingSettings(
   planned: PlannedStream,
   live: StreamConfig,
-  { source, overrides }: RestoreRequest,
+  { overrides }: RestoreRequest,
   { rules: { version }, clustered }: JetStreamApi,
 ): PlannedStream {
-  const { name, merge, upload, emptyOriginal } = planned;
+  const { merge, upload, emptyOriginal } = planned;
   const result = upload?.config ?? live;
   const other = merge?.source.config ?? (emptyOriginal && { ...live, ...pickExtendedFields(result) });
   if (other === undefined) return planned;
@@ -91,19 +93,23 @@ function withDifferingSettings(
   if (changes.length === 0) return planned;
   const list = changes.map((change) => `${change.field}: ${formatChangedValues('stream', change)}`).join('; ');
   const canApply = changes.every(({ verdict }) => verdict !== 'refused');
-  if (merge === undefined) {
-    const text = `It gets the settings of its backup. Those of the recreated stream differ (${list}).`;
-    return withAdvice({ ...planned, ...(canApply && { displacedConfig: withOverrides(other, overrides) }) }, { text });
-  }
-  const step: NextStep = {
-    kind: 'restore',
-    source,
-    streams: [name],
-    existing: 'update',
-    goal: `give ${name} the settings of its backup`,
-  };
-  const text = `It keeps its current settings. Those of its backup differ (${list}).`;
-  return withAdvice(planned, { text, ...(canApply && { steps: [step] }) });
+  const text = merge
+    ? `It keeps its current settings. Those of its backup differ (${list}).`
+    : `It gets the settings of its backup. Those of the recreated stream differ (${list}).`;
+  return withAdvice({ ...planned, ...(canApply && { displacedConfig: withOverrides(other, overrides) }) }, { text });
+}
+
+function withDroppedSubjects(planned: PlannedStream, live: StreamConfig): PlannedStream {
+  const { config, source } = planned.upload ?? {};
+  const dropped = (source?.config.subjects ?? []).filter(
+    (each) =>
+      !config?.subjects?.some((other) => subjectCovers(other, each)) &&
+      live.subjects?.some((other) => subjectsOverlap(other, each)),
+  );
+  if (dropped.length === 0 || planned.merge) return planned;
+  return withAdvice(planned, {
+    text: `It no longer listens on all of ${dropped.join(', ')}, because a newer subject overlaps that.`,
+  });
 }
 
 function pickExtendedFields({

@@ -100,7 +100,7 @@ export interface RestoreRequest {
   followsDeletion?: boolean;
   /** Whether the restore repairs a loss, so that it must survive an application that is running. Default: false. */
   isRepair?: boolean;
-  /** What the repair plan has found out about each stream, by its name. */
+  /** The findings of the repair plan for each stream, by its name. */
   repairs?: ReadonlyMap<string, Pick<StreamRepair, 'isRecreated' | 'keptBackups'>> | undefined;
   /** Consumer configurations for the only restored stream. See `ArchiveChanges.consumers`. */
   consumers?: ConsumerConfig[] | undefined;
@@ -191,7 +191,7 @@ export interface PlannedStream {
   advice?: Advice[];
   /** Paths of the safety backups that are merged into the stream too, oldest first. */
   keptBackups?: string[];
-  /** The configuration of an unused stream that loses some of its settings. It is saved, so that it can be applied again. */
+  /** The configuration that a repair did not choose for a recreated stream. It is saved, so that the user can apply it. */
   displacedConfig?: StreamConfig;
   /** Sourcing consumers of the backup that no stream will use again. They are deleted after the restore. */
   staleConsumers?: string[];

@@ -140,13 +140,17 @@ export class RestoreFinisher {
     const first = await compare();
     const { name, num_replicas: replicas = 1 } = upload.openConfig ?? upload.config;
     if (replicas === (upload.config.num_replicas ?? 1)) return { ...first, nextSteps: [] };
-    if (first.differences.length > 0 && !first.lost) rejectDisturbedUpload(this.api, upload);
+    // The consumers of a queue also affect its messages.
+    const isQueue = (upload.config.retention ?? 'limits') !== 'limits';
+    const isDisturbed = ({ differences, lost }: RestoreComparison) =>
+      !lost && !this.ctx.signal.aborted && differences.some(({ what }) => isQueue || what.startsWith('consumer'));
+    if (isDisturbed(first)) rejectDisturbedUpload(this.api, upload);
     const text = `Replicating stream ${name} to ${replicas} servers`;
     this.ctx.emit({ kind: 'message', level: 'info', text, brief: text });
     await this.assertOwner?.(this.api);
     const { differences, nextSteps } = await replicateStream(this.api, upload, replicas);
     const found = first.differences.length > 0 ? first : await compare();
-    if (found.differences.length > 0 && !found.lost) rejectDisturbedUpload(this.api, upload);
+    if (isDisturbed(found)) rejectDisturbedUpload(this.api, upload);
     return { ...found, differences: [...found.differences, ...differences], nextSteps };
   }
 
