@@ -14,6 +14,13 @@ interface PlanToApprove {
   destroyed?: readonly string[];
   /** The entries of `destroyed` that are only recreated for a merge, and keep their messages. */
   merged?: readonly string[];
+  /** Whether `--backup-first` is advised but missing. */
+  offersBackup?: boolean;
+}
+
+interface Approval {
+  /** Whether the user has accepted the offered backup on the terminal. */
+  backsUpFirst: boolean;
 }
 
 /**
@@ -21,7 +28,7 @@ interface PlanToApprove {
  *
  * @throws BackupError `invalidOption` if a flag is missing and there is no terminal; `cancelled` if the user declines.
  */
-export async function approvePlan(invocation: Invocation, plan: PlanToApprove, signal: AbortSignal): Promise<void> {
+export async function approvePlan(invocation: Invocation, plan: PlanToApprove, signal: AbortSignal): Promise<Approval> {
   const { yes = false, confirm = [], json = false } = invocation.flags;
   // With `--json`, standard output holds only the result. A prompt must follow the plan even if the result is piped.
   const isInteractive = !yes && process.stdin.isTTY && process.stderr.isTTY;
@@ -30,7 +37,8 @@ export async function approvePlan(invocation: Invocation, plan: PlanToApprove, s
   const unconfirmed = (plan.destroyed ?? []).filter((name) => !confirm.includes(name));
   if (isInteractive) return await promptForApproval(plan, unconfirmed, signal);
   const missing = [...(yes ? [] : ['--yes']), ...formatFlag('confirm', unconfirmed).map(quote)];
-  if (missing.length === 0) return;
+  if (missing.length === 0) return { backsUpFirst: false };
+  if (plan.offersBackup) missing.push('--backup-first');
   const losing = unconfirmed.filter((name) => !plan.merged?.includes(name));
   const lossNote = losing.length === 0 ? '' : ` The plan deletes messages of ${countOf(losing.length, 'stream')}.`;
   throw new BackupError('invalidOption', `Nothing was changed.${lossNote} To proceed, add ${missing.join(' ')}`);
@@ -46,10 +54,10 @@ export async function confirmOnTerminal(question: string, signal: AbortSignal): 
 }
 
 async function promptForApproval(
-  { question, merged = [] }: Pick<PlanToApprove, 'question' | 'merged'>,
+  { question, merged = [], offersBackup = false }: Omit<PlanToApprove, 'lines'>,
   streams: readonly string[],
   signal: AbortSignal,
-): Promise<void> {
+): Promise<Approval> {
   clearProgress();
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   // Ctrl-C and Ctrl-D close the interface without an answer.
@@ -68,6 +76,10 @@ async function promptForApproval(
       const typed = await ask(`${effect}. Type its name to confirm:`);
       if (typed !== name) throw cancellation(typed === undefined ? '' : `The name does not match ${name}. `);
     }
+    if (!offersBackup) return { backsUpFirst: false };
+    const answer = await ask('Back up the messages first? [Y/n]');
+    if (answer === undefined) throw cancellation();
+    return { backsUpFirst: !/^no?$/i.test(answer) };
   } finally {
     terminal.close();
   }

@@ -275,8 +275,8 @@ export const commandTable = {
     description:
       'Compares configuration files or a backup with the server. The default source is <directory>/<name>/config.',
     connects: true,
-    flags: [...selection, 'identity'],
-    examples: ['drift nats/config --context prod'],
+    flags: [...selection, ...placement, 'identity'],
+    examples: ['drift nats/config --context prod', 'drift nats/config --context prod --replicas 3'],
   },
   apply: {
     arguments: ['[source]'],
@@ -284,7 +284,16 @@ export const commandTable = {
     description:
       'Applies configuration files, or the configuration in a backup. Restores no messages. The default source is <directory>/<name>/config. Configurations are saved before they change.',
     connects: true,
-    flags: [...selection, 'update-streams', ...placement, ...approval, 'confirm', 'safety-directory', 'identity'],
+    flags: [
+      ...selection,
+      'update-streams',
+      ...placement,
+      ...approval,
+      'confirm',
+      'backup-first',
+      ...safety,
+      'identity',
+    ],
     examples: [
       'apply nats/config --context prod --update-streams --dry-run',
       'apply nats/config --context staging --yes',

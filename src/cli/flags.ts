@@ -123,6 +123,7 @@ export const flags = {
   config: text('file', 'JSON file or text with fields to change; null removes one'),
   'safety-directory': text('path', 'Folder for safety backups (default: --directory)'),
   'update-streams': toggle('Also update existing streams and consumers'),
+  'backup-first': toggle('Back up the streams from which an update deletes messages'),
   'keep-last': text('count', 'Keep the latest restore points of each stream'),
   'keep-daily': text('days', 'Keep one restore point for each of this many days'),
   'keep-weekly': text('weeks', 'Keep one restore point for each of this many weeks'),

@@ -245,7 +245,25 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
         archives: 'writes',
       };
     case 'saveConfiguration':
-      return { goal: "save the server's configuration", words: ['export', '<FOLDER>'], isLocal: true };
+      return {
+        goal: "save the server's configuration",
+        words: ['export', step.directory ?? '<FOLDER>', ...formatFlag('stream', step.streams)],
+        isLocal: true,
+      };
+    case 'applyPlan':
+      return {
+        goal: `back up ${describeStreams(step.confirm, 'the streams that lose messages')} and apply this plan`,
+        words: [
+          'apply',
+          step.source,
+          ...repeatFlags(invocation.flags, ['stream', 'exclude', 'update-streams', ...placement]),
+          '--backup-first',
+          ...formatFlag('confirm', step.confirm),
+          '--yes',
+        ],
+        archives: 'reads',
+        saves: 'records',
+      };
     case 'showMessages':
     case 'addBackupLocation':
     case 'addPrivateKey':

@@ -49,7 +49,7 @@ export type { RetentionRule } from './catalog/retention/retentionSlots';
 export { describeThawing, type SetHealth } from './catalog/setHealth';
 export { SetReader, type AssessedBackup } from './catalog/setReader';
 export { firstUnacknowledgedSequence, isAheadOfStream } from './config/fields/consumerSettings';
-export { describeChange } from './config/fields/describeField';
+export { describeChange, describeValue } from './config/fields/describeField';
 export type { RestoreOverrides } from './config/fields/overrides';
 export { parseDuration, parseSize } from './config/fields/parseFieldQuantity';
 export { findEntityNameProblem } from './config/names/entityName';
@@ -60,8 +60,9 @@ export { detectConfigurationKind } from './config/text/detectConfigurationKind';
 export { findQuantityAt, listQuantities, type WrittenQuantity } from './config/text/quantities';
 export { looksLikeConfiguration } from './config/text/looksLikeConfiguration';
 export { withStreamName } from './config/text/streamFieldEdits';
+export { compareWithServer } from './config/verdict/compareWithServer';
 export {
-  findFieldDrift,
+  findEffectiveChanges,
   formatToMatch,
   newestServerDefaults,
   type ServerDefaults,
@@ -94,15 +95,23 @@ export {
 } from './errors';
 export { assessBackup, isCompleteBackup } from './jobs/backup/assessBackup';
 export type { BackupRequest } from './jobs/backup/backupRequest';
-export { assessApply, assessExport, describePlannedChanges } from './jobs/configuration/assessConfiguration';
-export { assessDrift } from './jobs/configuration/assessDrift';
+export {
+  assessApply,
+  assessDryRun,
+  assessExport,
+  describePlan,
+  toDryRunResult,
+} from './jobs/configuration/assessConfiguration';
+export { assessDrift, toDriftResult } from './jobs/configuration/assessDrift';
 export type { BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
 export type { BackupComparison, CompareBackupsRequest } from './jobs/configuration/compare/compareBackups';
 export type { CompareConfigurationRequest, LiveComparison } from './jobs/configuration/compare/compareLive';
-export type { NamedConfiguration } from './jobs/configuration/compare/comparison';
+export type { NamedConfiguration } from './jobs/configuration/read/liveAccount';
 export { readServerDefaults } from './jobs/configuration/compare/readServerDefaults';
 export {
   createsEmptyStream,
+  isSent,
+  listLosingStreams,
   withUpdateStreams,
   type ApplyRequest,
   type ConfigurationPlan,

@@ -30,7 +30,10 @@ type StepAction =
   | { kind: 'removePeer'; stream: string; server: string }
   /** Turns a store directory into a backup set. Without `source`, the user specifies the directory. */
   | { kind: 'salvage'; source?: string }
-  | { kind: 'saveConfiguration' }
+  /** Without `streams`, saves all streams. Without `directory`, the user specifies the folder. */
+  | { kind: 'saveConfiguration'; streams?: string[]; directory?: string }
+  /** Applies the plan that a dry run has shown, after backing up the streams in `confirm`, which lose messages. */
+  | { kind: 'applyPlan'; source: string; confirm: string[] }
   | { kind: 'showMessages' }
   | { kind: 'addBackupLocation' }
   | { kind: 'addPrivateKey' }

@@ -172,6 +172,7 @@ export function createServices(context: ExtensionContext): Services {
     settings,
     backupSets,
     configurationFolders,
+    version,
   );
   const promotions = new Promotions(runner, transfers, settingsOf, context.globalState, (name) =>
     configurations.folderOf(name),

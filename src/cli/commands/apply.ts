@@ -2,21 +2,25 @@ import { relative, sep } from 'node:path';
 import {
   applyConfiguration,
   assessApply,
+  assessDryRun,
   collectSteps,
   configRoot,
   ContextStore,
   describeKnownServer,
-  describePlannedChanges,
+  describePlan,
   expandStreamSelection,
   identifySource,
+  isSent,
+  listLosingStreams,
   planConfiguration,
+  toDryRunResult,
   undoFolderOf,
-  type ConfigurationPlan,
   type OperationContext,
 } from '../../engine';
 import { countOf, onlyNamedStreamOf } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
 import { describeNextSteps } from '../formatNextStep';
+import { readVersion } from '../installation';
 import {
   assertUsableSafetyLocation,
   createKnownBackups,
@@ -46,40 +50,46 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
   };
   const plan = await planConfiguration(request, ctx);
 
-  const changes = plan.items.map(({ change }) => change);
-  const toApply = changes.filter(({ action }) => action === 'create' || action === 'update');
+  const toApply = plan.items.filter(isSent).map(({ change }) => change);
+  const destroyed = listLosingStreams(plan);
+  let backsUpFirst = flags['backup-first'] === true;
+  const dryRun = assessDryRun(plan, source);
   const lines = [
     `Plan for ${plan.context} (${describeKnownServer(plan.server)}):`,
     ...(await warnOfOtherContext(source, plan.context)),
-    ...describePlannedChanges(changes),
+    ...dryRun.details,
+    ...describePlan(plan, backsUpFirst),
   ];
-  const problemLines = plan.problems.map(({ message }) => `  cannot read: ${message}`);
-  if (flags['dry-run']) return reportDryRun(plan, [...lines, ...problemLines], toApply.length);
+  if (flags['dry-run']) return { ...dryRun, details: lines, result: toDryRunResult(plan) };
   const location = findSafetyLocation(invocation, await identifySource(source));
   if (toApply.some(({ action }) => action === 'update')) {
     await assertUsableSafetyLocation(invocation, { location, context: settings.context }, true);
   }
-  const destroyed = [...new Set(toApply.flatMap(({ stream, deletes }) => (deletes === undefined ? [] : stream)))];
   if (toApply.length > 0) {
     const question = `Apply ${countOf(toApply.length, 'change')} to ${plan.context}?`;
-    const alternatives = await describeNextSteps(invocation, collectSteps(changes), ctx.signal);
-    await approvePlan(
+    const alternatives = await describeNextSteps(invocation, collectSteps(toApply), ctx.signal);
+    const offersBackup = destroyed.length > 0 && !backsUpFirst;
+    const approval = await approvePlan(
       invocation,
-      { lines: [...lines, ...problemLines, ...alternatives], question, destroyed },
+      { lines: [...lines, ...alternatives], question, destroyed, offersBackup },
       ctx.signal,
     );
+    backsUpFirst ||= approval.backsUpFirst;
   }
-  const confirmed = [...destroyed, ...(flags.confirm ?? [])];
-  const result = await applyConfiguration(
-    { settings, confirmed, undoFolder: undoFolderOf(location, settings.context) },
-    plan,
-    ctx,
-  );
+  const applyRequest = {
+    settings,
+    confirmed: [...destroyed, ...(flags.confirm ?? [])],
+    undoFolder: undoFolderOf(location, settings.context),
+    ...(backsUpFirst && {
+      backUpFirst: { safetyFolder: location, parallel: invocation.parallel, toolVersion: readVersion() },
+    }),
+  };
+  const result = await applyConfiguration(applyRequest, plan, ctx);
   const report = assessApply(result);
-  // Without changes, no plan was printed that shows what differs.
-  const differences =
-    toApply.length > 0 ? [] : describePlannedChanges(changes.filter(({ action }) => action === 'differs'));
-  return { ...report, details: [...differences, ...report.details], result };
+  // Without changes, no plan was printed. The report has the reasons for refused items.
+  const items = plan.items.filter(({ change }) => change.action !== 'refused');
+  const remarks = toApply.length > 0 ? [] : describePlan({ ...plan, items }, false);
+  return { ...report, details: [...remarks, ...report.details], result };
 }
 
 /** Warns if the path to the files names another context, because the target may only be the selected one. */
@@ -95,17 +105,4 @@ async function warnOfOtherContext(source: string, target: string): Promise<strin
   return owner === target
     ? []
     : [`  Warning: these files are in a folder named after context ${owner}, but the target is ${target}.`];
-}
-
-function reportDryRun({ items, problems }: ConfigurationPlan, details: string[], changeCount: number): Outcome {
-  const plan = items.map(({ change }) => change);
-  const isComplete = problems.length === 0 && plan.every(({ action }) => action !== 'refused');
-  const summary = `Dry run: ${countOf(changeCount, 'change')} would be applied. Nothing was changed.`;
-  return {
-    status: isComplete ? 'ok' : 'incomplete',
-    details,
-    summary,
-    steps: collectSteps([...plan, ...problems]),
-    result: { plan, problems, applied: [], failed: [] },
-  };
 }

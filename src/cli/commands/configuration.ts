@@ -4,12 +4,14 @@ import {
   backupConfiguration,
   compareConfiguration,
   expandStreamSelection,
+  toDriftResult,
   type OperationContext,
 } from '../../engine';
 import { onlyNamedStreamOf } from '../../engine/helpers';
 import { findDefaultConfigurationFolder, findDefaultConfigurationSource } from '../locations';
 import { type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
+import { readOverrides } from '../readOverrides';
 import { resolveReadOnlySettings, unnamedServer } from '../resolveConnection';
 
 export async function runExport(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
@@ -22,11 +24,11 @@ export async function runExport(invocation: Invocation, ctx: OperationContext): 
 }
 
 export async function runDrift(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
+  const overrides = await readOverrides(invocation);
   const settings = await resolveReadOnlySettings(invocation, ctx.signal, invocation.source && unnamedServer);
   const source = invocation.source ?? findDefaultConfigurationSource(invocation, settings.context);
   const streams = await expandStreamSelection(invocation, { settings, source }, ctx);
   const request = { settings, source, ...(streams && { streams }), defaultStream: onlyNamedStreamOf(invocation) };
-  const { pairs, problems } = await compareConfiguration(request, ctx);
-  const result = { compared: pairs.map(({ compared }) => compared), problems };
+  const result = toDriftResult(await compareConfiguration({ ...request, overrides }, ctx));
   return { ...assessDrift(result, streams), result };
 }

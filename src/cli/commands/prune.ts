@@ -27,8 +27,9 @@ export async function runPrune(invocation: Invocation, ctx: OperationContext): P
     mayBlock: true,
     isDryRun: flags['dry-run'] === true,
     isPreapproved: flags.yes === true,
-    approve: (lines: string[], extent: string) =>
-      approvePlan(invocation, { lines, question: `Permanently delete ${extent}?` }, ctx.signal),
+    approve: async (lines: string[], extent: string) => {
+      await approvePlan(invocation, { lines, question: `Permanently delete ${extent}?` }, ctx.signal);
+    },
   };
   const report = await runPruneJob(request, ctx);
   if (report.result.sets.length === 0) throw await noBackupsError(directory, context);

@@ -3,7 +3,7 @@
  * RPC. In these results, integers above 2^53 are decimal strings and absent values are null.
  */
 import type { PlainError } from '../errors';
-import type { NextStep } from '../nextStep';
+import type { Advice, NextStep } from '../nextStep';
 
 export type ConfigurationKind = 'stream' | 'consumer';
 
@@ -46,7 +46,7 @@ export type PlanAction = 'create' | 'update' | 'unchanged' | 'differs' | 'refuse
 /** Messages that a change removes from the server, immediately unless the reason states otherwise. */
 export interface MessagesAtStake {
   messages: number;
-  /** Whether the count is exact. Otherwise it is an estimate, which the reason explains. */
+  /** Whether the count is exact. Otherwise it is an upper bound. */
   exact: boolean;
   /** Explanation, such as `max_msgs 1000 is below the 5,230 messages of the stream`. */
   reason: string;
@@ -54,9 +54,15 @@ export interface MessagesAtStake {
 
 /**
  * How the stream of a consumer file was determined: by the name of the file or its folder, as the only stream in the
- * surrounding files, by the user's `answer` for that file, or as the one `selected` stream.
+ * surrounding files, as the only one that its `filter` matches, by the user's `answer` for that file, or as the one `selected` stream.
  */
-export type StreamChoice = 'fileName' | 'folderName' | 'onlyStream' | 'answer' | 'selected';
+export type StreamChoice = 'fileName' | 'folderName' | 'onlyStream' | 'filter' | 'answer' | 'selected';
+
+export interface FieldValue {
+  /** Path of the field: `max_age`, `placement.tags`, `metadata.owner`. */
+  field: string;
+  value: PlainValue;
+}
 
 /** One stream or consumer of a plan. */
 export interface PlannedChange {
@@ -68,6 +74,8 @@ export interface PlannedChange {
   action: PlanAction;
   judgedBy: JudgedBy;
   changes: FieldChange[];
+  /** For a creation, the fields that differ from the server's defaults. */
+  values?: FieldValue[];
   /** Messages that the change removes. Such a change is sent only with a confirmation that names the stream. */
   deletes?: MessagesAtStake;
   /** Warnings to review before applying the change. */
@@ -98,6 +106,10 @@ export interface AppliedChange {
   action: 'create' | 'update';
   /** Fields that the server silently dropped or changed, according to its response. */
   differences: { field: string; sent: PlainValue; returned: PlainValue }[];
+  /** Safety backup with the messages that the change has deleted. */
+  savedIn?: string;
+  /** The failure that the stream or consumer no longer survives, if it now has fewer replicas. */
+  warning?: string;
 }
 
 export interface FailedChange {
@@ -112,6 +124,10 @@ export interface RestoreConfigurationResult {
   plan: PlannedChange[];
   /** Files of the source that could not be read as a configuration. */
   problems: SourceProblem[];
+  /** Files that have no effect, although they are valid. Absent if there are none. */
+  warnings?: Advice[];
+  /** Streams and consumers that a folder has no file for. They are kept. Absent if there are none. */
+  onlyOnServer?: { stream: string; consumer?: string }[];
   applied: AppliedChange[];
   failed: FailedChange[];
   /** Folder with the previous configurations of the affected streams and consumers. Applying it undoes the updates. */
@@ -163,6 +179,8 @@ export interface ComparedConfiguration<State extends string> {
   state: State;
   /** Differing fields. Empty unless `state` is `differs`. */
   changes: ComparedField[];
+  /** Values of the file that have no effect on the server. Absent if there are none. */
+  ignored?: (FieldValue & { reason: string })[];
 }
 
 /** An item that could not be compared. All other items were still compared. */
@@ -184,6 +202,8 @@ export interface CompareWithLiveResult {
   /** Streams sorted by name, each followed by its consumers. */
   compared: ComparedConfiguration<LiveState>[];
   problems: ComparisonProblem[];
+  /** Files that have no effect, although they are valid. Absent if there are none. */
+  warnings?: Advice[];
 }
 
 /**

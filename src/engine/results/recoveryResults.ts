@@ -127,7 +127,15 @@ export interface StreamExtent extends HeldMessages {
 }
 
 /** The operation before which a safety backup was taken. */
-export type SafetyReason = 'replace' | 'delete' | 'purge' | 'deleteMessage' | 'deleteConsumer' | 'copy' | 'salvage';
+export type SafetyReason =
+  | 'replace'
+  | 'delete'
+  | 'purge'
+  | 'deleteMessage'
+  | 'deleteConsumer'
+  | 'update'
+  | 'copy'
+  | 'salvage';
 
 /**
  * The backup to use for recovering a stream: the latest good backup or, if the stream has lost messages and the user

@@ -42,7 +42,6 @@ import type { CommandTable, RowCommand } from './options/command';
 import { createChangeStreamsCommand, createPlanChangeCommand, createStreamChangePlanner } from './plan/changeStreams';
 import { ConfigurationPrompts } from './plan/configurationPrompts';
 import { ConfigurationSources } from './plan/configurationSources';
-import { MessageLossPrompts } from './plan/messageLossPrompts';
 import { createPlanCommands } from './plan/planCommands';
 import { createRestoreConfigurationCommand } from './plan/restoreConfiguration';
 import { createAcceptResetCommand } from './recovery/acceptReset';
@@ -89,17 +88,10 @@ export function createCommands(
   const editor = new ContextEditor(services.contexts);
   const contextCommandServices = { contexts: services.contexts, editor, prompts: contextPrompts, connection, notifier };
   const backupPrompts = new BackupPrompts(transfers, contextPrompts, notifier, services.backupSets);
-  const messageLossPrompts = new MessageLossPrompts(backupPrompts);
   const folderPrompts = new FolderPrompts(services, contextPrompts);
   const targetPrompts = new TargetPrompts(services, contextPrompts, folderPrompts);
   const sources = new ConfigurationSources(services.configurationFolders, services.backupSets);
-  const configurationPrompts = new ConfigurationPrompts(
-    services,
-    targetPrompts,
-    sources,
-    messageLossPrompts,
-    writePrompts,
-  );
+  const configurationPrompts = new ConfigurationPrompts(services, targetPrompts, sources, writePrompts);
   const configurationBackups = new ConfigurationBackupPrompts(
     services,
     backupPrompts,

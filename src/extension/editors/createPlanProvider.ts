@@ -102,7 +102,7 @@ function buildReviewButtons(page: PlanPage): PageButton[] {
 /** Builds the buttons for the first steps that the plan's warnings and problems advise. */
 function buildAdviceButtons({ plan, state }: PlanPage): PageButton[] {
   if (state !== 'open') return [];
-  const steps = collectSteps([...listChanges(plan, 'create'), ...plan.problems]);
+  const steps = collectSteps([...listChanges(plan, 'create'), ...plan.problems, ...(plan.warnings ?? [])]);
   return toStepButtons(steps.slice(0, maxAdviceButtons), plan.context);
 }
 

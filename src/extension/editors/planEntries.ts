@@ -1,5 +1,6 @@
 import {
   describeChange,
+  describeValue,
   type AppliedChange,
   type ConfigurationKind,
   type FieldChange,
@@ -83,6 +84,7 @@ const streamChoiceNotes: Readonly<Record<StreamChoice, string>> = {
   fileName: t('Its file is named after this stream.'),
   folderName: t('Its folder is named after this stream.'),
   onlyStream: t('The files around it define only this stream.'),
+  filter: t('Its filter matches only this stream.'),
   answer: t('You specified this stream for its file.'),
   selected: t('Its file names no stream, so the selected stream is used.'),
 };
@@ -100,13 +102,23 @@ function renderEntryDetails({ part, change, error, differences }: PlanEntry): Pa
       const text = t('The server stored {0} as {1}, not {2}.', field, formatPlanValue(returned), formatPlanValue(sent));
       return styled('warning', `      ! ${text}`);
     }),
+    ...renderValues(change),
     ...renderFieldChanges(change.kind, changes),
   ];
 }
 
+function renderValues({ kind, values = [] }: PlannedChange): string[] {
+  const width = measureFieldColumn(values);
+  return values.map((each) => `      ${each.field.padEnd(width)}  ${truncate(describeValue(kind, each), 0)}`);
+}
+
+function measureFieldColumn(rows: readonly { field: string }[]): number {
+  return Math.min(24, Math.max(0, ...rows.map(({ field }) => field.length)));
+}
+
 function describeDeletion(part: PlanSection, { messages, exact, reason }: MessagesAtStake): string {
   const count = countOf(messages, 'message');
-  const countText = exact ? count : t('about {0}', count);
+  const countText = exact ? count : t('up to {0}', count);
   if (part === 'update') return t('DELETES {0}: {1}', countText, reason);
   return part === 'updated' ? t('Deleted {0}: {1}', countText, reason) : t('Would delete {0}: {1}', countText, reason);
 }
@@ -126,7 +138,7 @@ const validationStyles = {
 
 /** Renders field changes in aligned columns, so that the fields of one stream are easy to compare. */
 function renderFieldChanges(kind: PlannedChange['kind'], changes: readonly FieldChange[]): PageLine[] {
-  const width = Math.min(24, Math.max(0, ...changes.map(({ field }) => field.length)));
+  const width = measureFieldColumn(changes);
   return changes.flatMap((change) => {
     const { field, verdict, reason } = change;
     const explanation =

@@ -6,6 +6,7 @@ import {
 } from '../../engine';
 import { groupDigits } from '../../engine/helpers';
 import type { PlanPage } from '../services/documents/planPages';
+import { describeOnlyOnServer } from '../ui/texts/describeOnlyOnServer';
 import { describeSources } from '../ui/texts/describeSource';
 import { countOf, joinWithAnd } from '../ui/format';
 import { t } from '../ui/l10n';
@@ -72,10 +73,12 @@ export function renderPlan(
     ...(result?.saved === undefined
       ? []
       : [t('The previous configuration is saved in {0}.', toRelativePath(result.saved))]),
+    ...renderSafetyBackups(page, entries, toRelativePath),
     '',
     ...buttonGroups.flatMap((buttons) => (buttons.length === 0 ? [] : [...arrangeButtons(buttons), ''])),
     ...renderFileProblems(page),
     ...sectionOrder.flatMap((part) => renderSection(part, entries)),
+    ...describeOnlyOnServer(plan).map((text) => styled('detail', text)),
   ].map(escapeLine);
 }
 
@@ -160,11 +163,23 @@ function renderDeletionWarning({ state }: PlanPage, entries: readonly PlanEntry[
   const first = lossesByStream.slice(0, 5).map(({ stream, messages, exact }) => {
     return exact
       ? t('{0} from {1}', countOf(messages, 'message'), stream)
-      : t('about {0} from {1}', countOf(messages, 'message'), stream);
+      : t('up to {0} from {1}', countOf(messages, 'message'), stream);
   });
   const more =
     lossesByStream.length > 5 ? [t('and messages from {0}', countOf(lossesByStream.length - 5, 'more stream'))] : [];
   return [t('⚠ DELETES {0}.', [...first, ...more].join(', '))];
+}
+
+/** Renders where the deleted messages are saved, or that they are not. */
+function renderSafetyBackups(
+  { result }: PlanPage,
+  entries: readonly PlanEntry[],
+  toRelativePath: (path: string) => string,
+): PageLine[] {
+  const backups = new Map(result?.applied.flatMap(({ stream, savedIn }) => (savedIn ? [[stream, savedIn]] : [])));
+  if (backups.size === 0 && entries.some((entry) => entry.part === 'updated' && isDeleting(entry)))
+    return [styled('warning', t('The deleted messages cannot be brought back, unless an earlier backup has them.'))];
+  return [...backups].map(([stream, path]) => t('The messages of {0} are saved in {1}.', stream, toRelativePath(path)));
 }
 
 function renderPlanWarning({ state, warning }: PlanPage): PageLine[] {
@@ -215,9 +230,12 @@ function isDeleting({ change }: PlanEntry): boolean {
 }
 
 function renderFileProblems({ plan }: PlanPage): PageLine[] {
-  if (plan.problems.length === 0) return [];
   // Each message names its file and line.
-  const lines = plan.problems.map(({ message }) => styled('error', `  ${message}`));
+  const lines = [
+    ...plan.problems.map(({ message }) => styled('error', `  ${message}`)),
+    ...(plan.warnings ?? []).map(({ text }) => styled('warning', `  ${text}`)),
+  ];
+  if (lines.length === 0) return [];
   return [styled('heading', t('Files that could not be used ({0})', lines.length)), ...lines, ''];
 }
 

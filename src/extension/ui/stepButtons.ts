@@ -126,7 +126,9 @@ function toCommand(step: NextStep, context: string | undefined): StepCommand {
     case 'assess':
       return { id: 'assessRecovery', targets: [{}] };
     case 'saveConfiguration':
-      return { id: 'backupConfiguration', targets: [{}] };
+      return { id: 'backupConfiguration', targets: select(step.streams) };
+    case 'applyPlan':
+      return { id: 'restoreConfiguration', targets: [{ source: step.source }] };
     case 'showMessages':
     case 'addBackupLocation':
     case 'addPrivateKey':

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename } from 'node:path';
 import { commands, Range, TabInputTextDiff, Uri, window, workspace, WorkspaceEdit } from 'vscode';
-import { findNewestSet } from '../../../src/engine';
 import type { BackupResult } from '../../../src/extension/api';
 import { eventually } from '../../support/eventually';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
@@ -166,7 +165,6 @@ describe('interactive configuration commands', () => {
       await prompts.answerDialog(warning, 'Back Up First');
       const confirmation = /ORDERS will lose 400 messages\. Type the name of the stream/;
       await prompts.typeInvalid(confirmation, 'orders', /^Type ORDERS to confirm/);
-      assert.ok(existsSync(join(await findNewestSet(sample.path('..'), context), 'data', 'ORDERS')));
       assert.deepEqual(await readOrders(), { maxMsgs: -1, maxAge: 0, messages: 500 });
 
       await prompts.type(confirmation, 'ORDERS');
@@ -174,6 +172,8 @@ describe('interactive configuration commands', () => {
       await prompts.waitFor('notification', summary);
       await running;
       assert.deepEqual(await readOrders(), { maxMsgs: 100, maxAge: 0, messages: 100 });
+      const set = readdirSync(sample.path()).find((name) => /^\d/.test(name)) ?? '';
+      assert.match(readFileSync(sample.path(set, 'data', 'ORDERS', 'backup.json'), 'utf8'), /"messages": ?500/);
 
       // Undo restores the limit, but not the messages.
       await prompts.notification(summary, 'Undo');

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HistoryReader, type BackupResult, type RestoreResult } from '../../../src/engine';
 import { readPayloads } from '../../support/engine/replaceRun';
-import { toolFile, useTool } from '../../support/engine/useTool';
+import { answerOnTerminal } from '../../support/cli/answerOnTerminal';
+import { useTool } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
 import { startNatsServer, withNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/network/relay';
@@ -306,27 +306,15 @@ describe('the restore command', () => {
     if (process.platform !== 'linux') this.skip();
     await backUp();
     await publish('ORDERS', 'new');
-    const answerOnTerminal = async (typedName: string) => {
-      const command = [process.execPath, toolFile, ...replaceOrders].map((word) => `'${word}'`).join(' ');
-      const child = spawn('script', ['--quiet', '--return', '--command', command, '/dev/null'], {
-        cwd: folder(),
-        env: { ...env, NO_COLOR: '1' },
+    const typeName = async (name: string) => {
+      const { code, screen } = await answerOnTerminal({ folder, env }, replaceOrders, {
+        '[y/N]': 'y',
+        'Type its name': name,
       });
-      const closed = once(child, 'close');
-      let screen = '';
-      child.stdout.on('data', (chunk: Buffer) => (screen += chunk.toString()));
-      for (const [prompt, answer] of [
-        ['[y/N]', 'y'],
-        ['Type its name', typedName],
-      ] as const) {
-        await eventually(() => assert.ok(screen.includes(prompt), screen));
-        child.stdin.write(`${answer}\r`);
-      }
-      await closed;
       assert.doesNotMatch(screen, /\[3\dm/, 'NO_COLOR turns colors off');
-      return [child.exitCode, await readPayloads(server.url, 'ORDERS')];
+      return [code, await readPayloads(server.url, 'ORDERS')];
     };
-    assert.deepEqual(await answerOnTerminal('orders'), [130, ['old', 'new']]);
-    assert.deepEqual(await answerOnTerminal('ORDERS'), [0, ['old']]);
+    assert.deepEqual(await typeName('orders'), [130, ['old', 'new']]);
+    assert.deepEqual(await typeName('ORDERS'), [0, ['old']]);
   });
 });

@@ -139,15 +139,12 @@ eachServerTiered('messagesAtStake', (server, version) => {
         assert.match((await predict({ max_msgs_per_subject: 1 }))?.reason ?? '', /counting failed/);
       });
 
-      it('estimates the messages above max_bytes', async () => {
+      it('returns an upper bound for the messages above max_bytes', async () => {
         await createFilledStream({ storage });
         const { bytes } = (await api.streamInfo('S')).state;
         const { predicted, removed } = await applyChange({ max_bytes: Math.floor(bytes / 2) });
         assert.equal(predicted?.exact, false);
-        assert.ok(
-          Math.abs((predicted?.messages ?? 0) - removed) <= 2,
-          `${predicted?.messages} predicted, ${removed} removed`,
-        );
+        assert.ok(predicted.messages >= removed, `${predicted?.messages} predicted, ${removed} removed`);
         assert.ok(removed >= 40, `${removed} removed`);
       });
 
@@ -235,7 +232,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
     );
   });
 
-  it('estimates the messages that all consumers have acknowledged if retention changes to interest @versions', async () => {
+  it('returns an upper bound for the messages that all consumers have acknowledged if retention changes to interest @versions', async () => {
     await createFilledStream({});
     await withClient(server().url, async (nc, jsm) => {
       await jsm.consumers.add('S', { durable_name: 'C', ack_policy: 'all' as never });

@@ -13,6 +13,8 @@ export interface OperatorUser {
 export interface UserOptions {
   expires?: number;
   bearer?: boolean;
+  /** The only subjects that the user may publish to. Default: all. */
+  allow?: string[];
 }
 
 /** Operator mode setup with one JetStream account, as in a hosted NATS service. */
@@ -61,9 +63,9 @@ export function createOperatorSetup(tiers?: TieredLimits): Operator {
   };
 }
 
-function createOperatorUser(account: KeyPair, name: string, { expires, bearer }: UserOptions): OperatorUser {
+function createOperatorUser(account: KeyPair, name: string, { expires, bearer, allow }: UserOptions): OperatorUser {
   const user = createUser();
-  const claims = { type: 'user', pub: {}, sub: {}, ...unlimited, ...(bearer ? { bearer_token: true } : {}) };
+  const claims = { type: 'user', pub: { allow }, sub: {}, ...unlimited, ...(bearer ? { bearer_token: true } : {}) };
   const jwt = encodeJwt(account, user, name, claims, expires);
   const seed = new TextDecoder().decode(user.getSeed());
   const creds = [

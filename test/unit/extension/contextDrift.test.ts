@@ -51,7 +51,7 @@ describe('compareDrift', () => {
     const changes = state?.kind === 'differs' ? state.changes : [];
     assert.deepEqual(
       changes.map(({ field, from, to }) => ({ field, from, to })),
-      [{ field: 'max_msgs', from: 6, to: 5 }],
+      [{ field: 'max_msgs', from: 5, to: 6 }],
     );
   });
 
@@ -91,10 +91,13 @@ describe('compareDrift', () => {
     const others = [{ name: 'O' }, ...streams.slice(1)];
     const changedReport = await compareDrift(createLiveListing(others, { consumers }), [files], cache);
     assert.deepEqual(listDriftStates(changedReport), ['O differs', 'M differs', 'L same', 'L/C same']);
+  });
+
+  it('marks a field that the server does not know, as a drift check does', async () => {
     const oldServerListing = createLiveListing([{ name: 'A' }], { server: { version: '2.9.10', clustered: false } });
     assert.deepEqual(
       listDriftStates(await compare(oldServerListing, folder([stream({ name: 'A', compression: 's2' })]))),
-      ['A same'],
+      ['A differs'],
     );
   });
 

@@ -17,7 +17,6 @@ import { decodeConfiguration, maxConfigurationBytes } from './readConfigurationF
 import { createPrivateFolder } from '../../disk/privateFile';
 import { ifExists, readSmallFile } from '../../disk/readJson';
 import { replaceFile } from '../../disk/replaceFile';
-import type { SourceConfiguration } from './configurationSource';
 
 /** Returns the folder for a context's version-controlled configuration: `<backupFolder>/<context>/config`. */
 export function configurationFolderOf(backupFolder: string, context: string): string {
@@ -113,11 +112,6 @@ export async function updateConfigurationFile(
   return true;
 }
 
-/** Returns whether a save can update a file: a plain configuration, or a consumer's `config` next to its `stream_name`. */
-export function isUpdatable({ kind, form }: Pick<SourceConfiguration, 'kind' | 'form'>): boolean {
-  return form === 'plain' || (kind === 'consumer' && form === 'backupJson');
-}
-
 const overwriteRemedy = 'Move it elsewhere, or choose another folder.';
 
 async function readExistingFile(path: string): Promise<{ text: string; mode: number } | undefined> {
@@ -136,7 +130,7 @@ function assertSameEntity(path: string, existingText: string, text: string): voi
   const newConfig = parseConfiguration(text, path);
   const notOverwrittenError = (what: string) =>
     new BackupError('notABackup', `Cannot overwrite ${path} because it is ${what}. ${overwriteRemedy}`);
-  if (!isUpdatable(existingConfig)) throw notOverwrittenError('a backup in an older format');
+  if (existingConfig.form === 'envelope') throw notOverwrittenError('a backup in an older format');
   if (existingConfig.kind === newConfig.kind && existingConfig.name === newConfig.name) return;
   throw notOverwrittenError(`the configuration of ${existingConfig.kind} ${existingConfig.name}`);
 }

@@ -1,5 +1,6 @@
 import type { BackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
+import type { Advice } from '../../nextStep';
 import type { StreamChoice } from '../../results/configurationResults';
 
 /** The configuration of one stream or consumer, and the file it was read from. */
@@ -68,6 +69,8 @@ export interface ConfigurationSource {
   /** Configurations sorted by stream name, with each stream before its consumers. */
   configurations: SourceConfiguration[];
   problems: ConfigurationProblem[];
+  /** Files that have no effect, although they are valid. Absent if there are none. */
+  warnings?: Advice[];
   /** Archives that may contain additional configurations. */
   archives: ConfigurationArchive[];
   /** Name of the context that the backup set was created from. */
@@ -84,6 +87,7 @@ export interface CollectedConfigurations {
   archives: ConfigurationArchive[];
   /** Absolute paths of the backup sets that the configurations came from. */
   sets?: string[];
+  warnings?: Advice[];
 }
 
 /** The usable and the unusable configuration files of a source. */
@@ -97,5 +101,6 @@ export function mergeCollectedConfigurations(
     problems: parts.flatMap(({ problems = [] }) => problems),
     archives: parts.flatMap(({ archives = [] }) => archives),
     sets: parts.flatMap(({ sets = [] }) => sets),
+    warnings: parts.flatMap(({ warnings = [] }) => warnings),
   };
 }

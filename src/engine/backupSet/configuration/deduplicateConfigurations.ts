@@ -2,6 +2,8 @@ import { dirname } from 'node:path';
 import { diffConfigurations } from '../../config/fields/differences';
 import { entityKey } from '../../config/names/entityKey';
 import { ConfigurationError } from '../../config/text/configurationError';
+import { findEffectiveChanges, newestServerDefaults } from '../../config/verdict/formatToMatch';
+import type { Advice } from '../../nextStep';
 import { EventLoopYielder, groupYielding } from '../../util/async/eventLoopYielder';
 import type { ConfigurationProblem, FoundConfiguration, SourceConfiguration } from './configurationSource';
 
@@ -20,11 +22,13 @@ export async function deduplicateConfigurations(
 ): Promise<{
   configurations: SourceConfiguration[];
   problems: ConfigurationProblem[];
+  warnings: Advice[];
 }> {
   const groups = await groupYielding(found, entityKey);
   const yielder = new EventLoopYielder();
   const configurations: SourceConfiguration[] = [];
   const problems: ConfigurationProblem[] = [];
+  const warnings: Advice[] = [];
   for (const key of [...groups.keys()].sort()) {
     await yielder.yieldIfDue();
     const all = groups.get(key) ?? [];
@@ -34,13 +38,26 @@ export async function deduplicateConfigurations(
     const other = others.find((each) => !isEquivalentCopy(first, each));
     if (other === undefined) configurations.push(withoutLine(first));
     else problems.push(createDuplicateProblem(first, other, others.length - 1));
+    if (other === undefined && files.length > 0) warnings.push(...all.flatMap((each) => warnIfOverruled(each, first)));
   }
-  return { configurations, problems };
+  return { configurations, problems, warnings };
 }
 
 /** Returns whether this form is a standalone configuration file. */
 export function isStandaloneFile(form: SourceConfiguration['form']): boolean {
   return form === 'plain' || form === 'envelope';
+}
+
+/** Warns if saved stream or consumer info disagrees with the file that takes precedence. */
+function warnIfOverruled({ kind, form, file, config }: FoundConfiguration, used: FoundConfiguration): Advice[] {
+  if (form !== 'backupJson') return [];
+  const fields = findEffectiveChanges(kind, config, used.config, newestServerDefaults).map(({ field }) => field);
+  if (fields.length === 0) return [];
+  return [
+    {
+      text: `${file} is ignored, because ${used.file} defines the same ${kind}. They differ in ${fields.join(', ')}. Keep only one of them in this folder.`,
+    },
+  ];
 }
 
 function isEquivalentCopy(a: FoundConfiguration, b: FoundConfiguration): boolean {

@@ -128,7 +128,7 @@ function findContradiction(
   known: KnownStreams,
   onServer: ConsumersByStream,
 ): Ambiguity | undefined {
-  if ('reason' in choice || (choice.chosenBy !== 'onlyStream' && choice.chosenBy !== 'selected')) return undefined;
+  if ('reason' in choice || !['onlyStream', 'filter', 'selected'].includes(choice.chosenBy)) return undefined;
   if (onServer.get(choice.stream)?.has(consumer) === true) return undefined;
   const owners = [...onServer].flatMap(([stream, names]) => (names.has(consumer) ? [stream] : []));
   const suggested = owners.filter((stream) => known.mayFeed(stream, config));
@@ -152,9 +152,16 @@ function inferFromFileName(
 }
 
 function inferFromPlace({ file, config }: ConsumerFile, known: KnownStreams): Inferred | Ambiguity {
-  const choice = inferFromFolderName(file, known) ?? inferOnlyStream(file, known);
-  if ('reason' in choice || known.mayFeed(choice.stream, config)) return choice;
-  return { reason: `its filter matches no subject of stream ${choice.stream}`, suggested: [] };
+  const fromFolderName = inferFromFolderName(file, known);
+  const choice = fromFolderName ?? inferOnlyStream(file, known);
+  if ('stream' in choice && known.mayFeed(choice.stream, config)) return choice;
+  const stream = known.matchFilter(config);
+  // A filter never overrules the stream that a folder is named after.
+  const isPlausible = fromFolderName === undefined || ('reason' in choice && choice.suggested.includes(stream ?? ''));
+  if (stream !== undefined && isPlausible) return { stream, chosenBy: 'filter' };
+  return 'reason' in choice
+    ? choice
+    : { reason: `its filter matches no subject of stream ${choice.stream}`, suggested: [] };
 }
 
 /** Recognizes `ORDERS/new.json`, `ORDERS/consumers/new.json` and `consumers/ORDERS/new.json`. */

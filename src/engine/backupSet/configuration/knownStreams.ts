@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
-import { filterSubjectsOf } from '../../config/fields/consumerSettings';
+import { effectiveFiltersOf, filterSubjectsOf } from '../../config/fields/consumerSettings';
+import { mirrorAndSourcesOf, originStreamNamesOf } from '../../config/names/origins';
 import { effectiveSubjects, subjectsOverlap } from '../../config/names/subjects';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { parentOf } from '../../storage/address';
@@ -70,7 +71,16 @@ export class KnownStreams {
     if (config === undefined || filters.length === 0) return true;
     // These streams store subjects that they do not listen on.
     if (config.mirror || config.sources?.length || config['subject_transform']) return true;
-    return effectiveSubjects(config).some((subject) => filters.some((filter) => subjectsOverlap(subject, filter)));
+    return listensOn(config, filters);
+  }
+
+  /** Returns the stream of the files whose subjects a consumer's filter matches, unless it may match another one too. */
+  matchFilter(consumer: ConsumerConfig): string | undefined {
+    const filters = filterSubjectsOf(consumer);
+    if (filters.length === 0) return undefined;
+    const find = (stream = '') => this.configs.get(stream);
+    const [only, ...others] = [...this.inFiles].map(find).filter((config) => mayStoreMatches(config, consumer, find));
+    return only !== undefined && others.length === 0 && listensOn(only, filters) ? only.name : undefined;
   }
 
   /** Ignores letter case, unless a stream has exactly this name. */
@@ -90,6 +100,26 @@ export class KnownStreams {
     this.configs.set(stream, this.configs.get(stream) ?? config);
     for (const part of listStreamFileNameParts(stream)) addTo(this.byFoldedName, foldCase(part), stream);
   }
+}
+
+/** Returns false if a consumer's filter provably matches nothing that a stream receives, directly or from its origins. */
+export function mayStoreMatches(
+  config: StreamConfig | undefined,
+  consumer: ConsumerConfig,
+  find: (stream: string) => StreamConfig | undefined,
+): boolean {
+  const filters = effectiveFiltersOf(consumer);
+  const streams = new Set([config]);
+  for (const stream of streams) {
+    if (stream === undefined || stream['subject_transform'] || listensOn(stream, filters)) return true;
+    if (mirrorAndSourcesOf(stream).some((origin) => origin['external'] ?? origin['subject_transforms'])) return true;
+    for (const origin of originStreamNamesOf(stream)) streams.add(find(origin));
+  }
+  return false;
+}
+
+function listensOn(config: StreamConfig, filters: readonly string[]): boolean {
+  return effectiveSubjects(config).some((subject) => filters.some((filter) => subjectsOverlap(subject, filter)));
 }
 
 function addTo<T>(groups: Map<string, Set<T>>, key: string, value: T): void {

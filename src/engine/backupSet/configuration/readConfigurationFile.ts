@@ -13,6 +13,7 @@ import { decodeText, EncodingError } from '../../util/text/decodeText';
 import { statRegularFile } from '../../disk/readJson';
 import { assertNoLinkOutside, toFileProblem } from '../../storage/storedFiles';
 import { storageOf } from '../../storage/storageOf';
+import { findBucketFormat } from '../../config/text/findBucketFormat';
 import { findForeignFormat } from '../../config/text/findForeignFormat';
 
 /** Maximum size of a configuration file. A larger file is not a configuration. */
@@ -47,7 +48,7 @@ export async function readConfigurationFile(file: string, rootFolder?: string): 
     assertIntendedAsStream(file, parsed);
     return { file, parsed, sha256: sha256OfText(bytes) };
   } catch (error) {
-    const foreignFormat = findForeignFormat(text, file);
+    const foreignFormat = findForeignFormat(text, file) ?? findBucketFormat(text, file);
     if (foreignFormat !== undefined) return { file, problem: { file, error: foreignFormat } };
     const defines = guessEntityName(text);
     return { file, problem: { ...toConfigurationProblem(file, error), ...(defines && { defines }) } };

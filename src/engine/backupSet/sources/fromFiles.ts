@@ -3,6 +3,7 @@ import { basename, dirname, relative, sep } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
 import { readCompressionFormat } from '../../disk/compressionFormat';
 import { BackupError } from '../../errors';
+import type { Advice } from '../../nextStep';
 import { joinPath, parentOf, traitsOf } from '../../storage/address';
 import { localOnlyError, pathExists, realPathOf } from '../../storage/storedFiles';
 import { inParallel } from '../../util/async/inParallel';
@@ -96,8 +97,9 @@ async function readFolder(
   // Editors and file servers keep old copies of files in folders such as `.history` and `#recycle`.
   const isHidden = relative(search.root, listing.path).split(sep).some(isSystemFolderName);
   const files = isHidden ? listing.files.filter(isConfigurationFileName) : listing.files;
+  const warnings: Advice[] = [];
   const resolved = await resolveConsumerStreams(
-    await readConfigurationFiles({ path: listing.path, files }, search.readFile),
+    await readConfigurationFiles({ path: listing.path, files }, search.readFile, (warning) => warnings.push(warning)),
   );
   const data = await readDataConfigurations(listing, resolved.found);
   search.links.push(...(await resolveFolderLinks(listing)).filter(({ path }) => shouldSearch(basename(path))));
@@ -105,7 +107,7 @@ async function readFolder(
   const below = await inParallel(listings, depth < maxConcurrentDepth ? maxConcurrentFolders : 1, (each) =>
     readSubfolder(each, depth + 1, search),
   );
-  return mergeCollectedConfigurations([resolved, data, ...below]);
+  return mergeCollectedConfigurations([resolved, { warnings }, data, ...below]);
 }
 
 async function readSubfolder(

@@ -1,7 +1,9 @@
 import { basename } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
+import { findBucketFormat } from '../../config/text/findBucketFormat';
 import { findForeignFormat } from '../../config/text/findForeignFormat';
 import { looksLikeConfiguration } from '../../config/text/looksLikeConfiguration';
+import { stepsFieldOf, type Advice } from '../../nextStep';
 import { joinPath } from '../../storage/address';
 import { isStorageFailure } from '../../storage/storage';
 import { assertNoLinkOutside, readStoredStart } from '../../storage/storedFiles';
@@ -29,6 +31,8 @@ const genericNamePattern = /^[^.]+$|\.(conf|config|cfg)$/i;
 export type CandidateReadResult = ConfigurationReadResult & {
   /** Set for an empty JSON file that is not named like a configuration. */
   isEmpty?: true;
+  /** Set if the file is skipped with this warning, instead of being a problem. */
+  warning?: Advice;
   /** For a configuration in another syntax, the name of the JSON file of which it would be the source or a copy. */
   jsonName?: string;
 };
@@ -37,6 +41,7 @@ export type CandidateReadResult = ConfigurationReadResult & {
 export async function readConfigurationFiles(
   { path, files }: Pick<FolderListing, 'path' | 'files'>,
   readOne: (file: string) => Promise<CandidateReadResult | undefined> = readIfConfiguration,
+  warn?: (warning: Advice) => void,
 ): Promise<ConfigurationReadResult[]> {
   const names = new Set(files);
   const candidates = files.filter((name) => {
@@ -45,7 +50,10 @@ export async function readConfigurationFiles(
     return [extensionPattern, genericNamePattern, terraformNamePattern].some((pattern) => pattern.test(name));
   });
   const read = await inParallel(candidates, maxConcurrentReads, (name) => readOne(joinPath(path, name)));
-  const results = read.filter((each) => each !== undefined).filter(({ jsonName = '' }) => !names.has(jsonName));
+  for (const each of read) if (each?.warning) warn?.(each.warning);
+  const results = read
+    .filter((each) => each !== undefined)
+    .filter(({ jsonName = '', warning }) => !names.has(jsonName) && !warning);
   // A failed export leaves an empty file. It has no contents to judge by, so it counts only next to a configuration.
   return results.every(({ isEmpty }) => isEmpty) ? [] : results;
 }
@@ -68,7 +76,10 @@ export async function readIfConfiguration(file: string, rootFolder?: string): Pr
     if (genericNamePattern.test(name) && !/^\s*[{[]/.test(contents)) return undefined;
     const foreignFormat = findForeignFormat(contents, file);
     if (foreignFormat !== undefined) return { file, problem: { file, error: foreignFormat } };
-    if (terraformNamePattern.test(name) || !looksLikeConfiguration(contents)) return undefined;
+    if (terraformNamePattern.test(name) || !looksLikeConfiguration(contents)) {
+      const error = findBucketFormat(contents, file);
+      return error && { file, problem: { file, error }, warning: { text: error.message, ...stepsFieldOf([error]) } };
+    }
   } catch (error) {
     if (isStorageFailure(error)) throw error;
     return read;

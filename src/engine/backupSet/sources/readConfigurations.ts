@@ -5,6 +5,7 @@ import { toPackedFileError, toPackedFilePaths, type UnpackedCopy } from '../../d
 import type { SkippedEntry } from '../../disk/packed/unpackTar';
 import type { CopyHolder } from '../../disk/temporary/copyHolder';
 import { BackupError } from '../../errors';
+import { stepsFieldOf } from '../../nextStep';
 import { isWithin, parentOf } from '../../storage/address';
 import { isInsideFolder } from '../../util/paths';
 import { formatFirstNames } from '../../util/text/format';
@@ -83,7 +84,7 @@ async function readFolderSource(listing: FolderListing, hints: StreamHints): Pro
     createRootReader(path, hints),
   );
   const { found, problems, archives } = collected;
-  if (found.length + problems.length + archives.length === 0) throw noConfigurationError(listing);
+  if (found.length + problems.length + archives.length === 0) throw noConfigurationError(listing, collected);
   assertSingleBackup(path, collected);
   const files =
     found.some(({ form }) => isStandaloneFile(form)) ||
@@ -125,7 +126,8 @@ async function buildSource(
   path: string,
   collected: SetConfigurations | CollectedConfigurations,
 ): Promise<ConfigurationSource> {
-  const { configurations, problems } = await deduplicateConfigurations(collected.found);
+  const { configurations, problems, warnings: overruled } = await deduplicateConfigurations(collected.found);
+  const warnings = kind === 'set' ? [] : [...(collected.warnings ?? []), ...overruled];
   // Skip the archives of streams that have a configuration file. A tool that wrote a stream's file also wrote files for
   // all its durable consumers.
   const streamsWithFiles = new Set(
@@ -137,6 +139,7 @@ async function buildSource(
     path,
     configurations,
     problems: [...collected.problems, ...problems],
+    ...(warnings.length > 0 && { warnings }),
     archives: collected.archives.filter(({ stream }) => !streamsWithFiles.has(stream)),
     ...(context === undefined ? {} : { context }),
   };
@@ -160,13 +163,14 @@ function assertSingleBackup(path: string, { found, archives, sets = [] }: Collec
   );
 }
 
-function noConfigurationError(listing: FolderListing): BackupError {
+function noConfigurationError(listing: FolderListing, { warnings = [] }: CollectedConfigurations): BackupError {
   const what = isEmptyFolder(listing)
     ? 'the folder is empty.'
     : 'the folder and its subfolders contain no stream_*.json files or stream backups.';
   return new BackupError(
     'notABackup',
-    `No stream configuration was found in ${listing.path}: ${what} Choose another folder.`,
+    `No stream configuration was found in ${listing.path}: ${what} ${warnings[0]?.text ?? 'Choose another folder.'}`,
+    stepsFieldOf(warnings),
   );
 }
 

@@ -1,4 +1,4 @@
-import type { ConfigurationKind, ComparedField, PlainValue } from '../../results/configurationResults';
+import type { ConfigurationKind, ComparedField, FieldValue, PlainValue } from '../../results/configurationResults';
 import type { Integer } from '../../model';
 import { isSecretFieldName } from '../../redact';
 import { formatBytes, formatDuration, groupDigits } from '../../util/text/format';
@@ -45,6 +45,14 @@ export function formatChangedValues(kind: ConfigurationKind, change: ComparedFie
   if (isSecretFieldName(change.field)) return '…';
   const values = [change.from, change.to].map((value) => (value === null ? 'not set' : JSON.stringify(value)));
   return describeChange(kind, change) ?? values.join(' → ');
+}
+
+/** Formats the value of a field, with its unit if it has one. Hides the value of a secret field. */
+export function describeValue(kind: ConfigurationKind, { field, value }: FieldValue): string {
+  if (isSecretFieldName(field)) return '…';
+  const meaning = findIntegerMeaning(kind, field);
+  const quantities = meaning ? integersOf(value).map((each) => formatValue(each, meaning)) : [];
+  return quantities.join(', ') || JSON.stringify(value);
 }
 
 function findIntegerMeaning(kind: ConfigurationKind, path: string): IntegerMeaning | undefined {

@@ -61,3 +61,15 @@ export function subjectCovers(pattern: string, other: string): boolean {
     token === '>' || token === tokens[at] || (token === '*' && tokens[at] !== '>');
   return subjectsOverlap(pattern, other) && pattern.split('.').every(isAsWide);
 }
+
+/** Returns the pattern for exactly those subjects that match both patterns, which must overlap. */
+export function intersectSubjects(a: string, b: string): string {
+  const left = a.split('.');
+  const right = b.split('.');
+  const tokens = Array.from({ length: Math.max(left.length, right.length) }, (_, index) => {
+    const x = left[index] ?? '>';
+    const y = right[index] ?? '>';
+    return x === '>' || (x === '*' && y !== '>') ? y : x;
+  });
+  return tokens.join('.');
+}

@@ -166,7 +166,8 @@ function findViolations(
 
 /**
  * Returns the rules to check locally. For streams, these are only the rules that server validation does not cover. For
- * consumers, the remaining rules are included if the server did not validate the configuration.
+ * consumers, the remaining rules are included if the server did not validate the configuration, or rejected it against
+ * a stream that the plan changes first.
  */
 function selectRules(
   kind: ConfigurationKind,
@@ -179,7 +180,8 @@ function selectRules(
     return [...streamRules, ...accountRules, ...operationRules];
   }
   const operationRules = isCreate ? consumerCreateRules : consumerUpdateRules;
-  return answer === undefined ? [...consumerRules, ...operationRules] : operationRules;
+  const isUndecided = answer === undefined || (!answer.valid && answer.changing === true);
+  return isUndecided ? [...consumerRules, ...operationRules] : operationRules;
 }
 
 function findTypeErrors(kind: ConfigurationKind, config: JsonObject, version: string): RuleViolation[] {
@@ -259,7 +261,8 @@ function describeAcceptedChange(
     return 'The mirror is promoted to a regular stream and stops receiving messages from its origin.';
   const noteForTier = kind === 'stream' ? describeMissingTier(field, to, server) : undefined;
   if (noteForTier !== undefined) return noteForTier;
-  if (server.clustered && (isWithinField(field, 'placement') || field === 'num_replicas')) {
+  const addsReplicas = field === 'num_replicas' && kind === 'stream' && Number(to) > Number(from);
+  if (server.clustered && (isWithinField(field, 'placement') || addsReplicas)) {
     return 'The cluster will check whether enough servers have free space and the required tags.';
   }
   if (kind === 'consumer' && field === 'deliver_subject' && from !== '') {

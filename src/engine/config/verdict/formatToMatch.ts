@@ -2,15 +2,18 @@ import type { ConfigurationKind, FieldChange } from '../../results/configuration
 import type { ConsumerConfig, JsonObject, JsonValue, StreamConfig } from '../../model';
 import { parseJson } from '../../util/json/losslessJson';
 import { diffConfigurations } from '../fields/differences';
-import { AccountStreams } from './server/accountStreams';
+import { compareWithServer } from './compareWithServer';
 import { formatConfiguration, withoutServerMetadata } from '../text/canonicalJson';
 import { consumerConfigOrder, streamConfigOrder, withoutStreamFields } from '../fields/fieldOrder';
 import { findMisspelling } from '../fields/fieldSpelling';
 import { newestKnownVersion } from '../fields/serverFields';
 import { valueAt } from '../fields/valueAt';
-import { evaluateConsumerUpdate, evaluateStreamUpdate, type RuleContext } from './evaluateConfiguration';
+import type { RuleContext } from './evaluateConfiguration';
 import { copyMemberIntoText } from '../text/jsonEdits';
 import { isObject } from '../../util/isObject';
+
+/** Maximum number of comparisons. An edit can reveal another difference, as removing `backoff` does for `ack_wait`. */
+const maxPasses = 4;
 
 /**
  * Formats a configuration to match an existing text, so that a diff of the two shows only real differences. If the two
@@ -19,28 +22,27 @@ import { isObject } from '../../util/isObject';
  *
  * @param text Contents of a configuration file. If it is not a valid configuration, the canonical text is returned.
  * @param server The server whose defaults apply.
+ * @param findChanges Returns the fields to edit. Default: those with drift.
  */
 export function formatToMatch(
   kind: ConfigurationKind,
   config: StreamConfig | ConsumerConfig,
   text: string,
   server: ServerDefaults,
+  findChanges: typeof findEffectiveChanges = (...sides) => compareWithServer(...sides).drift,
 ): string {
-  const canonical = () => formatConfiguration(kind, config);
-  const file = tryParseConfiguration(kind, text);
-  if (file === undefined) return canonical();
   const userConfig = withoutServerMetadata(config);
   const order = kind === 'stream' ? streamConfigOrder : consumerConfigOrder;
   let formatted = text;
-  for (const { field } of findEffectiveChanges(kind, config, file, server)) {
-    for (const path of findPathsToEdit(field, userConfig, file))
+  for (let pass = 0; pass < maxPasses; pass += 1) {
+    const file = tryParseConfiguration(kind, formatted);
+    if (file === undefined) break;
+    const changes = findChanges(kind, config, file, server);
+    if (changes.length === 0) return formatted;
+    for (const path of changes.flatMap(({ field }) => findPathsToEdit(field, userConfig, file)))
       formatted = copyMemberIntoText(formatted, path, userConfig, order);
   }
-  const result = tryParseConfiguration(kind, formatted);
-  // Fall back to the canonical text if the edited text does not match the server's configuration.
-  return result !== undefined && findEffectiveChanges(kind, config, result, server).length === 0
-    ? formatted
-    : canonical();
+  return formatConfiguration(kind, config);
 }
 
 /** The server properties that determine default values. */
@@ -52,30 +54,15 @@ export interface ServerDefaults extends Pick<RuleContext, 'version' | 'clustered
 /** Server properties to assume if no server is connected: a standalone server of the newest known version. */
 export const newestServerDefaults: ServerDefaults = { version: newestKnownVersion, clustered: false };
 
-/**
- * Returns the fields that differ between two configurations after the server's defaults are applied. Plans, file
- * decorations, diffs and checks of server responses all use this comparison. The first configuration is the server's
- * and supplies `from`. The second is the requested one.
- */
+/** Returns the fields that differ between two stored configurations, including those that an update cannot change. */
 export function findEffectiveChanges(
   kind: ConfigurationKind,
   current: JsonObject,
   other: JsonObject,
-  { version, clustered, account, related }: ServerDefaults,
+  server: ServerDefaults,
 ): FieldChange[] {
-  const server: RuleContext = {
-    version,
-    clustered,
-    streams: new AccountStreams(related === undefined ? [] : [related]),
-    ...(account === undefined ? {} : { account }),
-    ...(kind === 'stream' || related === undefined ? {} : { stream: related }),
-  };
-  const changes =
-    kind === 'stream'
-      ? evaluateStreamUpdate(current as StreamConfig, other as StreamConfig, server)
-      : evaluateConsumerUpdate(current, other, server);
-  // A rule violation can be attributed to a field that has not changed.
-  return changes.filter(({ from, to }) => JSON.stringify(from) !== JSON.stringify(to));
+  const { drift, overridden } = compareWithServer(kind, current, other, server);
+  return [...drift, ...overridden];
 }
 
 /**
@@ -121,21 +108,4 @@ function resolvePath(field: string, a: JsonValue | undefined, b: JsonValue | und
   if (name === undefined) return [field];
   const [below, other] = [a, b].map((each) => (isObject(each) ? each[name] : undefined));
   return [name, ...resolvePath(field.slice(name.length + 1), below, other)];
-}
-
-/**
- * Returns the field changes that applying a file would make, with the file's value as `from`. Changes that the server
- * would ignore are omitted, because they are not drift.
- */
-export function findFieldDrift(
-  kind: ConfigurationKind,
-  file: StreamConfig | ConsumerConfig,
-  live: JsonObject,
-  server: ServerDefaults,
-): FieldChange[] {
-  // After an export the two are identical, so that the server's defaults need not be evaluated.
-  if (diffConfigurations(file, live).length === 0) return [];
-  return findEffectiveChanges(kind, live, file, server)
-    .filter(({ verdict }) => verdict !== 'ignored')
-    .map((change) => ({ ...change, from: change.to, to: change.from }));
 }

@@ -1,8 +1,9 @@
 import { saveConfigurations } from '../../backupSet/configuration/saveConfigurations';
 import { hasPlaceholderSubject } from '../../config/names/pausedSubject';
+import { effectiveSubjects } from '../../config/names/subjects';
+import { compareWithServer } from '../../config/verdict/compareWithServer';
 import { dropFieldsUnknownToCluster } from '../../config/verdict/evaluateConfiguration';
-import { findEffectiveChanges } from '../../config/verdict/formatToMatch';
-import { BackupError, isCancelled, toBackupError, toPlainError } from '../../errors';
+import { BackupError, isCancelled, messageOf, toBackupError, toPlainError } from '../../errors';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../nats/api/jetstreamApi';
 import { assertWritable } from '../../nats/connection/readOnly';
@@ -11,19 +12,29 @@ import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { StreamCountMeter } from '../run/runMeter';
+import { createSafetyBackup } from '../safety/createSafetyBackup';
 import { assertSameServer } from '../server/knownServer';
 import { ServerLock } from '../server/serverLock';
 import { ServerWatch } from '../server/serverWatch';
+import { toDryRunResult } from './assessConfiguration';
 import { assertStillAsPlanned, formatItemLabel } from './plan/assertStillAsPlanned';
-import type { ApplyRequest, ConfigurationPlan, PlannedConfiguration } from './plan/plan';
+import { describeFewerReplicas } from './plan/consequences';
+import {
+  isSent,
+  listLosingStreams,
+  type ApplyRequest,
+  type ConfigurationPlan,
+  type PlannedConfiguration,
+} from './plan/plan';
 import { findPrerequisites, reservationDelta, type OutgoingConfiguration } from './plan/sendingOrder';
+import { indexReceivers } from './plan/subjectHandover';
 
 /**
  * Applies a plan's creations and updates. A failure does not stop the remaining changes, no stream or consumer is ever
  * deleted, and the current configuration of everything to be updated is saved first.
  *
  * @throws BackupError if the run cannot start (for example `readOnlyContext`, or `changedMeanwhile` if the settings
- * point to a different server than the plan), or if the current configuration cannot be saved.
+ * point to a different server than the plan), or if a safety backup or the current configuration cannot be saved.
  */
 export async function applyConfiguration(
   request: ApplyRequest,
@@ -33,7 +44,7 @@ export async function applyConfiguration(
   assertWritable(request.settings);
   const applied = new Map<PlannedConfiguration, AppliedChange>();
   const failed: FailedChange[] = [];
-  const toApply = plan.items.filter(({ change }) => change.action === 'create' || change.action === 'update');
+  const toApply = plan.items.filter(isSent);
   const fail = ({ change }: PlannedConfiguration, error: BackupError) => {
     const { kind, stream, consumer, action } = change;
     failed.push({ kind, stream, ...(consumer === undefined ? {} : { consumer }), action, error: toPlainError(error) });
@@ -48,6 +59,9 @@ export async function applyConfiguration(
     try {
       const api = await JetStreamApi.open(watch.connection);
       await assertSameServer(plan, api);
+      const backups = await backUpLosingStreams(request, plan, ctx);
+      // Messages that arrived since the plan was created must not be deleted without the requested backup.
+      const confirmed = request.backUpFirst ? [...backups.keys()] : request.confirmed;
       const updates = toApply.filter(({ change }) => change.action === 'update');
       const undo = collectUndoConfigurations(updates);
       if (undo.streams.length > 0) savedFolder = await saveConfigurations(request.undoFolder, undo);
@@ -55,7 +69,9 @@ export async function applyConfiguration(
       const applyItem = async (item: PlannedConfiguration) => {
         try {
           throwIfAborted(ctx.signal, `Applying ${formatItemLabel(item)}`);
-          applied.set(item, await applyConfigurationItem(api, item, request));
+          await assertStillAsPlanned(api, item, { confirmed });
+          const savedIn = item.change.deletes && backups.get(item.change.stream);
+          applied.set(item, { ...(await applyConfigurationItem(api, item)), ...(savedIn && { savedIn }) });
         } catch (error) {
           fail(item, toBackupError(error));
         }
@@ -75,20 +91,70 @@ export async function applyConfiguration(
           .catch((error: unknown) => (isCancelled(error) ? work() : Promise.reject(toBackupError(error))));
       if (createsStreams) await withServerLock(() => apply('stream'));
       else await apply('stream');
+      await returnSubjects(api, toApply, applied, fail);
       await apply('consumer');
     } finally {
       await watch.close();
     }
   }
-  const plannedChanges = plan.items.map(({ change }) => change);
   const appliedInOrder = toApply.flatMap((item) => applied.get(item) ?? []);
   return {
-    plan: plannedChanges,
-    problems: plan.problems,
+    ...toDryRunResult(plan),
     applied: appliedInOrder,
     failed,
     ...(savedFolder === undefined ? {} : { saved: savedFolder }),
   };
+}
+
+/** Takes the requested safety backups, and returns their folders by stream. */
+async function backUpLosingStreams(
+  { settings, confirmed, backUpFirst }: ApplyRequest,
+  plan: ConfigurationPlan,
+  ctx: OperationContext,
+): Promise<Map<string, string>> {
+  const backups = new Map<string, string>();
+  if (backUpFirst === undefined) return backups;
+  for (const stream of listLosingStreams(plan).filter((name) => confirmed.includes(name))) {
+    try {
+      backups.set(stream, await createSafetyBackup({ ...backUpFirst, settings }, stream, 'update', ctx));
+    } catch (thrown) {
+      const error = toPlainError(thrown);
+      throw new BackupError(error.code, `The plan was not applied. ${error.message}`, { ...error, cause: thrown });
+    }
+  }
+  return backups;
+}
+
+/** Returns each moved subject to its previous stream if the receiving stream has failed, even after a cancellation. */
+async function returnSubjects(
+  api: JetStreamApi,
+  items: readonly PlannedConfiguration[],
+  applied: ReadonlyMap<PlannedConfiguration, AppliedChange>,
+  fail: (item: PlannedConfiguration, error: BackupError) => void,
+): Promise<void> {
+  const streams = items.filter(({ change }) => change.kind === 'stream');
+  const unapplied = streams.filter((item) => !applied.has(item));
+  if (unapplied.length === 0) return;
+  const findReceivers = await indexReceivers(unapplied);
+  await inParallel(
+    streams.filter((item) => applied.has(item)),
+    maxConcurrentApiRequests,
+    async (item) => {
+      const { stream } = item.change;
+      for (const { stream: receiver, subjects } of findReceivers(item)) {
+        const list = subjects.join(', ');
+        try {
+          const { config } = await api.streamInfo(stream);
+          await api.updateStream({ ...config, subjects: [...effectiveSubjects(config), ...subjects] });
+          const text = `Stream ${stream} was updated but keeps ${list}, because stream ${receiver} was not applied.`;
+          fail(item, new BackupError('changedMeanwhile', text));
+        } catch (error) {
+          const text = `Messages on ${list} may no longer be stored, because stream ${receiver} was not applied and stream ${stream} could not listen on them again. ${messageOf(error)}`;
+          fail(item, new BackupError(toBackupError(error).code, text));
+        }
+      }
+    },
+  );
 }
 
 /**
@@ -119,14 +185,10 @@ async function applyInDependencyOrder(
   });
 }
 
-async function applyConfigurationItem(
-  api: JetStreamApi,
-  item: PlannedConfiguration,
-  request: ApplyRequest,
-): Promise<AppliedChange> {
+async function applyConfigurationItem(api: JetStreamApi, item: PlannedConfiguration): Promise<AppliedChange> {
   const { change, live, server } = item;
   const { kind, stream, consumer, action } = change;
-  await assertStillAsPlanned(api, item, request);
+  const warning = describeFewerReplicas(item);
   const toApply = dropFieldsUnknownToCluster(kind, item.wanted, server);
   let returned: JsonObject;
   if (kind === 'stream') {
@@ -148,18 +210,19 @@ async function applyConfigurationItem(
     ...(consumer === undefined ? {} : { consumer }),
     action: action === 'create' ? 'create' : 'update',
     differences: responseDifferences(item, returned),
+    ...(warning && { warning }),
   };
 }
 
 /**
- * Returns the fields in which the server's response differs from the request. Defaults that the server fills in are not
- * reported.
+ * Returns the fields in which the server's response differs from the request. Defaults that the server fills in, and
+ * values that it is known to override, are not reported.
  */
 function responseDifferences(
   { change, wanted: toApply, server }: PlannedConfiguration,
   returned: JsonObject,
 ): AppliedChange['differences'] {
-  return findEffectiveChanges(change.kind, returned, toApply, server).map(({ field, from, to }) => ({
+  return compareWithServer(change.kind, returned, toApply, server).drift.map(({ field, from, to }) => ({
     field,
     sent: to,
     returned: from,

@@ -1,21 +1,26 @@
-import { formatChangedValues } from '../../config/fields/describeField';
-import { stepsFieldOf } from '../../nextStep';
+import { describeValue, formatChangedValues } from '../../config/fields/describeField';
+import { collectSteps, createSafetyMergeStep, stepsFieldOf, type NextStep } from '../../nextStep';
 import type {
   BackupConfigurationResult,
+  FieldChange,
   PlannedChange,
   RestoreConfigurationResult,
   StreamChoice,
 } from '../../results/configurationResults';
-import { countOf } from '../../util/text/format';
+import { countOf, formatFirstNames } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
-import { createAssessment, toFindings, type Assessment } from '../run/assessment';
+import { createAssessment, toFindings, type Assessment, type Finding, type RunReport } from '../run/assessment';
+import { isSent, listLosingStreams, type ConfigurationPlan } from './plan/plan';
 
 type NamedItem = Pick<PlannedChange, 'stream' | 'consumer'>;
+
+const maxListedNames = 20;
 
 const streamChoiceNotes: Readonly<Record<StreamChoice, string>> = {
   fileName: 'Its file is named after this stream.',
   folderName: 'Its folder is named after this stream.',
   onlyStream: 'The files around it define only this stream.',
+  filter: 'Its filter matches only this stream.',
   answer: 'You specified this stream for its file.',
   selected: 'Its file names no stream, so the selected stream is used.',
 };
@@ -24,7 +29,7 @@ function labelOf({ stream, consumer }: NamedItem): string {
   return consumer === undefined ? `stream ${stream}` : `consumer ${consumer} of ${stream}`;
 }
 
-/** Returns the lines of a configuration plan. Omits the streams and consumers that are unchanged. */
+/** Returns the lines of a configuration plan. Omits the unchanged streams and consumers that need no remark. */
 export function describePlannedChanges(changes: readonly PlannedChange[]): string[] {
   const verbs = {
     create: 'create',
@@ -34,20 +39,16 @@ export function describePlannedChanges(changes: readonly PlannedChange[]): strin
     unchanged: 'keep',
   };
   return changes
-    .filter(({ action, warnings }) => action !== 'unchanged' || warnings.length > 0)
+    .filter((each) => each.action !== 'unchanged' || each.warnings.length + each.changes.length > 0)
     .flatMap((change) => {
-      const { kind, action, error, deletes, warnings, streamChosenBy } = change;
-      const fields =
-        action === 'create' ? change.changes.filter(({ verdict }) => verdict !== 'applies') : change.changes;
+      const { kind, action, error, deletes, warnings, streamChosenBy, values = [] } = change;
       const notes = [
         ...(streamChosenBy === undefined ? [] : [streamChoiceNotes[streamChosenBy]]),
-        ...fields.map(
-          (each) =>
-            `${each.field}: ${formatChangedValues(kind, each)}${each.reason === undefined ? '' : ` (${each.reason})`}`,
-        ),
+        ...values.map((each) => `${each.field}: ${describeValue(kind, each)}`),
+        ...change.changes.map((each) => describeFieldChange(kind, each)),
         ...(deletes === undefined
           ? []
-          : [`Deletes ${deletes.exact ? '' : 'about '}${countOf(deletes.messages, 'message')}: ${deletes.reason}`]),
+          : [`Deletes ${deletes.exact ? '' : 'up to '}${countOf(deletes.messages, 'message')}: ${deletes.reason}`]),
         ...(error === undefined ? [] : [error.message]),
         ...warnings,
       ];
@@ -55,11 +56,73 @@ export function describePlannedChanges(changes: readonly PlannedChange[]): strin
     });
 }
 
+function describeFieldChange(kind: PlannedChange['kind'], change: FieldChange): string {
+  const { field, to: value, verdict, reason } = change;
+  const values =
+    verdict === 'ignored'
+      ? `${describeValue(kind, { field, value })} has no effect`
+      : formatChangedValues(kind, change);
+  return `${field}: ${values}${reason === undefined ? '' : ` (${reason})`}`;
+}
+
+/** Returns the lines of a whole plan, except for the problems and warnings of its files. */
+export function describePlan(plan: ConfigurationPlan, backsUpFirst: boolean): string[] {
+  const { items, onlyOnServer = [], asked } = plan;
+  const lines = describePlannedChanges(items.map(({ change }) => change));
+  if (onlyOnServer.length > 0)
+    lines.push(`  only on the server, and kept: ${formatFirstNames(onlyOnServer.map(labelOf), maxListedNames)}`);
+  const unvalidated = items.filter((item) => isSent(item) && item.change.judgedBy === 'unknown');
+  if (unvalidated.length > 0 && asked.unasked.length > 0) {
+    lines.push(`The server has not validated ${countOf(unvalidated.length, 'change')}, so applying the plan may fail:`);
+    lines.push(...asked.unasked.slice(0, 2).map((reason) => `  ${reason}`));
+  }
+  if (listLosingStreams(plan).length === 0) return lines;
+  const outlook = backsUpFirst
+    ? 'The streams that lose messages are backed up first.'
+    : 'Without --backup-first, the deleted messages cannot be brought back.';
+  return [...lines, outlook];
+}
+
+/** Returns the result of a plan that was not applied. */
+export function toDryRunResult({
+  items,
+  problems,
+  warnings,
+  onlyOnServer,
+}: ConfigurationPlan): RestoreConfigurationResult {
+  const plan = items.map(({ change }) => change);
+  return {
+    plan,
+    problems,
+    ...(warnings && { warnings }),
+    ...(onlyOnServer && { onlyOnServer }),
+    applied: [],
+    failed: [],
+  };
+}
+
+/** Assesses a plan that was not applied. The details are the problems and warnings of its files. */
+export function assessDryRun(plan: ConfigurationPlan, source: string): RunReport {
+  const { plan: changes, problems, warnings = [] } = toDryRunResult(plan);
+  const confirm = listLosingStreams(plan);
+  const apply: NextStep[] = confirm.length === 0 ? [] : [{ kind: 'applyPlan', source, confirm }];
+  return {
+    status: problems.length === 0 && changes.every(({ action }) => action !== 'refused') ? 'ok' : 'incomplete',
+    details: [
+      ...problems.map(({ message }) => `  cannot read: ${message}`),
+      ...warnings.map(({ text }) => `  Warning: ${text}`),
+    ],
+    summary: `Dry run: ${countOf(plan.items.filter(isSent).length, 'change')} would be applied. Nothing was changed.`,
+    steps: [...apply, ...collectSteps([...changes, ...problems, ...warnings])],
+  };
+}
+
 /**
  * Assesses an applied configuration plan. The status is `drifted` if everything was applied, but existing
  * streams or consumers still differ because updates were not requested.
  */
-export function assessApply({ plan, problems, applied, failed, saved }: RestoreConfigurationResult): Assessment {
+export function assessApply(result: RestoreConfigurationResult): Assessment {
+  const { plan, problems, warnings = [], applied, failed } = result;
   const altered = applied.flatMap((item) =>
     item.differences.map(
       ({ field, sent, returned }) =>
@@ -69,7 +132,12 @@ export function assessApply({ plan, problems, applied, failed, saved }: RestoreC
   const gaps = [...problems.map(({ message }) => message), ...failed.map(({ error }) => error.message), ...altered];
   const findings = [
     ...toFindings('error', gaps, stepsFieldOf(problems)),
-    ...toFindings('note', [saved && `To undo the updates, apply ${saved}`]),
+    ...toFindings(
+      'warning',
+      applied.map(({ warning }) => warning),
+    ),
+    ...describeUndo(result),
+    ...warnings.map((advice) => ({ severity: 'warning' as const, ...advice })),
   ];
   const count = (items: readonly { action: string }[], action: string) =>
     items.filter((each) => each.action === action).length;
@@ -86,6 +154,30 @@ export function assessApply({ plan, problems, applied, failed, saved }: RestoreC
     `${totals} To update the ${different} that differ, use the option ${optionName('updateStreams')}.`,
     findings,
   );
+}
+
+/** States how to undo the updates, and whether that includes the messages that they have deleted. */
+function describeUndo({ plan, applied, saved }: RestoreConfigurationResult): Finding[] {
+  const deleting = new Set(plan.filter(({ deletes }) => deletes).map(labelOf));
+  const backups = new Map(
+    applied.filter((item) => deleting.has(labelOf(item))).map((item) => [item.stream, item.savedIn]),
+  );
+  if (saved === undefined) return [];
+  if (backups.size === 0) return toFindings('note', [`To undo the updates, apply ${saved}`]);
+  const losses = [...backups].map(([stream, savedIn]): Finding => {
+    if (savedIn === undefined)
+      return {
+        severity: 'warning',
+        text: `The messages deleted from ${stream} cannot be brought back, unless an earlier backup has them.`,
+      };
+    const goal = `bring back the messages of ${stream} after you have applied its previous configuration`;
+    return {
+      severity: 'note',
+      text: `The messages of ${stream} were saved in ${savedIn}`,
+      steps: [{ ...createSafetyMergeStep(stream, savedIn), goal }],
+    };
+  });
+  return [...losses, { severity: 'note', text: `To return to the previous configuration, apply ${saved}` }];
 }
 
 /** Assesses an export of configuration files. */

@@ -1,10 +1,15 @@
-import { formatChangedValues } from '../../config/fields/describeField';
+import { describeValue, formatChangedValues } from '../../config/fields/describeField';
 import { stepsFieldOf } from '../../nextStep';
 import type { ComparedConfiguration, CompareWithLiveResult, LiveState } from '../../results/configurationResults';
 import { countOf } from '../../util/text/format';
 import { createAssessment, toFindings, type Assessment } from '../run/assessment';
+import type { LiveComparison } from './compare/compareLive';
 
-type LiveComparison = ComparedConfiguration<LiveState>;
+type Compared = ComparedConfiguration<LiveState>;
+
+export function toDriftResult({ pairs, problems, source: { warnings } }: LiveComparison): CompareWithLiveResult {
+  return { compared: pairs.map(({ compared }) => compared), problems, ...(warnings && { warnings }) };
+}
 
 /**
  * Assesses a comparison with the server. `incomplete` takes precedence over `drifted`, so `drifted` means
@@ -13,7 +18,7 @@ type LiveComparison = ComparedConfiguration<LiveState>;
  * @param requested Streams that the comparison was limited to. A misspelled name must not be reported as free of drift.
  */
 export function assessDrift(
-  { compared, problems }: CompareWithLiveResult,
+  { compared, problems, warnings = [] }: CompareWithLiveResult,
   requested: readonly string[] = [],
 ): Assessment {
   if (problems.some(({ code }) => code === 'cancelled')) {
@@ -29,6 +34,8 @@ export function assessDrift(
   const drifted = compared.filter(({ state }) => state !== 'same');
   const findings = [
     ...toFindings('warning', drifted.flatMap(describeDrift)),
+    ...toFindings('note', compared.flatMap(describeIgnoredValues)),
+    ...warnings.map((advice) => ({ severity: 'warning' as const, ...advice })),
     ...toFindings('error', gaps, stepsFieldOf(problems)),
   ];
   if (compared.length === 0) return createAssessment('failed', 'Nothing was compared.', findings);
@@ -40,12 +47,22 @@ export function assessDrift(
   return createAssessment(drifted.length === 0 ? 'ok' : 'drifted', driftSummary, findings);
 }
 
-function describeDrift({ kind, stream, consumer, state, changes }: LiveComparison): string[] {
-  const name = consumer === undefined ? `Stream ${stream}` : `Consumer ${consumer} of ${stream}`;
-  if (state === 'onlyInBackup') return [`${name} is only in the files.`];
-  if (state === 'onlyLive') return [`${name} is only on the server.`];
+function labelOf({ stream, consumer }: Compared): string {
+  return consumer === undefined ? `Stream ${stream}` : `Consumer ${consumer} of ${stream}`;
+}
+
+function describeDrift(item: Compared): string[] {
+  const { kind, state, changes } = item;
+  if (state === 'onlyInBackup') return [`${labelOf(item)} is only in the files.`];
+  if (state === 'onlyLive') return [`${labelOf(item)} is only on the server.`];
   return [
-    `${name} differs (files → server):`,
-    ...changes.map((each) => `  ${each.field}: ${formatChangedValues(kind, each)}`),
+    `${labelOf(item)} differs (server → files):`,
+    ...changes.map(({ field, from, to }) => `  ${field}: ${formatChangedValues(kind, { field, from: to, to: from })}`),
   ];
+}
+
+function describeIgnoredValues(item: Compared): string[] {
+  return (item.ignored ?? []).map(
+    (each) => `${labelOf(item)}: ${each.field} ${describeValue(item.kind, each)} has no effect. ${each.reason}`,
+  );
 }

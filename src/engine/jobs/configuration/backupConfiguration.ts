@@ -2,6 +2,7 @@ import { basename, dirname, join } from 'node:path';
 import { assertOutsideSets } from '../../backupSet/check/assertOutsideSets';
 import { ConfigurationFiles, updateConfigurationFile } from '../../backupSet/configuration/configurationFolder';
 import type { ConsumerStreamChoices } from '../../backupSet/configuration/inferConsumerStreams';
+import { mayStoreMatches } from '../../backupSet/configuration/knownStreams';
 import {
   findOrphanedConfigurations,
   removeConfirmedOrphans,
@@ -211,6 +212,7 @@ async function recordInferredStreams(
   consumers: LiveNames['consumers'],
 ): Promise<string[]> {
   const added = [...streams.keys()].filter((stream) => !existing.hasStream(stream));
+  const find = (stream: string) => streams.get(stream);
   const changed: string[] = [];
   for (const [name, each] of existing.inferred) {
     if (each.kind !== 'consumer' || each.inference === undefined) continue;
@@ -223,7 +225,9 @@ async function recordInferredStreams(
     const isChosen =
       chosenBy === 'answer' || (chosenBy === 'selected' && consumers.get(stream)?.has(consumer) === true);
     const becomesAmbiguous =
-      scope !== undefined && isWithin(result.directory, scope) && added.some((other) => other !== stream);
+      chosenBy === 'filter'
+        ? added.some((other) => mayStoreMatches(find(other), config, find))
+        : scope !== undefined && isWithin(result.directory, scope) && added.some((other) => other !== stream);
     if (!isChosen && !becomesAmbiguous) continue;
     try {
       const file = { name, text: formatConfiguration('consumer', config) };

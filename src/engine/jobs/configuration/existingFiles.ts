@@ -2,19 +2,19 @@ import { lstat } from 'node:fs/promises';
 import { basename, dirname, join, posix, relative, sep } from 'node:path';
 import { entityKey } from '../../config/names/entityKey';
 import { BackupError } from '../../errors';
-import { isConfigurationFileName, isSetFolderName } from '../../backupSet/layout/layout';
-import { listFolderIfExists } from '../../backupSet/layout/listFolder';
+import { backupJsonName, isConfigurationFileName, isSetFolderName } from '../../backupSet/layout/layout';
+import { listFolder, listFolderIfExists } from '../../backupSet/layout/listFolder';
 import {
   consumerFileName,
   hashedConsumerPartOf,
   hashedStreamPartOf,
   streamFileName,
 } from '../../backupSet/layout/names';
+import { listStandaloneArchives } from '../../backupSet/read/flatFolder';
 import { readFolderConfigurations } from '../../backupSet/sources/fromFiles';
 import { withFileErrors } from '../../disk/fileError';
 import { ifExists } from '../../disk/readJson';
 import { foldCase } from '../../util/text/foldCase';
-import { isUpdatable } from '../../backupSet/configuration/configurationFolder';
 import type { ConfigurationProblem, SourceConfiguration } from '../../backupSet/configuration/configurationSource';
 import { inferConsumerStreams, type StreamHints } from '../../backupSet/configuration/inferConsumerStreams';
 
@@ -38,6 +38,7 @@ export class ExistingFiles {
   private readonly unassigned = new Map<string, ConfigurationProblem>();
   private readonly namesByEntity = new Map<string, string[]>();
   private readonly entitiesByName = new Map<string, Entity>();
+  private readonly archiveFiles = new Set<string>();
   private readonly foldedNames = new Set<string>();
 
   private constructor(private readonly folder: string) {}
@@ -57,8 +58,16 @@ export class ExistingFiles {
     const collected = await inferConsumerStreams(await readFolderConfigurations(listing), hints);
     const { found, problems, archives, sets = [] } = collected;
     const backups = new Set([...sets, ...archives.map(({ path }) => dirname(path))]);
+    const archiveFolders = new Map<string, boolean>();
     const isOutsideBackups = ({ file }: { file: string }) => !isInBackup(file, folder, backups);
-    const updatable = found.filter(isUpdatable).filter(isOutsideBackups);
+    for (const each of found)
+      if (await belongsToArchive(each, archiveFolders)) existing.archiveFiles.add(existing.nameOf(each.file));
+    const updatable = found
+      .filter(
+        ({ form, file }) =>
+          form === 'plain' || (form === 'backupJson' && !existing.archiveFiles.has(existing.nameOf(file))),
+      )
+      .filter(isOutsideBackups);
     const withPlainFile = new Set(updatable.filter(({ form }) => form === 'plain').map(entityKey));
     for (const each of updatable) {
       // A plain file takes precedence, as it does in a plan.
@@ -91,6 +100,7 @@ export class ExistingFiles {
     const name =
       this.findFile({ stream }, defaultName) ??
       ((await this.isTakenInOtherCase(defaultName)) ? streamFileName(hashedStreamPartOf(stream)) : defaultName);
+    if (this.archiveFiles.has(name)) throw this.takenError(name, 'an archive');
     const owner = this.entitiesByName.get(name);
     if (owner === undefined || owner.consumer !== undefined || owner.stream === stream) return name;
     throw this.takenError(name, `stream ${owner.stream}`);
@@ -164,6 +174,25 @@ export class ExistingFiles {
       `Keep only the file you want, or choose another folder.`;
     throw new BackupError('notABackup', text);
   }
+}
+
+/**
+ * Returns whether a file has the stream info that a backup saved next to its archive.
+ *
+ * @param archiveFolders Whether each folder that was already listed has an archive.
+ */
+async function belongsToArchive(
+  { kind, form, file }: SourceConfiguration,
+  archiveFolders: Map<string, boolean>,
+): Promise<boolean> {
+  if (kind !== 'stream' || form !== 'backupJson') return false;
+  if (basename(file) === backupJsonName) return true;
+  const folder = dirname(file);
+  if (!archiveFolders.has(folder)) {
+    const listing = await listFolder(folder);
+    archiveFolders.set(folder, listing.archives.length + listStandaloneArchives(listing).length > 0);
+  }
+  return archiveFolders.get(folder) === true;
 }
 
 function isInBackup(file: string, folder: string, backups: ReadonlySet<string>): boolean {

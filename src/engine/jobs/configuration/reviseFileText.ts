@@ -1,4 +1,3 @@
-import { posix } from 'node:path';
 import { findNodeAtLocation } from 'jsonc-parser';
 import type { ConfigurationFile } from '../../backupSet/configuration/configurationFolder';
 import { matchesCanonicalText } from '../../config/text/canonicalJson';
@@ -9,8 +8,8 @@ import { formatToMatch, type ServerDefaults } from '../../config/verdict/formatT
 import { parseJsonTree } from '../../util/json/jsonc';
 
 /**
- * Returns the text with which a save replaces a valid file. A file with the default name gets the canonical text. In
- * any other file, only the values that differ are changed. The field that names a consumer's stream is always kept.
+ * Returns the text with which a save replaces a valid file. Only the values with drift are changed. The field
+ * that names a consumer's stream is always kept.
  *
  * @param generated The file that would be written into an empty folder.
  */
@@ -23,12 +22,12 @@ export function reviseFileText(
   const kind = generated.consumer === undefined ? 'stream' : 'consumer';
   const format = (original: string) => formatToMatch(kind, generated.config, original, server);
   const { value } = parseJsonText(text, name);
-  const root = value['stream_name'] === undefined ? undefined : parseJsonTree(text);
+  const root = value[kind === 'stream' ? 'state' : 'stream_name'] === undefined ? undefined : parseJsonTree(text);
   const wrapped = root && findNodeAtLocation(root, ['config']);
   if (wrapped?.type === 'object')
     return (
       text.slice(0, wrapped.offset) + format(nodeTextOf(text, wrapped)).trimEnd() + text.slice(endOffsetOf(wrapped))
     );
-  const revised = posix.basename(name) === generated.name ? generated.text : format(text);
-  return kind === 'consumer' ? keepStreamFields(revised, value) : revised;
+  const revised = format(text);
+  return kind === 'consumer' && revised !== text ? keepStreamFields(revised, value) : revised;
 }

@@ -1,4 +1,4 @@
-import type { CompareConfigurationRequest } from '../../../engine';
+import { toDriftResult, type CompareConfigurationRequest } from '../../../engine';
 import type { Comparisons } from '../../services/configuration/comparisons';
 import type { ContextRequest } from '../../services/runs/runner';
 import { readStreamsOption, readToken } from '../options/backupOptions';
@@ -16,7 +16,7 @@ export function createCompareWithLiveCommand(
   return {
     run: async (options) => {
       const shouldOpenDiffs = readBooleanOption(asRawOptions(options), 'openDiffs', true);
-      return toApiResult(
+      return toDriftResult(
         await comparisons.compareWithLive(readLiveComparison(options), readToken(options), shouldOpenDiffs),
       );
     },
@@ -47,14 +47,10 @@ export function createCompareBackupsCommand(
         source: resolveBackupPath(readRequiredString(raw, option), option),
       });
       const request = { left: readSide('left'), right: readSide('right') };
-      return toApiResult(
-        await comparisons.compareBackups(request, readToken(options), readBooleanOption(raw, 'openDiffs', true)),
-      );
+      const shouldOpenDiffs = readBooleanOption(raw, 'openDiffs', true);
+      const { pairs, problems } = await comparisons.compareBackups(request, readToken(options), shouldOpenDiffs);
+      return { compared: pairs.map(({ compared }) => compared), problems };
     },
     prompt: (selection) => prompts.compareBackups(selection),
   };
-}
-
-function toApiResult<T, P>({ pairs, problems }: { pairs: readonly { compared: T }[]; problems: P }) {
-  return { compared: pairs.map(({ compared }) => compared), problems };
 }

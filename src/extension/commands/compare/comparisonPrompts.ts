@@ -73,6 +73,7 @@ export class ComparisonPrompts {
     const compared = comparison.pairs.map((pair) => pair.compared);
     const left = await describeComparisonSide(additionalSources.length === 0 ? source : comparison.source.path);
     this.reportResult(compared, comparison.problems, left, t('the server of {0}', context));
+    for (const { text } of comparison.source.warnings?.slice(0, 1) ?? []) this.services.notifier.warn(text);
     offerToRecordStreams(consumerStreams, this.services.notifier);
     await this.prompts.targets.offerToRemember(context, source);
   }

@@ -1,5 +1,5 @@
 import { Uri, workspace } from 'vscode';
-import { BackupError, type JsonObject, type JsonValue, type StreamConfig } from '../../../engine';
+import { BackupError, toDryRunResult, type JsonObject, type JsonValue, type StreamConfig } from '../../../engine';
 import {
   escapeInvisible,
   isObject,
@@ -49,7 +49,7 @@ export function createChangeStreamsCommand(
       const token = readToken(options);
       const plan = await configurations.planChange(request, token);
       if (permit !== undefined) return await configurations.apply(permit, { confirmed }, plan, token);
-      return { plan: plan.items.map(({ change }) => change), problems: [], applied: [], failed: [] };
+      return toDryRunResult(plan);
     },
     prompt: async (selection) => {
       const context = await contexts.chooseContextToConnect(

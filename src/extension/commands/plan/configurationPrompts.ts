@@ -19,13 +19,14 @@ import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { NotificationAction } from '../../ui/notify';
 import { chooseFolder } from '../../ui/questions/dialogs';
+import { describeOnlyOnServer } from '../../ui/texts/describeOnlyOnServer';
 import { describeSources } from '../../ui/texts/describeSource';
 import type { TargetPrompts } from '../configurationFiles/targetPrompts';
 import { offerToRecordStreams, withConsumerStreams } from '../configurationFiles/withConsumerStreams';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { emptySelection, getSingleContext, type SelectedSource, type Selection } from '../options/selection';
 import type { ConfigurationSources } from './configurationSources';
-import type { MessageLossPrompts } from './messageLossPrompts';
+import { confirmMessageLoss } from './confirmMessageLoss';
 
 /** Prompts the user while configuration files are applied to a server, and reports the result. */
 export class ConfigurationPrompts {
@@ -33,7 +34,6 @@ export class ConfigurationPrompts {
     private readonly services: Pick<Services, 'configurations' | 'comparisons' | 'fileContexts' | 'plans' | 'notifier'>,
     private readonly targets: TargetPrompts,
     private readonly sources: ConfigurationSources,
-    private readonly deletions: MessageLossPrompts,
     private readonly writes: WritePrompts,
   ) {}
 
@@ -131,10 +131,16 @@ export class ConfigurationPrompts {
   private async showAndApplyPlan(plan: ConfigurationPlan): Promise<RestoreConfigurationResult | undefined> {
     const { context } = plan;
     const source = describePlanSource(plan);
-    if (plan.problems.length === 0 && plan.items.every(({ change }) => change.action === 'unchanged')) {
+    const hasRemarks = plan.problems.length > 0 || plan.warnings !== undefined;
+    if (!hasRemarks && plan.items.every(({ change }) => change.action === 'unchanged' && change.changes.length === 0)) {
       const count = countOf(plan.items.length, 'configuration');
       if (plan.items.length > 0)
-        this.services.notifier.info(t('Nothing to apply: {0} already matches {2} ({1}).', context, count, source));
+        this.services.notifier.info(
+          [
+            t('Nothing to apply: {0} already matches {2} ({1}).', context, count, source),
+            ...describeOnlyOnServer(plan),
+          ].join(' '),
+        );
       else
         this.services.notifier.warn(
           t('Nothing to apply: no configuration for the requested items was found in {0}.', source),
@@ -165,10 +171,10 @@ export class ConfigurationPrompts {
   ): Promise<{ permit: WritePermit; request: Parameters<Configurations['apply']>[1] } | undefined> {
     try {
       this.writes.assertWritable(plan.context);
-      const confirmed = await this.deletions.confirm(plan, source, warning);
-      const undoLocation = confirmed && (await this.chooseUndoFolder(plan));
+      const consent = await confirmMessageLoss(plan, source, warning);
+      const undoLocation = consent && (await this.chooseUndoFolder(plan));
       const permit = undoLocation && (await this.writes.requestPermit(plan.context, t('Change configuration')));
-      return permit && { permit, request: { confirmed, ...undoLocation } };
+      return permit && { permit, request: { ...consent, ...undoLocation } };
     } catch (error) {
       this.services.notifier.error(t('applying a plan'), error);
       return undefined;

@@ -1,3 +1,4 @@
+import { toDryRunResult } from '../../../engine';
 import type { Services } from '../../createServices';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
@@ -19,7 +20,7 @@ export function createRestoreConfigurationCommand(
       const token = readToken(options);
       const plan = await configurations.plan(request, token);
       if (permit !== undefined) return await configurations.apply(permit, request, plan, token);
-      return { plan: plan.items.map(({ change }) => change), problems: plan.problems, applied: [], failed: [] };
+      return toDryRunResult(plan);
     },
     prompt: (selection) => prompts.restore(selection),
   };

@@ -44,6 +44,7 @@ export class Configurations {
     private readonly settings: Settings,
     private readonly backupSets: BackupSets,
     private readonly folders: ConfigurationFolders,
+    private readonly toolVersion: string,
   ) {}
 
   /**
@@ -132,7 +133,11 @@ export class Configurations {
    */
   async apply(
     { context }: WritePermit,
-    { confirmed, backupFolder }: Pick<ApplyRequest, 'confirmed'> & { backupFolder?: string },
+    {
+      confirmed,
+      backupFolder,
+      backsUpFirst,
+    }: Pick<ApplyRequest, 'confirmed'> & { backupFolder?: string; backsUpFirst?: boolean },
     plan: ConfigurationPlan,
     token?: CancellationToken,
   ): Promise<RestoreConfigurationResult> {
@@ -141,10 +146,21 @@ export class Configurations {
       backupFolder === undefined
         ? await this.undoFolders.findOrDefault(context, anchors)
         : undoFolderOf(backupFolder, context);
-    const request = { settings: await this.resolve(context), confirmed, undoFolder };
+    const backUpFirst = {
+      safetyFolder: backupFolder ?? this.undoFolders.safetyFolder(),
+      parallel: this.settings.maxParallelTransfers(),
+      toolVersion: this.toolVersion,
+    };
+    const request = {
+      settings: await this.resolve(context),
+      confirmed,
+      undoFolder,
+      ...(backsUpFirst && { backUpFirst }),
+    };
     const title = t('Applying configuration to {0}', context);
     const result = await this.runner.run(title, (ctx) => applyConfiguration(request, plan, ctx), token);
     this.requests.request({ context });
+    if (backsUpFirst) this.requests.request();
     return result;
   }
 

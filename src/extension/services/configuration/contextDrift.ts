@@ -2,8 +2,8 @@ import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import {
   compareNames,
+  compareWithServer,
   configurationFileName,
-  findFieldDrift,
   isServerOwnedConsumer,
   relatedStreamName,
   type ConfigurationProblem,
@@ -20,7 +20,7 @@ import { EventLoopYielder } from '../../../engine/helpers';
 /** How a live stream or consumer compares with the configuration files of its context. */
 export type DriftState =
   | { kind: 'same'; file: string }
-  /** The configuration differs from the file. In each change, `from` is the file's value. */
+  /** The configuration differs from the file. In each change, `from` is the server's value. */
   | { kind: 'differs'; file: string; changes: FieldChange[] }
   /** The stream or consumer has no configuration file. */
   | { kind: 'withoutFile' }
@@ -163,7 +163,7 @@ function findFieldChanges(
     // Compare by value, because each listing returns new objects.
     if (isDeepStrictEqual([known.live, known.related], [live, related])) return known.changes;
   }
-  const changes = findFieldDrift(file.kind, file.config, live, related === undefined ? server : { ...server, related });
+  const changes = compareWithServer(file.kind, live, file.config, { ...server, ...(related && { related }) }).drift;
   cache.set(file.config, { live, version: server.version, related, changes });
   return changes;
 }

@@ -1,6 +1,7 @@
 import { workspace, type Uri } from 'vscode';
 import {
   formatConfiguration,
+  findEffectiveChanges,
   formatToMatch,
   messageOf,
   newestServerDefaults,
@@ -60,7 +61,7 @@ export class BackupDocuments {
     if (found === undefined) return '';
     if (form !== undefined) {
       const text = (await workspace.openTextDocument(form)).getText();
-      return formatToMatch(found.kind, found.config, text, newestServerDefaults);
+      return formatToMatch(found.kind, found.config, text, newestServerDefaults, findEffectiveChanges);
     }
     return formatConfiguration(found.kind, found.config);
   }

@@ -81,6 +81,7 @@ const labelsByReason: Readonly<Record<SafetyReason, string>> = {
   purge: t('safety backup before a purge'),
   deleteMessage: t('safety backup before deleting a message'),
   deleteConsumer: t('safety backup before deleting a consumer'),
+  update: t('safety backup before a configuration change'),
   copy: t('safety backup for a copy'),
   salvage: t('salvaged from a store directory'),
 };

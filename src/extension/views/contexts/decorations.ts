@@ -114,5 +114,5 @@ export function formatDriftLines(state: DriftState | undefined): TooltipLine[] {
 }
 
 function formatChangeLine({ field, from, to }: FieldChange): TooltipLine {
-  return [field, `${formatFieldValue(to)} → ${formatFieldValue(from)}`];
+  return [field, `${formatFieldValue(from)} → ${formatFieldValue(to)}`];
 }

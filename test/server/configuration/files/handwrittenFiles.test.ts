@@ -68,12 +68,14 @@ eachServerTiered('handwritten configuration files', (server) => {
     await run(0, 'drift', 'nats');
   });
 
-  it('keep their stream field if a save writes the canonical text', async () => {
+  it('keep their stream field if a save changes them', async () => {
     const name = 'stream_ORDERS_consumer_NEW.json';
     write({ 'orders.json': orders, [name]: `{ "stream": "ORDERS", ${fields} }` });
     await apply('nats');
+    const applied = read(name);
+    write({ [name]: `{ "stream": "ORDERS", "description": "edited", ${fields} }` });
     assert.deepEqual((await save()).written, [name]);
-    assert.match(read(name), /^\{\n {2}"stream": "ORDERS",\n/);
+    assert.equal(read(name), applied);
     assert.deepEqual((await save()).written, []);
   });
 

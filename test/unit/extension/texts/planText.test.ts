@@ -131,8 +131,8 @@ describe('renderPlan', () => {
       change('ORDERS', { action: 'update', deletes: { messages, exact, reason: 'so' }, ...overrides });
     const consumerChange = deleting(5, false, { kind: 'consumer', consumer: 'NEW' });
     const text = renderLines(createPlanPage([deleting(400, true), consumerChange]));
-    assert.ok(text.includes('⚠ DELETES about 405 messages from ORDERS.'), text.join('\n'));
-    assert.ok(text.includes('      ⚠ DELETES about 5 messages: so'), text.join('\n'));
+    assert.ok(text.includes('⚠ DELETES up to 405 messages from ORDERS.'), text.join('\n'));
+    assert.ok(text.includes('      ⚠ DELETES up to 5 messages: so'), text.join('\n'));
   });
 
   it('escapes line breaks and bidirectional control characters in a stream name', () => {

@@ -24,3 +24,9 @@ export function isSubjectSubset(a: string, b: string): boolean {
   }
   return left.length === right.length;
 }
+
+/** Returns the subjects that no single subject of `covering` contains. */
+export function findUncoveredSubjects(subjects: readonly string[], covering: readonly string[]): string[] {
+  const literal = new Set(covering);
+  return subjects.filter((each) => !literal.has(each) && !covering.some((other) => isSubjectSubset(each, other)));
+}

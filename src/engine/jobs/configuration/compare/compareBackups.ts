@@ -1,9 +1,11 @@
 import type { ConfigurationSource, SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
-import { newestServerDefaults } from '../../../config/verdict/formatToMatch';
-import type { BackupState, ComparisonProblem } from '../../../results/configurationResults';
+import { entityKey, entityNameOf } from '../../../config/names/entityKey';
+import { findEffectiveChanges, newestServerDefaults } from '../../../config/verdict/formatToMatch';
+import { compareNames } from '../../../nats/api/jetstreamApi';
+import type { BackupState, ComparedConfiguration, ComparisonProblem } from '../../../results/configurationResults';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
 import type { OperationContext } from '../../run/operationContext';
-import { compareSides, comparePair, type ComparedPair, type StateNames } from './comparison';
-import { createCoverageCheck, createDamageCheck } from './coverage';
+import { createCoverageCheck, createDamageCheck } from '../read/coverage';
 import { readConfigurationSource, toSourceProblems, type SourceSelection } from '../read/readSource';
 
 export interface CompareBackupsRequest {
@@ -15,16 +17,16 @@ export interface CompareBackupsRequest {
 export interface BackupComparison {
   left: ConfigurationSource;
   right: ConfigurationSource;
-  pairs: ComparedPair<BackupState, SourceConfiguration>[];
+  pairs: ComparedPair[];
   problems: ComparisonProblem[];
 }
 
-const backupStateNames: StateNames<BackupState> = {
-  same: 'same',
-  differs: 'differs',
-  onlyLeft: 'onlyLeft',
-  onlyRight: 'onlyRight',
-};
+/** A compared stream or consumer, with its configuration on each side. A side that lacks it is undefined. */
+interface ComparedPair {
+  compared: ComparedConfiguration<BackupState>;
+  left: SourceConfiguration | undefined;
+  right: SourceConfiguration | undefined;
+}
 
 /**
  * Compares the configurations of two backups, using the defaults of the newest server. If both sides are a single
@@ -44,7 +46,7 @@ export async function compareBackups(
   return {
     left: leftSide,
     right: rightSide,
-    pairs: await markUncovered(await buildComparedPairs(leftConfigurations, rightConfigurations), leftSide, rightSide),
+    pairs: await markUncovered(await compareSides(leftConfigurations, rightConfigurations), leftSide, rightSide),
     problems,
   };
 }
@@ -77,16 +79,25 @@ async function markUncovered(
   });
 }
 
-async function buildComparedPairs(
-  left: SourceConfiguration[],
-  right: SourceConfiguration[],
-): Promise<ComparedPair<BackupState, SourceConfiguration>[]> {
-  const [leftSide] = left;
-  const [rightSide] = right;
-  if (left.length === 1 && right.length === 1 && leftSide?.kind === rightSide?.kind) {
-    return [comparePair(leftSide, rightSide, backupStateNames, newestServerDefaults) ?? []].flat();
-  }
-  return await compareSides(left, right, backupStateNames, newestServerDefaults);
+/** Pairs streams and consumers by name, and sorts each stream before its consumers. */
+export async function compareSides(left: SourceConfiguration[], right: SourceConfiguration[]): Promise<ComparedPair[]> {
+  if (left.length === 1 && right.length === 1 && left[0]?.kind === right[0]?.kind)
+    return comparePair(left[0], right[0]);
+  const leftByKey = new Map(left.map((each) => [entityKey(each), each]));
+  const rightByKey = new Map(right.map((each) => [entityKey(each), each]));
+  const keys = [...new Set([...leftByKey.keys(), ...rightByKey.keys()])].sort(compareNames);
+  return (await mapYielding(keys, (key) => comparePair(leftByKey.get(key), rightByKey.get(key)))).flat();
+}
+
+function comparePair(left: ComparedPair['left'], right: ComparedPair['right']): ComparedPair[] {
+  const entity = left ?? right;
+  if (entity === undefined) return [];
+  // Evaluate `left` as if it were restored over `right`, so that its unsupported fields are reported too.
+  const differences =
+    left && right ? findEffectiveChanges(left.kind, right.config, left.config, newestServerDefaults) : [];
+  const changes = differences.map(({ field, from, to }) => ({ field, from: to, to: from }));
+  const state = !left ? 'onlyRight' : !right ? 'onlyLeft' : changes.length > 0 ? 'differs' : 'same';
+  return [{ compared: { kind: entity.kind, ...entityNameOf(entity), state, changes }, left, right }];
 }
 
 function selectConfigurations(

@@ -1,26 +1,33 @@
 import type { ConfigurationSource, SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
-import { entityKey } from '../../../config/names/entityKey';
+import { entityKey, entityNameOf, streamOfKey } from '../../../config/names/entityKey';
 import { relatedStreamName } from '../../../config/names/origins';
-import { toPlainError } from '../../../errors';
+import { compareWithServer } from '../../../config/verdict/compareWithServer';
+import type { ServerDefaults } from '../../../config/verdict/formatToMatch';
+import { toBackupError, toPlainError, type BackupError } from '../../../errors';
 import type { ConnectionSettings, JsonObject, StreamConfig, StreamInfo } from '../../../model';
-import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
-import type { ComparisonProblem, LiveState } from '../../../results/configurationResults';
+import { compareNames, JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
+import type { ComparedConfiguration, ComparisonProblem, LiveState } from '../../../results/configurationResults';
 import { throwIfAborted } from '../../../util/async/abort';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../util/async/inParallel';
-import { reportProgress, type OperationContext } from '../../run/operationContext';
-import { StreamCountMeter } from '../../run/runMeter';
-import { unavailableStreamError, unavailableConsumerError } from '../../server/findAssignedStream';
+import type { OperationContext } from '../../run/operationContext';
+import { unavailableStreamError } from '../../server/findAssignedStream';
 import { ServerWatch } from '../../server/serverWatch';
-import { readConsumers } from '../read/readConsumers';
+import { findOnlyOnServer, mayAffectStreams } from '../read/coverage';
+import {
+  findLiveConfig,
+  readLiveAccount,
+  type ListedStreams,
+  type LiveAccount,
+  type NamedConfiguration,
+} from '../read/liveAccount';
 import {
   readConfigurationSource,
   requestedStreams,
   toSourceProblem,
   type ConfigurationSourceRequest,
 } from '../read/readSource';
-import { compareSides, type ComparedPair, type NamedConfiguration, type StateNames } from './comparison';
-import { createDamageCheck, mayAffectStreams } from './coverage';
 import { readServerDefaults } from './readServerDefaults';
 
 export interface CompareConfigurationRequest extends ConfigurationSourceRequest {
@@ -29,19 +36,22 @@ export interface CompareConfigurationRequest extends ConfigurationSourceRequest 
   consumer?: string;
 }
 
+/** A compared stream or consumer, with its configuration on each side. A side that lacks it is undefined. */
+interface LivePair {
+  compared: ComparedConfiguration<LiveState>;
+  left?: SourceConfiguration;
+  right?: Pick<NamedConfiguration, 'kind' | 'config'>;
+  /** The server whose defaults were applied. */
+  server: ServerDefaults;
+}
+
 /** The result of comparing a backup with the server's current state. */
 export interface LiveComparison {
   source: ConfigurationSource;
-  pairs: ComparedPair<LiveState, NamedConfiguration>[];
+  /** Streams sorted by name, each followed by its consumers. */
+  pairs: LivePair[];
   problems: ComparisonProblem[];
 }
-
-const liveStateNames: StateNames<LiveState> = {
-  same: 'same',
-  differs: 'differs',
-  onlyLeft: 'onlyInBackup',
-  onlyRight: 'onlyLive',
-};
 
 /**
  * Compares a backup's configurations with the server, taking defaults into account. If the source covers a whole
@@ -64,20 +74,54 @@ export async function compareConfiguration(
   try {
     const api = await JetStreamApi.open(watch.connection);
     const scope = await determineScope(source, requested !== undefined);
-    const live = await readLiveConfigurations(api, scope, left, streams, ctx);
-    const unresponsive = new Set(live.problems.map(({ stream }) => stream));
+    const names = streams ?? (scope.streams ? undefined : left.map(({ stream }) => stream));
+    const listed = names === undefined ? await readAllStreams(api) : await readNamedStreams(api, names, ctx.signal);
+    const withConsumers = new Set(left.flatMap((each) => (each.kind === 'consumer' ? [each.stream] : [])));
+    const live = await readLiveAccount(api, listed, (stream) => scope.consumers || withConsumers.has(stream), ctx);
+    const serverProblems = listServerProblems(live);
+    const unresponsive = new Set(serverProblems.map(({ stream }) => stream));
     const account = await api.accountInfo().catch(() => undefined);
     const server = { ...(await readServerDefaults(api)), ...(account && { account }) };
-    const hasResponded = ({ stream }: NamedConfiguration) => !unresponsive.has(stream);
-    const right = live.found.filter((each) => isRequested(each) && hasResponded(each));
-    const related = await readRelatedStreams(api, live.streams, left, ctx.signal);
-    const all = await compareSides(left.filter(hasResponded), right, liveStateNames, server, related);
-    const isDamaged = createDamageCheck(source);
-    const pairs = all.filter((pair) => pair.left !== undefined || pair.right === undefined || !isDamaged(pair.right));
-    return { source, pairs, problems: [...listFileProblems(source, streams), ...live.problems] };
+    const relatedStreams = await readRelatedStreams(api, listed.streams, left, ctx.signal);
+    const withFile = await mapYielding(left, (file) => {
+      const related = relatedStreams.get(relatedStreamName(file) ?? '');
+      return compareFile(file, live, { ...server, ...(related && { related }) });
+    });
+    const withoutFile = findOnlyOnServer(live, source)
+      .filter((each) => isRequested(each) && (each.kind === 'stream' ? scope.streams : scope.consumers))
+      .map((right): LivePair => ({ compared: toCompared(right, 'onlyLive'), right, server }));
+    const pairs = [...withFile, ...withoutFile]
+      .filter(({ compared }) => !unresponsive.has(compared.stream))
+      .sort((a, b) => compareNames(entityKey(a.compared), entityKey(b.compared)));
+    return { source, pairs, problems: [...listFileProblems(source, streams), ...serverProblems] };
   } finally {
     await watch.close();
   }
+}
+
+function compareFile(left: SourceConfiguration, live: LiveAccount, server: ServerDefaults): LivePair {
+  const config = findLiveConfig(live, left);
+  if (config === undefined) return { compared: toCompared(left, 'onlyInBackup'), left, server };
+  const { drift, overridden } = compareWithServer(left.kind, config, left.config, server);
+  const ignored = [...drift, ...overridden].filter(({ verdict }) => verdict === 'ignored');
+  const compared = {
+    ...toCompared(left, drift.length > 0 ? 'differs' : 'same'),
+    // In the result of a comparison, `from` is the file's value.
+    changes: drift.map(({ field, from, to }) => ({ field, from: to, to: from })),
+    ...(ignored.length > 0 && { ignored: ignored.map(({ field, to, reason = '' }) => ({ field, value: to, reason })) }),
+  };
+  return { compared, left, right: { kind: left.kind, config }, server };
+}
+
+function toCompared(entity: NamedConfiguration, state: LiveState): LivePair['compared'] {
+  return { kind: entity.kind, ...entityNameOf(entity), state, changes: [] };
+}
+
+function listServerProblems({ readErrors: { streams, consumers, consumer } }: LiveAccount): ComparisonProblem[] {
+  return [...streams, ...consumers, ...consumer].map(([key, error]) => ({
+    stream: streamOfKey(key),
+    ...toPlainError(error),
+  }));
 }
 
 /** Returns the problems of the files that may affect the requested streams, each with its stream if that is known. */
@@ -113,39 +157,6 @@ async function determineScope({ kind, path }: ConfigurationSource, requested: bo
   return { streams: requested || options['streams'] === undefined, consumers: options['consumers'] !== false };
 }
 
-interface LiveConfigurations {
-  /** All streams that were read. */
-  streams: StreamInfo[];
-  found: NamedConfiguration[];
-  problems: ComparisonProblem[];
-}
-
-async function readLiveConfigurations(
-  api: JetStreamApi,
-  scope: ComparisonScope,
-  left: readonly SourceConfiguration[],
-  requested: string[] | undefined,
-  ctx: OperationContext,
-): Promise<LiveConfigurations> {
-  const names = requested ?? (scope.streams ? undefined : left.map(({ stream }) => stream));
-  const { streams, problems } =
-    names === undefined ? await readAllStreams(api) : await readNamedStreams(api, names, ctx.signal);
-  const withConsumers = new Set(left.flatMap((each) => (each.kind === 'consumer' ? [each.stream] : [])));
-  const selected = streams.filter(({ config }) => scope.consumers || withConsumers.has(config.name));
-  const meter = new StreamCountMeter('read', selected.length, (progress) => reportProgress(ctx, progress));
-  const read = await readConsumers(api, selected, ctx.signal, () => meter.recordStreamDone());
-  const found: NamedConfiguration[] = streams.map(({ config }) => ({ kind: 'stream', stream: config.name, config }));
-  for (const { info, consumers, missing, error } of read) {
-    const stream = info.config.name;
-    if (error !== undefined) problems.push({ stream, ...toPlainError(error) });
-    for (const name of missing) problems.push({ stream, ...toPlainError(unavailableConsumerError(stream, name)) });
-    for (const { name: consumer, config } of consumers) found.push({ kind: 'consumer', stream, consumer, config });
-  }
-  const sourceKeys = new Set(left.map(entityKey));
-  const isInScope = (each: NamedConfiguration) => (each.kind === 'stream' ? scope.streams : scope.consumers);
-  return { streams, found: found.filter((each) => sourceKeys.has(entityKey(each)) || isInScope(each)), problems };
-}
-
 /**
  * Returns the live streams plus those from which the compared configurations inherit defaults. Streams that cannot be
  * read are omitted.
@@ -163,26 +174,25 @@ async function readRelatedStreams(
 }
 
 /** Lists all streams. An unresponsive stream is reported as a problem, not as deleted. */
-async function readAllStreams(api: JetStreamApi): Promise<{ streams: StreamInfo[]; problems: ComparisonProblem[] }> {
-  const listing = await api.listStreams();
-  const problems = listing.missing.map((stream) => ({ stream, ...toPlainError(unavailableStreamError(stream)) }));
-  return { streams: listing.streams, problems };
+async function readAllStreams(api: JetStreamApi): Promise<ListedStreams> {
+  const { streams, missing } = await api.listStreams();
+  return { streams, errors: new Map(missing.map((stream) => [stream, unavailableStreamError(stream)])) };
 }
 
 async function readNamedStreams(
   api: JetStreamApi,
   names: readonly string[],
   signal: AbortSignal,
-): Promise<{ streams: StreamInfo[]; problems: ComparisonProblem[] }> {
-  const problems: ComparisonProblem[] = [];
+): Promise<ListedStreams> {
+  const errors = new Map<string, BackupError>();
   const streams = await inParallel([...new Set(names)], maxConcurrentApiRequests, async (stream) => {
     throwIfAborted(signal, 'The comparison');
     try {
       return await api.findStream(stream);
     } catch (error) {
-      problems.push({ stream, ...toPlainError(error) });
+      errors.set(stream, toBackupError(error));
       return undefined;
     }
   });
-  return { streams: streams.filter((info) => info !== undefined), problems };
+  return { streams: streams.filter((info) => info !== undefined), errors };
 }

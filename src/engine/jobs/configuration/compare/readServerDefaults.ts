@@ -1,7 +1,7 @@
 import { relatedStreamName } from '../../../config/names/origins';
 import type { ServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import type { NamedConfiguration } from './comparison';
+import type { NamedConfiguration } from '../read/liveAccount';
 
 /**
  * Reads the server properties that determine the defaults of a live configuration. Anything that the user is not

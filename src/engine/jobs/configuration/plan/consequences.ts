@@ -11,7 +11,7 @@ import {
   toNormalForm,
 } from '../../../config/verdict/server/normalForm';
 import type { RuleContext } from '../../../config/verdict/server/ruleContext';
-import { isSubjectSubset } from '../../../config/verdict/server/subjectChecks';
+import { findUncoveredSubjects } from '../../../config/verdict/server/subjectChecks';
 import { withStreamDefaults } from '../../../config/verdict/streams/storedStream';
 import type { JsonObject, StreamInfo } from '../../../model';
 import { serverRules } from '../../../nats/api/serverRules';
@@ -43,8 +43,32 @@ export function describeConsequences(
   ];
 }
 
+/** Returns the failure that a stream or consumer no longer survives, if its update removes replicas. */
+export function describeFewerReplicas({
+  change,
+  live,
+  liveStream,
+  wanted,
+  server,
+}: PlannedConfiguration): string | undefined {
+  if (live === undefined || !server.clustered) return undefined;
+  // A consumer without a replica count has that of its stream.
+  const countReplicas = (config: JsonObject) =>
+    Number(integerField(config, 'num_replicas')) || (liveStream?.num_replicas ?? 1);
+  const before = countReplicas(live);
+  const after = countReplicas(wanted);
+  if (after >= before) return undefined;
+  const opening = `With ${countOf(after, 'replica')} instead of ${before}, ${change.kind} ${change.consumer ?? change.stream} no longer`;
+  const contents = change.kind === 'stream' ? 'its messages' : 'its position';
+  if (after === 1) return `${opening} survives the loss of one server, which would hold the only copy of ${contents}.`;
+  const failuresToLoseQuorum = Math.ceil(after / 2);
+  return failuresToLoseQuorum < Math.ceil(before / 2)
+    ? `${opening} stays available during an outage of ${countOf(failuresToLoseQuorum, 'server')}.`
+    : `${opening} has a copy of ${contents} after the loss of ${after} servers.`;
+}
+
 function describeRemovedSubjects(current: JsonObject, desired: JsonObject): string[] {
-  const removed = findUncovered(stringArrayField(current, 'subjects'), stringArrayField(desired, 'subjects'));
+  const removed = findUncoveredSubjects(stringArrayField(current, 'subjects'), stringArrayField(desired, 'subjects'));
   if (removed.length === 0) return [];
   return [`The stream no longer stores all messages published to ${removed.join(', ')}.`];
 }
@@ -82,19 +106,13 @@ function describeConsumerConsequences(live: JsonObject | undefined, wanted: Json
         `${formatDuration(threshold)} without activity.`,
     ];
   }
-  if (findUncovered(effectiveFiltersOf(desired), effectiveFiltersOf(live)).length === 0) return [];
+  if (findUncoveredSubjects(effectiveFiltersOf(desired), effectiveFiltersOf(live)).length === 0) return [];
   return ['The consumer keeps its position. Earlier messages that match only the new filter are not delivered.'];
 }
 
 function inheritedThresholdOf(stream: JsonObject, { version }: RuleContext): bigint {
   if (!isServerVersionAtLeast(version, 10)) return 0n;
   return integerField(objectField(stream, 'consumer_limits') ?? {}, 'inactive_threshold');
-}
-
-/** Returns the subjects that no single subject of `covering` contains. */
-function findUncovered(subjects: readonly string[], covering: readonly string[]): string[] {
-  const literal = new Set(covering);
-  return subjects.filter((each) => !literal.has(each) && !covering.some((other) => isSubjectSubset(each, other)));
 }
 
 /**

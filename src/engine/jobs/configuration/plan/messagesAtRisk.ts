@@ -1,5 +1,7 @@
+import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { integerField, stringField } from '../../../config/verdict/server/normalForm';
+import { findUncoveredSubjects } from '../../../config/verdict/server/subjectChecks';
 import { predictStoredStream, withStreamDefaults } from '../../../config/verdict/streams/storedStream';
 import { isCancelled, messageOf } from '../../../errors';
 import type { JsonObject, StreamConfig, StreamInfo } from '../../../model';
@@ -7,18 +9,20 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { countMessagesBySubject, findFirstMessageFrom, listDeletedSequences } from '../../../nats/api/streamDetails';
 import type { MessagesAtStake } from '../../../results/configurationResults';
 import { throwIfAborted } from '../../../util/async/abort';
-import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
+import { EventLoopYielder, groupYielding } from '../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../util/async/inParallel';
 import { minBigint } from '../../../util/bigintBounds';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { countOf, formatBytes, formatDuration, groupDigits } from '../../../util/text/format';
 import { differsFromLive, type PlannedConfiguration } from './plan';
-import { findInterestLoss, StreamInterest } from './streamInterest';
+import { findInterestLoss, hasAckedNothingFrom, hasLastingInterest, StreamInterest } from './streamInterest';
 
 /** Maximum number of streams queried for details concurrently. */
 const maxConcurrentStreams = 4;
 /** Maximum number of deleted sequences to fetch for an exact count. */
 const maxDeletedSequences = 100_000;
+/** Size in bytes that the server counts for an empty message with a subject of one character. */
+const minMessageBytes = { file: 31, memory: 17 };
 
 /**
  * Annotates each update with the messages that the server would remove immediately or later. A stream is queried only
@@ -61,6 +65,7 @@ async function annotateInterestLosses(
       item.change.kind === 'stream' && differsFromLive(item) ? [[item.change.stream, item.wanted as StreamConfig]] : [],
     ),
   );
+  const gainers = await groupYielding(items, (item) => (gainsInterest(item) ? item.change.stream : ''));
   const interestCache = new Map<string, Promise<StreamInterest>>();
   const all: PlannedConfiguration[] = [];
   for (const item of items) {
@@ -71,11 +76,20 @@ async function annotateInterestLosses(
       all.push(item);
       continue;
     }
-    const config = changed.get(stream) ?? info.config;
+    const updated = changed.get(stream) ?? info.config;
+    const config = { ...updated, retention: consumerRetentionOf(info.config, updated, api) } as StreamConfig;
     const deletes = await countConsumerMessagesAtRisk(api, { ...info, config }, item, signal, interestCache);
-    all.push(deletes === undefined ? item : { ...item, change: { ...item.change, deletes } });
+    // The stream's own update may delete some of these messages first, and another consumer may keep some.
+    const mayKeep = gainers.get(stream)?.some((other) => other !== item) === true;
+    const exact = deletes?.exact === true && !changed.has(stream) && !mayKeep;
+    all.push(deletes === undefined ? item : { ...item, change: { ...item.change, deletes: { ...deletes, exact } } });
   }
   return all;
+}
+
+function gainsInterest({ change, live, wanted }: PlannedConfiguration): boolean {
+  if (change.kind !== 'consumer') return false;
+  return live === undefined || findUncoveredSubjects(effectiveFiltersOf(wanted), effectiveFiltersOf(live)).length > 0;
 }
 
 /**
@@ -156,10 +170,19 @@ export async function countMessagesAtRisk(
       countRemovedByMaxMsgs(change),
       countRemovedByMaxBytes(change),
       await countRemovedByMaxAge(change),
-      await countRemovedByInterest(change),
     ].filter((count) => count !== undefined);
+    const [largest] = oldest.sort((a, b) => b.messages - a.messages);
     const perSubject = await countRemovedBySubjectLimit(change);
-    return combineCounts(oldest, perSubject, info.state.messages);
+    const counts = [
+      largest,
+      perSubject,
+      perSubject && (await countRemovedByAckAll(change)),
+      await countRemovedByInterest(change),
+    ];
+    return combineCounts(
+      counts.filter((count) => count !== undefined),
+      info.state.messages,
+    );
   });
 }
 
@@ -173,23 +196,11 @@ interface StreamUpdateContext {
   throwIfCanceled: () => void;
 }
 
-function combineCounts(
-  oldest: MessagesAtStake[],
-  perSubject: MessagesAtStake | undefined,
-  all: number,
-): MessagesAtStake | undefined {
-  const largest = oldest.reduce<MessagesAtStake | undefined>(
-    (a, b) => (a === undefined || b.messages > a.messages ? b : a),
-    undefined,
-  );
-  if (largest === undefined || perSubject === undefined) return largest ?? perSubject;
-  // The two counts can overlap, because the oldest messages may also exceed their subject's limit.
-  const messages = Math.min(all, largest.messages + perSubject.messages);
-  return {
-    messages,
-    exact: false,
-    reason: `${largest.reason}; ${perSubject.reason}; the combined count is an upper bound`,
-  };
+/** Adds counts. The sum is an upper bound, because a message can be removed for several reasons. */
+function combineCounts(counts: MessagesAtStake[], all: number): MessagesAtStake | undefined {
+  if (counts.length <= 1) return counts[0];
+  const sum = counts.reduce((total, { messages }) => total + messages, 0);
+  return { messages: Math.min(all, sum), exact: false, reason: counts.map(({ reason }) => reason).join('; ') };
 }
 
 function enforcesImmediately({ api, after }: StreamUpdateContext): boolean {
@@ -204,17 +215,17 @@ function countRemovedByMaxMsgs(change: StreamUpdateContext): MessagesAtStake | u
   return { messages: messages - Number(limit), exact: true, reason };
 }
 
-/**
- * Estimates the messages that `max_bytes` removes from their average size, because only the server knows the individual
- * sizes.
- */
+/** Returns an upper bound for `max_bytes`. Only the server knows the sizes, and the oldest messages may be tiny. */
 function countRemovedByMaxBytes(change: StreamUpdateContext): MessagesAtStake | undefined {
   const limit = integerField(change.after, 'max_bytes');
   const { messages, bytes } = change.info.state;
   if (limit <= 0n || BigInt(bytes) <= limit || !enforcesImmediately(change)) return undefined;
-  const reason = `max_bytes ${formatBytes(Number(limit))} is below the stream's size of ${formatBytes(bytes)}`;
+  const reason = `max_bytes ${formatBytes(Number(limit))} is below the stream's size of ${formatBytes(bytes)}, so the oldest ${formatBytes(bytes - Number(limit))} are deleted`;
   return {
-    messages: Math.min(messages, Math.ceil((bytes - Number(limit)) / (bytes / messages))),
+    messages: Math.min(
+      messages,
+      Math.ceil((bytes - Number(limit)) / minMessageBytes[change.before['storage'] === 'memory' ? 'memory' : 'file']),
+    ),
     exact: false,
     reason,
   };
@@ -245,12 +256,12 @@ async function countRemovedByMaxAge({
   }
   const removed = await countMessagesBelow(api, info, low);
   if (removed.messages === 0) return undefined;
-  const reason = `max_age ${formatDuration(age)} is exceeded by ${countOf(Math.min(removed.messages, messages), 'message')}`;
+  const reason = `max_age ${formatDuration(age)} is exceeded by ${removed.exact ? '' : 'up to '}${countOf(Math.min(removed.messages, messages), 'message')}`;
   return { ...removed, reason };
 }
 
 /**
- * Counts the messages removed by a switch to interest retention, which keeps only messages that a consumer still needs.
+ * Returns an upper bound for a switch to interest retention, which keeps only messages that a consumer still needs.
  * Since 2.14, a stream without consumers keeps none.
  */
 async function countRemovedByInterest({
@@ -258,6 +269,7 @@ async function countRemovedByInterest({
   info,
   before,
   after,
+  throwIfCanceled,
 }: StreamUpdateContext): Promise<MessagesAtStake | undefined> {
   if (stringField(after, 'retention') !== 'interest' || stringField(before, 'retention') === 'interest')
     return undefined;
@@ -266,13 +278,17 @@ async function countRemovedByInterest({
     if (!isServerVersionAtLeast(api.rules.version, 14)) return undefined;
     return { messages, exact: true, reason: 'with retention "interest", a stream without consumers keeps no messages' };
   }
-  const consumers = await api.listConsumers(info.config.name);
-  const floors = consumers.map(({ position }) => position.ackFloor.stream);
-  const floor = floors.reduce(minBigint, info.state.lastSeq);
-  const { messages: acknowledged } = await countMessagesBelow(api, info, floor + 1n);
-  if (acknowledged === 0) return undefined;
-  const reason = 'with retention "interest", messages that all consumers have acknowledged are deleted';
-  return { messages: acknowledged, exact: false, reason };
+  const consumers = (await api.listConsumers(info.config.name)).filter(hasLastingInterest);
+  const unfiltered = consumers.filter(({ config }) => effectiveFiltersOf(config).includes('>'));
+  if (unfiltered.some((each) => hasAckedNothingFrom(info.state.firstSeq, each))) return undefined;
+  const delivered = unfiltered.map(({ position }) => position.delivered.stream).reduce(minBigint, info.state.lastSeq);
+  const bySequence = (await countMessagesBelow(api, info, delivered + 1n)).messages;
+  const bySubject = consumers.some((each) => hasAckedNothingFrom(info.state.firstSeq, each))
+    ? await (await StreamInterest.read(api, info, throwIfCanceled)).countUnprotected()
+    : messages;
+  const bound = Math.min(bySequence, bySubject);
+  const reason = 'with retention "interest", the messages that no consumer still needs are deleted';
+  return bound === 0 ? undefined : { messages: bound, exact: false, reason };
 }
 
 /**
@@ -300,7 +316,31 @@ async function countRemovedBySubjectLimit({
   return { messages, exact: true, reason };
 }
 
-/** Counts the messages below a sequence. */
+/**
+ * Returns an upper bound for a side effect of removing messages from the middle of a stream. The server acknowledges a
+ * removed message for each consumer, and with `ack_policy: all` that includes every earlier message.
+ */
+async function countRemovedByAckAll({
+  api,
+  info,
+  before,
+  after,
+}: StreamUpdateContext): Promise<MessagesAtStake | undefined> {
+  if (consumerRetentionOf(before, after, api) === 'limits' || info.state.consumerCount === 0) return undefined;
+  const pending = (await api.listConsumers(info.config.name))
+    .filter(({ config }) => config['ack_policy'] !== 'explicit')
+    .reduce((sum, { position }) => sum + position.ackPending, 0);
+  const reason = 'consumers with ack_policy "all" also release their earlier unacknowledged messages';
+  return pending === 0 ? undefined : { messages: pending, exact: false, reason };
+}
+
+/** Returns the retention that consumers follow after an update. Before 2.12, they can keep "interest" until a restart. */
+function consumerRetentionOf(before: JsonObject, after: JsonObject, { rules }: JetStreamApi): string {
+  const keepsInterest = before['retention'] === 'interest' && !isServerVersionAtLeast(rules.version, 12);
+  return keepsInterest ? 'interest' : stringField(after, 'retention');
+}
+
+/** Counts the messages below a sequence. The count is an upper bound if the stream has too many gaps to list. */
 async function countMessagesBelow(
   api: JetStreamApi,
   info: StreamInfo,
@@ -315,6 +355,5 @@ async function countMessagesBelow(
     const messages = span - deleted.filter((each) => each < sequence).length;
     return { messages: Math.min(messages, state.messages), exact: true };
   }
-  const share = state.messages / Number(state.lastSeq - state.firstSeq + 1n);
-  return { messages: Math.round(span * share), exact: false };
+  return { messages: Math.min(span, state.messages), exact: false };
 }

@@ -1,10 +1,9 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import type { IdentifiedSource } from '../../../backupSet/manifest/identifySource';
 import type { KnownBackups } from '../../../catalog/queries/findConsumerBackups';
-import type { RestoreOverrides } from '../../../config/fields/overrides';
 import type { ServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { ConnectionSettings, ConsumerConfig, StreamConfig } from '../../../model';
-import type { PlannedChange, SourceProblem } from '../../../results/configurationResults';
+import type { PlannedChange, RestoreConfigurationResult } from '../../../results/configurationResults';
 import type { KnownServer } from '../../server/knownServer';
 import type { ConfigurationSourceRequest } from '../read/readSource';
 
@@ -12,8 +11,6 @@ export interface ConfigurationRequest extends ConfigurationSourceRequest {
   settings: ConnectionSettings;
   /** Absolute path of a file in the source. Limits the plan to that file. */
   file?: string;
-  /** Overrides for the source's stream configurations. */
-  overrides?: RestoreOverrides;
   /** Whether to update existing streams and consumers that differ. If false, they are only reported. */
   updateStreams: boolean;
   /**
@@ -32,6 +29,8 @@ export interface ApplyRequest {
   confirmed: string[];
   /** Absolute path of the undo folder. Each run saves the previous configuration in a new subfolder. */
   undoFolder: string;
+  /** If present, the streams that lose messages get a safety backup before anything is sent. */
+  backUpFirst?: { safetyFolder: string; parallel: number; toolVersion: string };
 }
 
 /** One stream or consumer in a plan, with the inputs that it was planned from. */
@@ -64,7 +63,7 @@ export interface ValidationSummary {
 }
 
 /** The changes that restoring a configuration would make. Creating a plan changes nothing. */
-export interface ConfigurationPlan {
+export interface ConfigurationPlan extends Pick<RestoreConfigurationResult, 'problems' | 'warnings' | 'onlyOnServer'> {
   context: string;
   /**
    * Identity of the server and account that the plan was created for. The plan cannot be applied to any other server or
@@ -87,7 +86,6 @@ export interface ConfigurationPlan {
   switched: PlannedConfiguration[];
   /** Summary of the server validation, including why any of it was skipped. */
   asked: ValidationSummary;
-  problems: SourceProblem[];
 }
 
 /**
@@ -109,4 +107,14 @@ export function createsEmptyStream({ change, wanted }: PlannedConfiguration): bo
 /** Returns whether an item exists and differs, so that `updateStreams` determines its action. */
 export function differsFromLive({ change }: PlannedConfiguration): boolean {
   return change.action === 'update' || change.action === 'differs';
+}
+
+/** Returns whether applying the plan sends an item to the server. */
+export function isSent({ change }: PlannedConfiguration): boolean {
+  return change.action === 'create' || change.action === 'update';
+}
+
+/** Returns the names of the streams from which applying the plan deletes messages. */
+export function listLosingStreams({ items }: ConfigurationPlan): string[] {
+  return [...new Set(items.filter(isSent).flatMap(({ change }) => (change.deletes ? change.stream : [])))];
 }

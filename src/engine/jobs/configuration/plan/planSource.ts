@@ -1,22 +1,25 @@
-import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
+import { basename, dirname } from 'node:path';
+import type { ConfigurationSource, SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
+import { undoFolderName } from '../../../backupSet/layout/layout';
 import { identifySource, type IdentifiedSource } from '../../../backupSet/manifest/identifySource';
 import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import { selectBackup, type Catalog } from '../../../catalog/catalog';
 import type { KnownBackups } from '../../../catalog/queries/findConsumerBackups';
-import { assertFieldSpelling, withOverrides } from '../../../config/fields/overrides';
+import { entityNameOf, type EntityName } from '../../../config/names/entityKey';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { BackupError, skipUnlessCanceled } from '../../../errors';
 import type { AccountInfo, StreamInfo } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { NextStep } from '../../../nextStep';
 import { optionName } from '../../../util/userTerms';
-import { reportProgress, type OperationContext } from '../../run/operationContext';
+import type { OperationContext } from '../../run/operationContext';
 import { assignedStreamsOf } from '../../server/findAssignedStream';
 import { identifyServer } from '../../server/knownServer';
 import { ServerWatch } from '../../server/serverWatch';
+import { findOnlyOnServer, mayAffectStreams } from '../read/coverage';
+import type { LiveAccount } from '../read/liveAccount';
 import { readConfigurationSource, requestedStreams, sourceSelectionsOf, toSourceProblems } from '../read/readSource';
 import { ConsumerStarts } from './consumerStarts';
-import { readLivePlanState } from './livePlanState';
 import {
   createsEmptyStream,
   type ConfigurationPlan,
@@ -25,6 +28,7 @@ import {
 } from './plan';
 import { createRejectedItem, type PlannedServer } from './planner';
 import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
+import { readPlanAccount } from './readPlanAccount';
 
 /**
  * Compares a source's configurations with the server and plans the changes needed to apply them. Changes nothing.
@@ -45,9 +49,12 @@ export async function planConfiguration(
     const api = await JetStreamApi.open(watch.connection);
     const [account, listing] = await Promise.all([tryReadAccount(api), api.listStreams()]);
     await api.detectLeaderVersions(listing.streams);
-    const live = await readLivePlanState(api, listing, selected, (progress) => reportProgress(ctx, progress), signal);
+    const isFolder = isWholeFolder(source, request);
+    const live = await readPlanAccount(api, listing, selected, ctx, isFolder);
+    const onlyOnServer = isFolder ? listOnlyOnServer(live, source, request) : [];
     const createServer = () => buildPlannedServer(api, assignedStreamsOf(listing), account);
-    const planned = await planWithAndWithoutUpdates(api, live, createServer, selected, request, signal);
+    const options = { ...request, invalidFile: findInvalidStreamFile(source, request) };
+    const planned = await planWithAndWithoutUpdates(api, live, createServer, selected, options, signal);
     const absent = planMissingStreams(source.configurations, request);
     const sources = await Promise.all(
       sourceSelectionsOf(request).map(async ({ source, ...requested }) => ({
@@ -71,10 +78,38 @@ export async function planConfiguration(
       switched: await annotate(planned.switched),
       asked: planned.asked,
       problems: toSourceProblems(source),
+      ...(source.warnings && { warnings: source.warnings }),
+      ...(onlyOnServer.length > 0 && { onlyOnServer }),
     };
   } finally {
     await watch.close();
   }
+}
+
+/** Returns whether a source is meant to have all files. An undo folder has only those that one run has changed. */
+function isWholeFolder(
+  { kind, path }: ConfigurationSource,
+  { file, source, root = source }: ConfigurationRequest,
+): boolean {
+  const isFolder = kind === 'configurationFolder' || kind === 'accountFolder';
+  return isFolder && file === undefined && root === source && basename(dirname(path)) !== undoFolderName;
+}
+
+function listOnlyOnServer(live: LiveAccount, source: ConfigurationSource, request: ConfigurationRequest): EntityName[] {
+  const requested = new Set(requestedStreams(request) ?? live.streams.keys());
+  return findOnlyOnServer(live, source)
+    .filter(({ stream }) => requested.has(stream))
+    .map(entityNameOf);
+}
+
+/** Returns an unusable file that may define one of the requested streams. */
+function findInvalidStreamFile({ problems }: ConfigurationSource, request: ConfigurationRequest): string | undefined {
+  const streams = requestedStreams(request);
+  if (request.file !== undefined) return undefined;
+  return problems.find(
+    (problem) =>
+      problem.defines?.consumer === undefined && (streams === undefined || mayAffectStreams(problem, streams)),
+  )?.file;
 }
 
 /** Builds the server state that the configuration rules depend on. */
@@ -120,7 +155,7 @@ function assertNotServerOwned(
 }
 
 function selectConfigurations(all: SourceConfiguration[], request: ConfigurationRequest): SourceConfiguration[] {
-  const { file, overrides } = request;
+  const { file } = request;
   const streams = requestedStreams(request);
   const requested = streams === undefined ? undefined : new Set(streams);
   if (file !== undefined && !all.some((each) => each.file === file)) {
@@ -129,13 +164,8 @@ function selectConfigurations(all: SourceConfiguration[], request: Configuration
       `Correct or remove the option.`;
     throw new BackupError('invalidOption', text, { option: 'file' });
   }
-  const selected = all.filter(
+  return all.filter(
     (each) => (requested === undefined || requested.has(each.stream)) && (file === undefined || each.file === file),
-  );
-  if (overrides === undefined) return selected;
-  assertFieldSpelling('config', overrides.config);
-  return selected.map((each) =>
-    each.kind === 'stream' ? { ...each, config: withOverrides(each.config, overrides) } : each,
   );
 }
 

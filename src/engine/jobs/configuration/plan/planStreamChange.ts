@@ -9,11 +9,11 @@ import type { OperationContext } from '../../run/operationContext';
 import { assignedStreamsOf } from '../../server/findAssignedStream';
 import { identifyServer } from '../../server/knownServer';
 import { ServerWatch } from '../../server/serverWatch';
-import { readLivePlanState } from './livePlanState';
 import type { ConfigurationPlan, PlannedConfiguration } from './plan';
 import { createRejectedItem } from './planner';
 import { tryReadAccount, buildPlannedServer } from './planSource';
 import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
+import { readPlanAccount } from './readPlanAccount';
 
 type StreamSource = Extract<SourceConfiguration, { kind: 'stream' }>;
 
@@ -47,7 +47,7 @@ export async function planStreamChange(
     const listed = new Map(listing.streams.map(({ config }) => [config.name, config]));
     const names = [...new Set(streams)].sort();
     const sources = new Map(names.map((stream) => [stream, buildChangedSource(stream, listed.get(stream), change)]));
-    const live = await readLivePlanState(api, listing, [...sources.values()], () => undefined, signal);
+    const live = await readPlanAccount(api, listing, [...sources.values()], ctx);
     const exists = ({ stream }: StreamSource) => live.streams.has(stream) || live.readErrors.streams.has(stream);
     const createServer = () => buildPlannedServer(api, assignedStreamsOf(listing), account);
     const existingSources = [...sources.values()].filter(exists);

@@ -1,14 +1,20 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import { entityKey } from '../../../config/names/entityKey';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import type { LivePlanState } from './livePlanState';
+import type { LiveAccount } from '../read/liveAccount';
 import { annotateMessagesAtRisk } from './messagesAtRisk';
 import { differsFromLive, type ConfigurationPlan, type ConfigurationRequest, type PlannedConfiguration } from './plan';
 import { Planner, type PlannedServer } from './planner';
+import { findUnsafeReleases } from './subjectHandover';
 import { validatePlanOnServer } from './validateOnServer';
 
 /** A plan evaluated with updates both enabled and disabled, and a summary of its server validation. */
 type EvaluatedPlan = Pick<ConfigurationPlan, 'items' | 'switched' | 'asked'>;
+
+interface PlanOptions extends Pick<ConfigurationRequest, 'updateStreams' | 'askServer'> {
+  /** An unusable file of the source that may define a stream. */
+  invalidFile?: string | undefined;
+}
 
 /**
  * Plans each source twice: with `updateStreams` as requested and with the opposite value. Toggling the option can
@@ -19,18 +25,28 @@ type EvaluatedPlan = Pick<ConfigurationPlan, 'items' | 'switched' | 'asked'>;
  */
 export async function planWithAndWithoutUpdates(
   api: JetStreamApi,
-  live: LivePlanState,
+  live: LiveAccount,
   createServer: () => Promise<PlannedServer>,
   sources: readonly SourceConfiguration[],
-  { updateStreams, askServer = true }: Pick<ConfigurationRequest, 'updateStreams' | 'askServer'>,
+  { updateStreams, askServer = true, invalidFile }: PlanOptions,
   signal: AbortSignal,
 ): Promise<EvaluatedPlan> {
   const draft = await new Planner(live, await createServer()).planAll(sources, updateStreams, signal);
   const withoutValidation = { answers: new Map(), asked: { questions: 0, unasked: [] } };
   const { answers, asked } = askServer ? await validatePlanOnServer(api, draft, signal) : withoutValidation;
-  const plan = async (updates: boolean) =>
-    await new Planner(live, await createServer(), answers).planAll(sources, updates, signal);
-  const evaluated = answers.size === 0 ? draft : await plan(updateStreams);
+  const plan = async (updates: boolean, firstPass?: PlannedConfiguration[]) => {
+    const refused = new Map<SourceConfiguration, PlannedConfiguration>();
+    const runPass = async () =>
+      await new Planner(live, await createServer(), answers, refused).planAll(sources, updates, signal);
+    // A stream whose update is withheld receives no subjects either, and its consumers keep its current limits.
+    for (let planned = firstPass ?? (await runPass()); ; planned = await runPass()) {
+      const withheld = await findUnsafeReleases(planned, invalidFile);
+      if (withheld.length === 0) return planned;
+      for (const item of [...planned, ...withheld])
+        if (item.change.action === 'refused') refused.set(item.source, item);
+    }
+  };
+  const evaluated = await plan(updateStreams, answers.size === 0 ? draft : undefined);
   const items = await annotateMessagesAtRisk(api, evaluated, live.streams, signal);
   const changed = items.filter(differsFromLive);
   if (changed.length === 0) return { items, switched: items, asked };

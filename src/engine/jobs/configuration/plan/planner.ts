@@ -1,15 +1,11 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import { entityKey } from '../../../config/names/entityKey';
 import { originStreamNamesOf, relatedStreamName } from '../../../config/names/origins';
+import { compareWithServer } from '../../../config/verdict/compareWithServer';
 import { defaultConsumerLimitWarning } from '../../../config/verdict/consumers/consumerLimitRules';
-import {
-  configurationToSend,
-  evaluateConsumerUpdate,
-  evaluateCreate,
-  evaluateStreamUpdate,
-  type RuleContext,
-} from '../../../config/verdict/evaluateConfiguration';
+import { configurationToSend, evaluateCreate, type RuleContext } from '../../../config/verdict/evaluateConfiguration';
 import { newestServerDefaults, type ServerDefaults } from '../../../config/verdict/formatToMatch';
+import { listCustomValues } from '../../../config/verdict/listCustomValues';
 import type { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { findConsumerCommand, findStreamCommand } from '../../../config/verdict/server/publishedCommands';
 import { BackupError, toPlainError } from '../../../errors';
@@ -18,9 +14,9 @@ import type { FieldChange, JudgedBy, PlanAction } from '../../../results/configu
 import { throwIfAborted } from '../../../util/async/abort';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
+import { findLiveConfig, type LiveAccount } from '../read/liveAccount';
 import { publishedCommandError } from './commandChecks';
-import { describeConsequences } from './consequences';
-import type { LivePlanState } from './livePlanState';
+import { describeConsequences, describeFewerReplicas } from './consequences';
 import type { PlannedConfiguration } from './plan';
 import { sortIntoSendingOrder, type OutgoingConfiguration } from './sendingOrder';
 import type { ServerValidations } from './validateOnServer';
@@ -43,11 +39,13 @@ export class Planner {
    * Creates a planner that starts from the live server state.
    *
    * @param validations The server's validation results, by {@link entityKey}.
+   * @param refused The items that an earlier pass has refused, which keep their reasons.
    */
   constructor(
-    private readonly live: LivePlanState,
+    private readonly live: LiveAccount,
     private readonly server: PlannedServer,
     private readonly validations: ServerValidations = new Map(),
+    private readonly refused: ReadonlyMap<SourceConfiguration, PlannedConfiguration> = new Map(),
   ) {
     this.streams = server.streams;
     this.consumers = new Map([...live.consumers].map(([stream, consumers]) => [stream, new Map(consumers)]));
@@ -89,7 +87,7 @@ export class Planner {
   }
 
   private plan(source: SourceConfiguration, updateStreams: boolean): PlannedConfiguration {
-    const planned = this.evaluate(source, updateStreams);
+    const planned = this.refused.get(source) ?? this.evaluate(source, updateStreams);
     const { action } = planned.change;
     if (action === 'create' || action === 'update') {
       if (source.kind === 'stream') {
@@ -101,10 +99,7 @@ export class Planner {
   }
 
   private evaluate(source: SourceConfiguration, updateStreams: boolean): PlannedConfiguration {
-    const live =
-      source.kind === 'stream'
-        ? this.live.streams.get(source.stream)?.config
-        : this.live.consumers.get(source.stream)?.get(source.consumer);
+    const live = findLiveConfig(this.live, source);
     const liveStream = source.kind === 'consumer' ? this.live.streams.get(source.stream)?.config : undefined;
     const wanted = configurationToSend(source.kind, source.config, this.server.version);
     const base = {
@@ -135,18 +130,16 @@ export class Planner {
     if (command !== undefined) return createItem('refused', [], command);
     if (live === undefined) return this.planCreate(source, createItem);
     const server = this.buildRuleContext(source);
-    const changes =
-      source.kind === 'stream'
-        ? evaluateStreamUpdate(live as StreamConfig, source.config, server)
-        : evaluateConsumerUpdate(live, source.config, server);
-    if (changes.every(({ verdict }) => verdict === 'ignored')) return createItem('unchanged', changes);
+    const { changes, needsUpdate } = compareWithServer(source.kind, live, source.config, server);
+    if (!needsUpdate) return createItem('unchanged', changes);
     const action = updateStreams ? 'update' : 'differs';
     return this.withConsequences(this.createItemUnlessRejected(source, createItem, action, changes, server), server);
   }
 
   private withConsequences(planned: PlannedConfiguration, server: RuleContext): PlannedConfiguration {
     if (planned.change.action === 'refused') return planned;
-    return describeConsequences(planned, server, this.live.streams).reduce(withWarning, planned);
+    const warnings = [describeFewerReplicas(planned) ?? [], describeConsequences(planned, server, this.live.streams)];
+    return warnings.flat().reduce(withWarning, planned);
   }
 
   /**
@@ -242,9 +235,13 @@ export class Planner {
     const server = this.buildRuleContext(source);
     const changes = evaluateCreate(source.kind, source.config, server);
     const item = this.createItemUnlessRejected(source, createItem, 'create', changes, server);
-    const planned = this.withConsequences(item, server);
+    if (item.change.action === 'refused') return item;
+    const values = listCustomValues(source.kind, item.wanted, server).filter(
+      ({ field }) => !changes.some((each) => each.field === field),
+    );
+    const planned = this.withConsequences({ ...item, change: { ...item.change, values } }, server);
     const warning = source.kind === 'consumer' ? this.findConsumerLimitWarning(source.stream, server) : undefined;
-    return warning === undefined || planned.change.action === 'refused' ? planned : withWarning(planned, warning);
+    return warning === undefined ? planned : withWarning(planned, warning);
   }
 
   private findConsumerLimitWarning(stream: string, server: RuleContext): string | undefined {
@@ -261,12 +258,13 @@ export class Planner {
       return { ...this.server, ...this.validationFor(source), consumers };
     }
     const stream = this.streams.find(source.stream);
+    const ephemeral = (this.live.ephemeral.get(source.stream) ?? []).filter(({ name }) => name !== source.consumer);
     const others = [...this.consumersOf(source.stream)].filter(([name]) => name !== source.consumer);
     return {
       ...this.server,
       ...this.validationFor(source),
       ...(stream === undefined ? {} : { stream }),
-      consumers: [...others.map(([, config]) => config), ...(this.live.ephemeral.get(source.stream) ?? [])],
+      consumers: [...others.map(([, config]) => config), ...ephemeral],
     };
   }
 

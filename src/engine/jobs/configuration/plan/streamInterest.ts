@@ -7,7 +7,7 @@ import type { ConsumerConfig, ConsumerInfo, StreamConfig, StreamInfo } from '../
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { countMessagesBySubject } from '../../../nats/api/streamDetails';
 import type { MessagesAtStake } from '../../../results/configurationResults';
-import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
+import { EventLoopYielder, mapYielding } from '../../../util/async/eventLoopYielder';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { formatDuration } from '../../../util/text/format';
 
@@ -32,7 +32,7 @@ export class StreamInterest {
      * subjects.
      */
     private readonly consumerFilters: AccountStreams,
-    /** Consumers that have not acknowledged any of the stored messages. */
+    /** Consumers with lasting interest that have not acknowledged any of the stored messages. */
     private readonly consumersWithoutAcks: ReadonlySet<string>,
   ) {}
 
@@ -47,13 +47,24 @@ export class StreamInterest {
     const consumers = await api.listConsumers(config.name);
     const totals = await countMessagesBySubject(api, info, throwIfCanceled);
     const consumersWithoutAcks = consumers
-      .filter((each) => hasAckedNothingFrom(state.firstSeq, each))
+      .filter((each) => hasLastingInterest(each) && hasAckedNothingFrom(state.firstSeq, each))
       .map(({ name }) => name);
     return new StreamInterest(
       totals,
       new AccountStreams(consumers.map((each) => consumerAsStream(each.name, effectiveFiltersOf(each.config)))),
       new Set(consumersWithoutAcks),
     );
+  }
+
+  /** Counts the messages on the subjects for which no consumer is known to need every message. */
+  async countUnprotected(): Promise<number> {
+    const counts = await mapYielding(this.totals, ([subject, total]) => (this.isProtected(subject) ? 0 : total));
+    return counts.reduce((sum, count) => sum + count, 0);
+  }
+
+  private isProtected(subject: string, exceptBy = ''): boolean {
+    const query = { name: exceptBy, subjects: [subject] };
+    return this.consumerFilters.overlapWith(query, ({ name }) => this.consumersWithoutAcks.has(name)) !== undefined;
   }
 
   /**
@@ -69,14 +80,9 @@ export class StreamInterest {
     const yielder = new EventLoopYielder();
     for (const [subject, total] of this.totals) {
       await yielder.yieldIfDue();
-      if (!losesSubject(subject)) continue;
-      const subjectQuery = { name: consumer, subjects: [subject] };
-      if (
-        this.consumerFilters.overlapWith(subjectQuery, ({ name }) => this.consumersWithoutAcks.has(name)) !== undefined
-      )
-        continue;
+      if (!losesSubject(subject) || this.isProtected(subject, consumer)) continue;
       // Only the server knows which of these messages another consumer has acknowledged.
-      if (this.consumerFilters.overlapWith(subjectQuery) !== undefined) exact = false;
+      if (this.consumerFilters.overlapWith({ name: consumer, subjects: [subject] }) !== undefined) exact = false;
       messages += total;
       this.totals.delete(subject);
     }
@@ -127,7 +133,20 @@ function consumerAsStream(name: string, subjects: string[]): StreamConfig {
   return subjects.length === 0 ? { name, sources: [{ name }] } : { name, subjects };
 }
 
-function hasAckedNothingFrom(first: bigint, { position }: ConsumerInfo): boolean {
+/**
+ * Returns false if a consumer can lose its interest without acknowledging: because the server deletes it when it is
+ * unused, or because it starts at the last message, which the server can choose again after a restart.
+ */
+export function hasLastingInterest({ config, position }: ConsumerInfo): boolean {
+  if (config['deliver_policy'] === 'last' && position.delivered.consumer === 0n) return false;
+  return Boolean(config.durable_name) && integerField(config, 'inactive_threshold') <= 0n;
+}
+
+/** Returns whether a consumer still needs every message that matches its filter, starting at a sequence. */
+export function hasAckedNothingFrom(first: bigint, { config, position }: ConsumerInfo): boolean {
   const { delivered, ackFloor, ackPending } = position;
+  const policy = config['deliver_policy'];
+  // The other policies skip messages, which the ack floor does not show.
+  if (policy !== 'all') return policy !== 'last_per_subject' && delivered.stream < first;
   return ackFloor.stream < first && delivered.consumer - ackFloor.consumer === BigInt(ackPending);
 }

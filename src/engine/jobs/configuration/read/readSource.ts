@@ -7,9 +7,11 @@ import type {
 } from '../../../backupSet/configuration/configurationSource';
 import { deduplicateConfigurations } from '../../../backupSet/configuration/deduplicateConfigurations';
 import { inferConsumerStreams, type StreamHints } from '../../../backupSet/configuration/inferConsumerStreams';
+import { assertFieldSpelling, withOverrides, type RestoreOverrides } from '../../../config/fields/overrides';
 import { isServerOwnedConsumer } from '../../../config/names/serverOwned';
 import { BackupError, toBackupError, toPlainError } from '../../../errors';
 import type { ArchiveSummary } from '../../../model';
+import type { Advice } from '../../../nextStep';
 import type { SourceProblem } from '../../../results/configurationResults';
 import { isWithin, parentOf } from '../../../storage/address';
 import { WorkerPool } from '../../../transfer/threads/workerPool';
@@ -33,6 +35,8 @@ export interface ConfigurationSourceRequest extends SourceSelection, StreamHintR
    * several backup sets.
    */
   also?: SourceSelection[];
+  /** Overrides for the source's stream configurations. */
+  overrides?: RestoreOverrides;
 }
 
 const maxConcurrentArchives = 2;
@@ -60,9 +64,15 @@ export async function readConfigurationSource(
   request: ConfigurationSourceRequest,
   ctx: OperationContext,
 ): Promise<ConfigurationSource & { serverOwned: SourceConfiguration[] }> {
+  const { overrides } = request;
+  assertFieldSpelling('config', overrides?.config);
   const source = await readAllSources(request, ctx);
   const isOwned = ({ kind, config }: SourceConfiguration) => kind === 'consumer' && isServerOwnedConsumer(config);
-  const configurations = source.configurations.filter((each) => !isOwned(each));
+  const configurations = source.configurations
+    .filter((each) => !isOwned(each))
+    .map((each) =>
+      overrides && each.kind === 'stream' ? { ...each, config: withOverrides(each.config, overrides) } : each,
+    );
   return { ...source, configurations, serverOwned: source.configurations.filter(isOwned) };
 }
 
@@ -75,17 +85,26 @@ async function readAllSources(
   if (choices.length === 1) return await readSingleSource(request, hints, ctx);
   const found: FoundConfiguration[] = [];
   const problems: ConfigurationProblem[] = [];
+  const warnings: Advice[] = [];
   for (const { source, streams } of choices) {
     const read = await readSingleSource({ source, ...(streams && { streams }) }, hints, ctx);
     found.push(...read.configurations.filter(({ stream }) => streams?.includes(stream) ?? true));
     problems.push(...read.problems);
+    warnings.push(...(read.warnings ?? []));
   }
   // One source can define the stream of a consumer file in another. A root has already supplied all streams.
   const merged =
     hints.root === undefined ? await inferConsumerStreams({ found, problems }, hints) : { found, problems };
   const { configurations, problems: duplicates } = await deduplicateConfigurations(merged.found, 'sources');
   const path = commonAncestor(choices.map(({ source }) => source));
-  return { kind: 'file', path, configurations, problems: [...merged.problems, ...duplicates], archives: [] };
+  return {
+    kind: 'file',
+    path,
+    configurations,
+    problems: [...merged.problems, ...duplicates],
+    archives: [],
+    ...(warnings.length > 0 && { warnings }),
+  };
 }
 
 /** Returns the deepest path that contains or equals each of the given paths. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { SourceConfiguration } from '../../../../../src/engine/backupSet/configuration/configurationSource';
 import { AccountStreams } from '../../../../../src/engine/config/verdict/server/accountStreams';
-import { compareSides } from '../../../../../src/engine/jobs/configuration/compare/comparison';
+import { compareSides } from '../../../../../src/engine/jobs/configuration/compare/compareBackups';
 import { Planner } from '../../../../../src/engine/jobs/configuration/plan/planner';
 import type { StreamConfig, StreamInfo } from '../../../../../src/engine/model';
 import { assertNonBlocking } from '../../../../support/vscode/threadLoad';
@@ -51,10 +51,15 @@ describe(`a plan of ${streams} streams @full`, () => {
     }
   });
 
-  it('is compared with the live configurations without blocking the event loop', async () => {
-    const right = live.map((info) => ({ kind: 'stream' as const, stream: info.config.name, config: info.config }));
-    const states = { same: 'same', differs: 'differs', onlyLeft: 'left', onlyRight: 'right' };
-    const pairs = await assertNonBlocking('comparing', () => compareSides(sources, right, states, server));
+  it('is compared with another backup without blocking the event loop', async () => {
+    const right = live.map(({ config }): SourceConfiguration => ({
+      kind: 'stream',
+      stream: config.name,
+      config,
+      file: '',
+      form: 'plain',
+    }));
+    const pairs = await assertNonBlocking('comparing', () => compareSides(sources, right));
     assert.ok(pairs.every(({ compared }) => compared.state === 'differs'));
   });
 

@@ -8,7 +8,7 @@ import {
 } from '../../../backupSet/layout/names';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { entityKey } from '../../../config/names/entityKey';
-import type { NamedConfiguration } from './comparison';
+import { listLiveConfigurations, type LiveAccount, type NamedConfiguration } from './liveAccount';
 import { toFileProblem } from '../../../storage/storedFiles';
 
 /**
@@ -61,4 +61,11 @@ export function mayAffectStreams({ file, defines }: ConfigurationProblem, stream
   if (defines?.stream === undefined || streams.includes(defines.stream)) return true;
   const part = parseConfigurationFileName(basename(file))?.stream;
   return part !== undefined && streams.some((stream) => isStreamFileName(streamFileName(part), stream));
+}
+
+/** Returns the live streams and consumers that a source lacks, except those that an unusable file may define. */
+export function findOnlyOnServer(live: LiveAccount, source: ConfigurationSource): NamedConfiguration[] {
+  const defined = new Set(source.configurations.map(entityKey));
+  const isDamaged = createDamageCheck(source);
+  return [...listLiveConfigurations(live)].filter((each) => !defined.has(entityKey(each)) && !isDamaged(each));
 }

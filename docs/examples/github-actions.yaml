@@ -1,0 +1,42 @@
+# Save this file as .github/workflows/nats.yaml, with the configuration files in nats/.
+# Set the variables NATS_URL and TOOL_URL (the address of jetstream-backup-<version>.tgz), and the secrets
+# NATS_READER_CREDS and NATS_DEPLOYER_CREDS.
+name: NATS configuration
+on:
+  pull_request:
+    paths: ['nats/**']
+  push:
+    branches: [main]
+    paths: ['nats/**']
+  schedule:
+    - cron: '17 3 * * *'
+permissions:
+  contents: read
+concurrency: nats-${{ github.event_name }}-${{ github.ref }}
+jobs:
+  nats:
+    runs-on: ubuntu-latest
+    env:
+      NATS_URL: ${{ vars.NATS_URL }}
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - name: Install the tool
+        run: npm install --global --ignore-scripts '${{ vars.TOOL_URL }}'
+      - name: Write the credentials
+        env:
+          CREDS: ${{ github.event_name == 'push' && secrets.NATS_DEPLOYER_CREDS || secrets.NATS_READER_CREDS }}
+        run: printenv CREDS > "$RUNNER_TEMP/nats.creds"
+      - name: Show the plan
+        if: github.event_name == 'pull_request'
+        run: jetstream-backup apply nats --update-streams --dry-run --creds "$RUNNER_TEMP/nats.creds"
+      # Without --confirm, an edit that deletes messages fails this step, and nothing is applied. A runner's disk
+      # would not keep the safety backup, so run the command from the plan on a machine that does.
+      - name: Apply the files
+        if: github.event_name == 'push'
+        run: jetstream-backup apply nats --update-streams --yes --creds "$RUNNER_TEMP/nats.creds"
+      - name: Check for drift
+        if: github.event_name == 'schedule'
+        run: jetstream-backup drift nats --creds "$RUNNER_TEMP/nats.creds"

@@ -1,0 +1,161 @@
+import assert from 'node:assert/strict';
+import type { RestoreConfigurationResult } from '../../../../src/engine';
+import { answerOnTerminal } from '../../../support/cli/answerOnTerminal';
+import { findPrintedCommand, useConfigurationTool, useToolWithServer } from '../../../support/cli/useConfigurationTool';
+import { startCluster, type Cluster } from '../../../support/servers/cluster';
+import { natsServerVersions } from '../../../support/servers/tools';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+const orders = { name: 'ORDERS', subjects: ['orders.*'] };
+
+describe('applying an edit that deletes messages', () => {
+  const tool = useToolWithServer(natsServerVersions[1]);
+  const { url, run, write, plan, apply, runInShell } = tool;
+  const count = () => withClient(url(), async (_, jsm) => (await jsm.streams.info('ORDERS')).state.messages);
+  const fill = async (config: object = {}) => {
+    write({ 'orders.json': { ...orders, ...config } });
+    await apply(0);
+    await withClient(url(), async (nc) => {
+      for (let id = 0; id < 20; id += 1) await nc.jetstream().publish('orders.new', `${id}`);
+    });
+    write({ 'orders.json': { ...orders, ...config, max_msgs: 5 } });
+  };
+
+  it('prints commands that back up, apply and bring the messages back @quick', async () => {
+    await fill();
+    const dryRun = await plan(0);
+    assert.match(dryRun, /cannot be brought back[^]*--backup-first --confirm ORDERS/);
+    const applied = await runInShell(findPrintedCommand(dryRun));
+    assert.doesNotMatch(applied, /cannot be brought back/);
+    assert.equal(await count(), 5);
+    await run(0, 'apply', /configuration, apply (.*)/.exec(applied)?.[1] ?? '', '--update-streams', '--yes');
+    await runInShell(`${findPrintedCommand(applied)} --yes --confirm ORDERS`);
+    assert.equal(await count(), 20);
+  });
+
+  it('promises no undo without a backup', async () => {
+    await fill();
+    assert.match((await run(2, 'apply', 'nats', '--update-streams')).log, /add --yes --confirm ORDERS --backup-first/);
+    const output = await apply(0, '--confirm', 'ORDERS');
+    assert.match(output, /deleted from ORDERS cannot be brought back/);
+    assert.doesNotMatch(output, /To undo/);
+  });
+
+  it('changes nothing if the backup fails', async () => {
+    await fill({ storage: 'memory' });
+    await apply(1, '--confirm', 'ORDERS', '--backup-first');
+    assert.equal(await count(), 20);
+  });
+
+  for (const [answer, outcome] of [
+    ['', /were saved in/],
+    ['n', /from ORDERS cannot be brought back/],
+  ] as const) {
+    it(`${answer === '' ? 'backs up by default' : 'lets the user decline the backup'} on a terminal`, async function () {
+      if (process.platform !== 'linux') this.skip();
+      await fill();
+      const answers = { '[y/N]': 'y', 'Type its name': 'ORDERS', '[Y/n]': answer };
+      assert.match((await answerOnTerminal(tool, ['apply', 'nats', '--update-streams'], answers)).screen, outcome);
+      assert.equal(await count(), 5);
+    });
+  }
+
+  it('requires confirmation for interest retention only once the messages are not needed', async () => {
+    const consumer = (name: string) => ({ durable_name: name, ack_policy: 'all', filter_subject: `orders.${name}` });
+    write({ 'new.json': consumer('new'), 'idle.json': consumer('idle') });
+    await fill();
+    write({ 'orders.json': { ...orders, retention: 'interest' } });
+    assert.doesNotMatch(await plan(0), /Deletes/);
+    await withClient(url(), async (nc) => {
+      const active = await nc.jetstream().consumers.get('ORDERS', 'new');
+      for await (const message of await active.fetch({ max_messages: 20 })) await message.ackAck();
+    });
+    assert.match(await apply(2), /Deletes up to 20 messages/);
+    await withClient(url(), (_, jsm) => jsm.consumers.add('ORDERS', { durable_name: 'unfiltered' }));
+    await apply(0);
+    assert.equal(await count(), 20);
+  });
+});
+
+describe('moving a subject to another stream', () => {
+  const { url, run, runWithJson, write, apply } = useToolWithServer();
+  const returns = { name: 'RETURNS', subjects: ['orders.returned'] };
+  const publish = (subject = 'orders.returned') =>
+    withClient(url(), async (nc) => (await nc.jetstream().publish(subject)).stream);
+  beforeEach(async () => {
+    await withClient(url(), (_, jsm) => jsm.streams.add(orders));
+    write({ 'orders.json': { ...orders, subjects: ['orders.new'] } });
+  });
+
+  const mistakes = {
+    'a rule refuses the receiver': { ...returns, num_replicas: 3 },
+    'the server refuses the receiver': { ...returns, max_age: 1 },
+    "the receiver's file has an invalid value": { ...returns, max_age: '7d' },
+    "the receiver's file is not JSON": '{ "name": "RETURNS", "subjects": [',
+  };
+  for (const [mistake, file] of Object.entries(mistakes)) {
+    it(`keeps the subject if ${mistake}`, async () => {
+      write({ 'returns.json': file, 'other.json': { name: 'OTHER', subjects: ['other'] } });
+      assert.match(await apply(3), /ORDERS is not updated/);
+      assert.deepEqual([await publish(), await publish('other')], ['ORDERS', 'OTHER']);
+    });
+  }
+
+  it('keeps each subject of a chain whose last receiver is refused', async () => {
+    await withClient(url(), (_, jsm) => jsm.streams.add({ ...returns, subjects: ['refunds'] }));
+    write({ 'returns.json': returns, 'refunds.json': { name: 'REFUNDS', subjects: ['refunds'], max_age: 1 } });
+    await apply(1);
+    assert.deepEqual([await publish(), await publish('refunds')], ['ORDERS', 'RETURNS']);
+  });
+
+  it('moves the subject although a consumer file is invalid', async () => {
+    write({ 'returns.json': returns, 'mail.json': { durable_name: 'mail', ack_wait: '5s' } });
+    await apply(3);
+    assert.equal(await publish(), 'RETURNS');
+  });
+
+  it('gives back only the subject of a receiver that fails when it is sent', async () => {
+    write({
+      'returns.json': { ...returns, max_bytes: 2 ** 52 },
+      'paid.json': { name: 'PAID', subjects: ['orders.paid'] },
+    });
+    assert.match(await apply(3), /ORDERS was updated but keeps orders\.returned/);
+    assert.deepEqual([await publish(), await publish('orders.paid')], ['ORDERS', 'PAID']);
+  });
+
+  it('keeps the subject if an undo cannot return it', async () => {
+    await withClient(url(), (_, jsm) => jsm.streams.add({ ...returns, subjects: ['refunds'] }));
+    write({ 'orders.json': { ...orders, subjects: ['orders.new'], deny_purge: true }, 'returns.json': returns });
+    const { result } = await runWithJson<RestoreConfigurationResult>(0, 'apply', 'nats', '--update-streams', '--yes');
+    await run(1, 'apply', result.saved ?? '', '--update-streams', '--yes');
+    assert.equal(await publish(), 'RETURNS');
+  });
+});
+
+describe('applying one folder to a cluster', () => {
+  const { select, run, runWithJson, write, plan, apply } = useConfigurationTool();
+  let cluster: Cluster;
+  before(async () => {
+    cluster = await startCluster({ version: natsServerVersions.at(-1) ?? '' });
+  });
+  after(() => cluster.stop());
+  beforeEach(async () => {
+    select(cluster.url);
+    write({ 'orders.json': orders });
+    await apply(0, '--replicas', '3');
+  });
+
+  it('has no drift with the same overrides', async () => {
+    await run(0, 'drift', 'nats', '--replicas', '3');
+    await run(5, 'drift', 'nats');
+  });
+
+  it('warns of fewer replicas in the plan and the result', async () => {
+    const warning = /With 1 replica instead of 3, stream ORDERS no longer survives the loss of one server/;
+    assert.match(await plan(0, '--replicas', '2'), /no longer stays available during an outage of 1 server/);
+    const dryRun = await plan(0);
+    assert.match(dryRun, warning);
+    assert.doesNotMatch(dryRun, /free space/);
+    assert.match((await runWithJson(0, 'apply', 'nats', '--update-streams', '--yes')).details.join(), warning);
+  });
+});

@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { toolFile, type useTool } from '../engine/useTool';
+import { eventually } from '../eventually';
+
+/** Runs the tool on a pseudoterminal, and types each answer once its prompt has appeared. Requires Linux. */
+export async function answerOnTerminal(
+  { folder, env }: Pick<ReturnType<typeof useTool>, 'folder' | 'env'>,
+  args: readonly string[],
+  answersByPrompt: Record<string, string>,
+): Promise<{ code: number | null; screen: string }> {
+  const command = [process.execPath, toolFile, ...args].map((word) => `'${word}'`).join(' ');
+  const child = spawn('script', ['--quiet', '--return', '--command', command, '/dev/null'], {
+    cwd: folder(),
+    env: { ...env, NO_COLOR: '1' },
+  });
+  const closed = once(child, 'close');
+  let screen = '';
+  child.stdout.on('data', (chunk: Buffer) => (screen += chunk.toString()));
+  for (const [prompt, answer] of Object.entries(answersByPrompt)) {
+    await eventually(() => assert.ok(screen.includes(prompt), screen));
+    child.stdin.write(`${answer}\r`);
+  }
+  await closed;
+  return { code: child.exitCode, screen };
+}
