@@ -104,6 +104,8 @@ export default tseslint.config(
       'no-console': 'error',
     },
   },
+  // This file only lists the engine's exports.
+  { files: ['src/engine/index.ts'], rules: { 'max-lines': 'off' } },
   {
     files: ['**/*.mjs'],
     languageOptions: {

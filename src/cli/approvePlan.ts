@@ -12,7 +12,7 @@ interface PlanToApprove {
   question: string;
   /** Names of the streams that lose messages. Each needs `--confirm`, or is typed on a terminal. */
   destroyed?: readonly string[];
-  /** The entries of `destroyed` that are only recreated for a merge, and keep their messages. */
+  /** The entries of `destroyed` that are only recreated, and keep their messages. */
   merged?: readonly string[];
   /** Whether `--backup-first` is advised but missing. */
   offersBackup?: boolean;
@@ -71,7 +71,7 @@ async function promptForApproval(
     if (!/^y(es)?$/i.test((await ask(`${question} [y/N]`)) ?? '')) throw cancellation();
     for (const name of streams) {
       const effect = merged.includes(name)
-        ? `${name} will reject publishers during the merge`
+        ? `${name} will reject publishers while it is recreated`
         : `Messages of ${name} will be deleted`;
       const typed = await ask(`${effect}. Type its name to confirm:`);
       if (typed !== name) throw cancellation(typed === undefined ? '' : `The name does not match ${name}. `);

@@ -287,6 +287,7 @@ export const commandTable = {
     flags: [
       ...selection,
       'update-streams',
+      'recreate',
       ...placement,
       ...approval,
       'confirm',

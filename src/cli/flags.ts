@@ -122,6 +122,7 @@ export const flags = {
   tag: list('tag', 'Placement tag'),
   config: text('file', 'JSON file or text with fields to change; null removes one'),
   'safety-directory': text('path', 'Folder for safety backups (default: --directory)'),
+  recreate: toggle('Recreate a stream to change a field that no update can'),
   'update-streams': toggle('Also update existing streams and consumers'),
   'backup-first': toggle('Back up the streams from which an update deletes messages'),
   'keep-last': text('count', 'Keep the latest restore points of each stream'),

@@ -256,13 +256,26 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
         words: [
           'apply',
           step.source,
-          ...repeatFlags(invocation.flags, ['stream', 'exclude', 'update-streams', ...placement]),
+          ...repeatFlags(invocation.flags, ['stream', 'exclude', 'update-streams', 'recreate', ...placement]),
           '--backup-first',
           ...formatFlag('confirm', step.confirm),
           '--yes',
         ],
         archives: 'reads',
         saves: 'records',
+      };
+    case 'recreate':
+      return {
+        goal: `recreate ${describeStreams(step.streams, 'the streams')} and keep the messages and consumer positions`,
+        words: [
+          'apply',
+          step.source,
+          ...repeatFlags(invocation.flags, ['stream', 'exclude', ...placement]),
+          '--update-streams',
+          '--recreate',
+        ],
+        archives: 'reads',
+        saves: 'messages',
       };
     case 'showMessages':
     case 'addBackupLocation':

@@ -100,6 +100,7 @@ export {
   assessDryRun,
   assessExport,
   describePlan,
+  offerRecreation,
   toDryRunResult,
 } from './jobs/configuration/assessConfiguration';
 export { assessDrift, toDriftResult } from './jobs/configuration/assessDrift';
@@ -112,6 +113,7 @@ export {
   createsEmptyStream,
   isSent,
   listLosingStreams,
+  listRecreatedStreams,
   withUpdateStreams,
   type ApplyRequest,
   type ConfigurationPlan,

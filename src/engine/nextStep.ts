@@ -34,6 +34,8 @@ type StepAction =
   | { kind: 'saveConfiguration'; streams?: string[]; directory?: string }
   /** Applies the plan that a dry run has shown, after backing up the streams in `confirm`, which lose messages. */
   | { kind: 'applyPlan'; source: string; confirm: string[] }
+  /** Plans a source again, with the recreation of the streams whose updates the server refuses. */
+  | { kind: 'recreate'; source: string; streams: string[] }
   | { kind: 'showMessages' }
   | { kind: 'addBackupLocation' }
   | { kind: 'addPrivateKey' }

@@ -386,6 +386,11 @@ export interface RestoreConfigurationOptions extends Cancellable, Writing {
    * Default: false.
    */
   updateStreams?: boolean;
+  /**
+   * Whether an update that the server refuses is made by recreating the stream, with its messages and consumer positions.
+   * This pauses its publishers, and needs `updateStreams` and the stream's name in `confirm`. Default: false.
+   */
+  recreate?: boolean;
   /** Whether to return the plan without applying it. Default: false. */
   dryRun?: boolean;
   /**

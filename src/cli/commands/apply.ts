@@ -12,6 +12,8 @@ import {
   identifySource,
   isSent,
   listLosingStreams,
+  listRecreatedStreams,
+  offerRecreation,
   planConfiguration,
   toDryRunResult,
   undoFolderOf,
@@ -28,12 +30,13 @@ import {
   findSafetyLocation,
 } from '../locations';
 import { type Outcome } from '../output';
-import type { Invocation } from '../readArguments';
+import { usageError, type Invocation } from '../readArguments';
 import { readOverrides } from '../readOverrides';
 import { resolveBackupName, resolveWritableSettings, unnamedServer } from '../resolveConnection';
 
 export async function runApply(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { flags } = invocation;
+  if (flags.recreate && !flags['update-streams']) throw usageError('--recreate needs --update-streams.');
   const overrides = await readOverrides(invocation);
   const settings = await resolveWritableSettings(invocation, ctx.signal, invocation.source && unnamedServer);
   const source = invocation.source ?? findDefaultConfigurationSource(invocation, await resolveBackupName(invocation));
@@ -46,12 +49,15 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
     defaultStream: onlyNamedStreamOf(invocation),
     overrides,
     updateStreams,
+    recreate: flags.recreate === true,
     backups: createKnownBackups(invocation),
   };
   const plan = await planConfiguration(request, ctx);
 
   const toApply = plan.items.filter(isSent).map(({ change }) => change);
-  const destroyed = listLosingStreams(plan);
+  const losing = listLosingStreams(plan);
+  const recreated = listRecreatedStreams(plan);
+  const destroyed = [...losing, ...recreated];
   let backsUpFirst = flags['backup-first'] === true;
   const dryRun = assessDryRun(plan, source);
   const lines = [
@@ -63,15 +69,16 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
   if (flags['dry-run']) return { ...dryRun, details: lines, result: toDryRunResult(plan) };
   const location = findSafetyLocation(invocation, await identifySource(source));
   if (toApply.some(({ action }) => action === 'update')) {
-    await assertUsableSafetyLocation(invocation, { location, context: settings.context }, true);
+    await assertUsableSafetyLocation(invocation, { location, context: settings.context }, recreated.length === 0);
   }
   if (toApply.length > 0) {
     const question = `Apply ${countOf(toApply.length, 'change')} to ${plan.context}?`;
     const alternatives = await describeNextSteps(invocation, collectSteps(toApply), ctx.signal);
-    const offersBackup = destroyed.length > 0 && !backsUpFirst;
+    const offersBackup = losing.length > 0 && !backsUpFirst;
+    const merged = recreated.filter((name) => !toApply.some(({ stream, deletes }) => stream === name && deletes));
     const approval = await approvePlan(
       invocation,
-      { lines: [...lines, ...alternatives], question, destroyed, offersBackup },
+      { lines: [...lines, ...alternatives], question, destroyed, merged, offersBackup },
       ctx.signal,
     );
     backsUpFirst ||= approval.backsUpFirst;
@@ -80,16 +87,25 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
     settings,
     confirmed: [...destroyed, ...(flags.confirm ?? [])],
     undoFolder: undoFolderOf(location, settings.context),
-    ...(backsUpFirst && {
-      backUpFirst: { safetyFolder: location, parallel: invocation.parallel, toolVersion: readVersion() },
-    }),
+    backUpFirst: backsUpFirst,
+    safety: {
+      safetyFolder: location,
+      otherLocations: [invocation.directory],
+      parallel: invocation.parallel,
+      toolVersion: readVersion(),
+    },
   };
   const result = await applyConfiguration(applyRequest, plan, ctx);
   const report = assessApply(result);
   // Without changes, no plan was printed. The report has the reasons for refused items.
   const items = plan.items.filter(({ change }) => change.action !== 'refused');
   const remarks = toApply.length > 0 ? [] : describePlan({ ...plan, items }, false);
-  return { ...report, details: [...remarks, ...report.details], result };
+  return {
+    ...report,
+    details: [...remarks, ...report.details],
+    steps: [...(report.steps ?? []), ...offerRecreation(plan, source)],
+    result,
+  };
 }
 
 /** Warns if the path to the files names another context, because the target may only be the selected one. */

@@ -1,6 +1,5 @@
 /** The operations that restore or copy data, or plan and make changes. Only `operations.ts` imports this file. */
-export { applyConfiguration } from '../jobs/configuration/apply';
-export { planConfiguration } from '../jobs/configuration/plan/planSource';
+export { applyConfiguration, planConfiguration } from '../jobs/recreate/configurationOperations';
 export { planStreamChange } from '../jobs/configuration/plan/planStreamChange';
 export { planConsumerRestore } from '../jobs/restore/consumers/planConsumerRestore';
 export { restoreConsumers } from '../jobs/restore/consumers/restoreConsumers';

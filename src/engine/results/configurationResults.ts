@@ -78,6 +78,8 @@ export interface PlannedChange {
   values?: FieldValue[];
   /** Messages that the change removes. Such a change is sent only with a confirmation that names the stream. */
   deletes?: MessagesAtStake;
+  /** Present if only a recreation of the stream can make the change: `offered` for a refused item, and otherwise `planned`. */
+  recreation?: 'offered' | 'planned';
   /** Warnings to review before applying the change. */
   warnings: string[];
   /** The restores that the warnings advise instead of the change. */
@@ -112,6 +114,19 @@ export interface AppliedChange {
   warning?: string;
 }
 
+/** A stream that was replaced with its own safety backup, to change fields that no update can. */
+export interface RecreatedStream {
+  stream: string;
+  /** Folder of the safety backup. */
+  savedIn?: string;
+  /** Time for which publishers were rejected. */
+  pausedSeconds?: number;
+  /** Sentences about what the user must do now. */
+  warnings: string[];
+  /** Present if the recreation failed. It states what became of the stream. */
+  error?: PlainError;
+}
+
 export interface FailedChange {
   kind: ConfigurationKind;
   stream: string;
@@ -130,6 +145,8 @@ export interface RestoreConfigurationResult {
   onlyOnServer?: { stream: string; consumer?: string }[];
   applied: AppliedChange[];
   failed: FailedChange[];
+  /** The streams that were recreated, or were to be. Absent if there are none. */
+  recreated?: RecreatedStream[];
   /** Folder with the previous configurations of the affected streams and consumers. Applying it undoes the updates. */
   saved?: string;
 }

@@ -4,8 +4,9 @@ import type { InputConsumer } from '../archive/merge/mergedConsumer';
 import { mergeRefusedError, type MergeInput } from '../archive/merge/mergeInput';
 import { layOutMerge, type MergeLayout } from '../archive/merge/mergeLayout';
 import { MergeLimits } from '../archive/merge/mergeLimits';
+import { holdsSchedules } from '../archive/messages/holdsSchedules';
 import { createMessageFilter } from '../archive/messages/messageFilter';
-import { forEachMessage, type MessageBatches, type MessageRecord } from '../archive/messages/messageSource';
+import type { MessageBatches, MessageRecord } from '../archive/messages/messageSource';
 import type { ReusableBlock } from '../archive/messages/reusableBlocks';
 import type { LastMessage, StreamContent } from '../archive/write/streamContent';
 import { findProcessedSequences } from '../config/fields/consumerSettings';
@@ -45,7 +46,9 @@ export async function transferMerge(
   const { sent } = task;
   const backup = await prepareInput(task.backup, await openOriginal(task.backup, emit, signal, workerFile), sent);
   const live = await prepareInput(task.live, await openOriginal(task.live, () => undefined, signal, workerFile), sent);
-  await assertNoSchedules(sent, [backup, live]);
+  for (const input of [backup, live])
+    if (await holdsSchedules(sent, () => input.read()))
+      throw mergeRefusedError(sent.name, 'it or its backup holds message schedules, which would fire again');
   const { layout, omitted } = await selectMessages(task, backup, live);
   const { returning, history, shifts } = layout;
   const hasOutlivedBackup = Date.parse(task.created) * 1e6 <= backup.endTime;
@@ -119,16 +122,6 @@ async function prepareInput(
   }
   const endTime = Math.max(archive.newestTimestamp, Number(last.nanoseconds));
   return { config, lastSeq, endTime, read, archive, last, consumers };
-}
-
-/** A restored schedule would fire again, and a live one adds messages while its stream is paused. */
-async function assertNoSchedules(config: StreamConfig, inputs: readonly MergeInput[]): Promise<void> {
-  if (config['allow_msg_schedules'] !== true) return;
-  for (const input of inputs)
-    await forEachMessage(input.read(), ({ headers }) => {
-      if (headers.includes('\r\nNats-Schedule:'))
-        throw mergeRefusedError(config.name, 'it or its backup holds message schedules, which would fire again');
-    });
 }
 
 /** Returns the backup's consumers whose acknowledgments finish a message of a queue. The backup of a work queue has no such message. */

@@ -1,8 +1,9 @@
 import { highestSequence } from '../archive/bytes/limits';
 import { BucketRenamer } from '../archive/messages/bucketRenamer';
+import { holdsSchedules } from '../archive/messages/holdsSchedules';
 import { createMessageFilter, keepsEntireRange } from '../archive/messages/messageFilter';
 import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
-import { createUnsavedConsumers, redefineConsumers } from '../archive/merge/redefineConsumers';
+import { createUnsavedConsumers, pinPosition, redefineConsumers } from '../archive/merge/redefineConsumers';
 import { subjectCountOf, type LastMessage, type StreamContent } from '../archive/write/streamContent';
 import { readCompressionFormat } from '../disk/compressionFormat';
 import { requestKeys } from '../encryption/keyRequests';
@@ -30,7 +31,7 @@ export async function transferRewrite(
 ): Promise<RewriteTaskResult> {
   const original = await openOriginal(task, emit, signal, workerFile);
   const { summary } = original;
-  const { filter = {}, format = summary.format, rename, consumers: configs = [] } = task.changes;
+  const { filter = {}, format = summary.format, rename, consumers: configs = [], continues } = task.changes;
   const isKept = createMessageFilter(filter);
   const renamer = rename && new BucketRenamer(rename.from, rename.to);
   let dropped = 0;
@@ -49,15 +50,21 @@ export async function transferRewrite(
       yield renamer === undefined ? kept : kept.map((message) => renamer.renameMessage(message));
     }
   }
+  if (continues !== undefined && (await holdsSchedules(task.config, () => original.readMessages(countPasses(format)))))
+    throw new BackupError('notSupported', 'It holds message schedules, which cannot be paused.');
   const last = await findLastMessage(task, original);
   const savedNames = [...original.consumers.map(({ name }) => name), ...(task.omittedConsumers ?? [])];
   const consumers = [
-    ...redefineConsumers(original.consumers, configs, task.sent?.retention),
+    ...redefineConsumers(
+      original.consumers.map((each) => pinPosition(each, configs, last.seq)),
+      configs,
+      task.sent?.retention,
+    ),
     ...createUnsavedConsumers(savedNames, configs, last.seq),
   ];
   const content: StreamContent = {
     config: chooseConfig(task, summary),
-    created: summary.created,
+    created: continues ?? summary.created,
     messages: readChangedMessages,
     reusableBlocks: rename ? [] : original.reusableBlocks.filter((block) => keepsEntireRange(filter, block)),
     subjectCount: task.changes.filter === undefined ? subjectCountOf(task.state) : undefined,

@@ -128,6 +128,7 @@ function toCommand(step: NextStep, context: string | undefined): StepCommand {
     case 'saveConfiguration':
       return { id: 'backupConfiguration', targets: select(step.streams) };
     case 'applyPlan':
+    case 'recreate':
       return { id: 'restoreConfiguration', targets: [{ source: step.source }] };
     case 'showMessages':
     case 'addBackupLocation':

@@ -79,8 +79,8 @@ export function useSwapSite(version: string, replicas: number, serverConfig = ''
     readInfo: () => withClient(servers.url, (_, jsm) => jsm.streams.info('ORDERS')),
     listStreams: () => withClient(servers.url, (_, jsm) => jsm.streams.names().next()),
 
-    /** Backs up a stream with its history and its backlog, and then purges the backlog. */
-    async loseBacklog(config: Partial<StreamConfig> = {}, consumerConfig: Partial<ConsumerConfig> = {}) {
+    /** Creates a stream with its history and its backlog. */
+    async createBacklog(config: Partial<StreamConfig> = {}, consumerConfig: Partial<ConsumerConfig> = {}) {
       const stream = { name: 'ORDERS', subjects: ['ORDERS.*'], num_replicas: replicas, ...config };
       const isQueue = stream.retention === RetentionPolicy.Workqueue;
       const consumer = {
@@ -100,15 +100,21 @@ export function useSwapSite(version: string, replicas: number, serverConfig = ''
         await jsm.consumers.add('ORDERS', { ...consumer });
         for (const payload of history.slice(10)) await js.publish('ORDERS.old', payload);
         const worker = await js.consumers.get('ORDERS', 'worker');
-        for await (const message of await worker.fetch({ max_messages: isQueue ? 20 : 10 })) await message.ackAck();
+        for await (const message of await worker.fetch({ max_messages: (await worker.info()).num_pending }))
+          await message.ackAck();
         for (const payload of backlog) await js.publish('ORDERS.lost', payload);
-        await tool.run(0, 'backup', ...target());
-        await jsm.streams.purge('ORDERS', { filter: 'ORDERS.lost' });
       });
     },
 
-    startApplication: async (habit: Habit) =>
-      (app = await DeclaringApplication.start(servers.url, { ...declarations, habit })),
+    /** Backs up such a stream, and then purges the backlog. */
+    async loseBacklog(config?: Partial<StreamConfig>, consumerConfig?: Partial<ConsumerConfig>) {
+      await site.createBacklog(config, consumerConfig);
+      await tool.run(0, 'backup', ...target());
+      await withClient(servers.url, (_, jsm) => jsm.streams.purge('ORDERS', { filter: 'ORDERS.lost' }));
+    },
+
+    startApplication: async (habit: Habit, isWorkerIdle = false) =>
+      (app = await DeclaringApplication.start(servers.url, { ...declarations, habit, isWorkerIdle })),
 
     /** Starts the tool, and holds it the first time that it reaches each step until `onStep` resolves. */
     start(args: string[], onStep: (step: SwapStep) => Promise<unknown> | undefined) {

@@ -2,6 +2,7 @@ import { configuredStartSequence, filterSubjectsOf } from '../../config/fields/c
 import { filtersOverlap } from '../../config/names/subjects';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { minBigint } from '../../util/bigintBounds';
+import { stringifyJson } from '../../util/json/losslessJson';
 import type { ArchivedConsumer } from '../bytes/consumerState';
 
 type NamedConsumer = Pick<ArchivedConsumer, 'name' | 'config'>;
@@ -43,4 +44,20 @@ export function createUnsavedConsumers(
       ? []
       : { name, config, state: { delivered: start, ackFloor: start, pending: [], redelivered: [] } };
   });
+}
+
+/** Gives an unused consumer a delivery count if its start changes. A server would otherwise apply the new start, and skip messages. */
+export function pinPosition(
+  consumer: ArchivedConsumer,
+  configs: readonly ConsumerConfig[],
+  lastSeq: bigint,
+): ArchivedConsumer {
+  const { name, config: saved, state } = consumer;
+  if (state.delivered.consumer > 0n || lastSeq === 0n) return consumer;
+  const config = configs.find((each) => each.durable_name === name);
+  const startOf = (each: ConsumerConfig) =>
+    stringifyJson([each['deliver_policy'] ?? 'all', each['opt_start_seq'] ?? 0, each['opt_start_time'] ?? null]);
+  if (config === undefined || startOf(config) === startOf(saved)) return consumer;
+  const delivered = { ...state.delivered, consumer: 1n };
+  return { ...consumer, state: { ...state, delivered, ackFloor: delivered } };
 }

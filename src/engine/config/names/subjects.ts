@@ -54,14 +54,6 @@ export function filtersOverlap(one: readonly string[], other: readonly string[])
   return one.length === 0 || other.length === 0 || one.some((a) => other.some((b) => subjectsOverlap(a, b)));
 }
 
-/** Returns whether `pattern` matches every subject that `other` matches. */
-export function subjectCovers(pattern: string, other: string): boolean {
-  const tokens = other.split('.');
-  const isAsWide = (token: string, at: number) =>
-    token === '>' || token === tokens[at] || (token === '*' && tokens[at] !== '>');
-  return subjectsOverlap(pattern, other) && pattern.split('.').every(isAsWide);
-}
-
 /** Returns the pattern for exactly those subjects that match both patterns, which must overlap. */
 export function intersectSubjects(a: string, b: string): string {
   const left = a.split('.');

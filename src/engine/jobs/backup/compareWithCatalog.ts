@@ -17,7 +17,7 @@ import type { BackupResult, DeletedConsumers, FoundReset } from '../../results/r
 import { raceWithAbort } from '../../util/async/abort';
 import { EventLoopYielder, mapYielding } from '../../util/async/eventLoopYielder';
 import type { StreamSelection } from '../../util/streamSelection';
-import { hasStartedEmpty } from '../repairPlan/findRecreation';
+import { hasStartedEmpty, listMissingConsumers } from '../repairPlan/findRecreation';
 import { identifyDeployment } from '../server/knownServer';
 import { contextFolderOf, type StartedBackupRequest } from './backupRequest';
 import type { SelectedStreams } from './backupStreams';
@@ -202,8 +202,8 @@ async function findDeletedConsumers(
     const manifest = await manifests.read(directory).catch(ignoreUnreadable);
     if (manifest === undefined) continue;
     const existing = new Set([...consumers, ...(summary?.consumers ?? [])].map(({ name }) => name));
-    const deleted = [...listSavedConsumers(manifest, stream).keys()].filter(
-      (name) => !existing.has(name) && !offlineConsumers.includes(name),
+    const deleted = listMissingConsumers(catalog, previous, listSavedConsumers(manifest, stream), existing).filter(
+      (name) => !offlineConsumers.includes(name),
     );
     if (deleted.length === 0) continue;
     const isRecreated = info && previous.sample && hasStartedEmpty(previous.sample, toLiveSample(info));

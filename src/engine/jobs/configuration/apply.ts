@@ -7,7 +7,12 @@ import { BackupError, isCancelled, messageOf, toBackupError, toPlainError } from
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../nats/api/jetstreamApi';
 import { assertWritable } from '../../nats/connection/readOnly';
-import type { AppliedChange, FailedChange, RestoreConfigurationResult } from '../../results/configurationResults';
+import type {
+  AppliedChange,
+  FailedChange,
+  RecreatedStream,
+  RestoreConfigurationResult,
+} from '../../results/configurationResults';
 import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
 import { reportProgress, type OperationContext } from '../run/operationContext';
@@ -16,6 +21,7 @@ import { createSafetyBackup } from '../safety/createSafetyBackup';
 import { assertSameServer } from '../server/knownServer';
 import { ServerLock } from '../server/serverLock';
 import { ServerWatch } from '../server/serverWatch';
+import { applyRecreations, type RunRecreation } from './applyRecreations';
 import { toDryRunResult } from './assessConfiguration';
 import { assertStillAsPlanned, formatItemLabel } from './plan/assertStillAsPlanned';
 import { describeFewerReplicas } from './plan/consequences';
@@ -30,8 +36,8 @@ import { findPrerequisites, reservationDelta, type OutgoingConfiguration } from 
 import { indexReceivers } from './plan/subjectHandover';
 
 /**
- * Applies a plan's creations and updates. A failure does not stop the remaining changes, no stream or consumer is ever
- * deleted, and the current configuration of everything to be updated is saved first.
+ * Applies a plan's creations and updates. A failure does not stop the remaining changes, no stream or consumer is
+ * deleted except for its recreation, and the current configuration of everything to be updated is saved first.
  *
  * @throws BackupError if the run cannot start (for example `readOnlyContext`, or `changedMeanwhile` if the settings
  * point to a different server than the plan), or if a safety backup or the current configuration cannot be saved.
@@ -40,6 +46,7 @@ export async function applyConfiguration(
   request: ApplyRequest,
   plan: ConfigurationPlan,
   ctx: OperationContext,
+  recreate?: RunRecreation,
 ): Promise<RestoreConfigurationResult> {
   assertWritable(request.settings);
   const applied = new Map<PlannedConfiguration, AppliedChange>();
@@ -54,6 +61,7 @@ export async function applyConfiguration(
     if (item.change.action === 'refused') fail(item, rejectionError(item));
   }
   let savedFolder: string | undefined;
+  const recreated: RecreatedStream[] = [];
   if (toApply.length > 0) {
     const watch = await ServerWatch.connect(request, ctx.signal, { changes: true });
     try {
@@ -65,11 +73,18 @@ export async function applyConfiguration(
       const updates = toApply.filter(({ change }) => change.action === 'update');
       const undo = collectUndoConfigurations(updates);
       if (undo.streams.length > 0) savedFolder = await saveConfigurations(request.undoFolder, undo);
+      const { results, outcomes } = await applyRecreations(api, request, plan, recreate);
+      recreated.push(...results);
       const meter = new StreamCountMeter('apply', toApply.length, (progress) => reportProgress(ctx, progress));
       const applyItem = async (item: PlannedConfiguration) => {
         try {
-          throwIfAborted(ctx.signal, `Applying ${formatItemLabel(item)}`);
-          await assertStillAsPlanned(api, item, { confirmed });
+          const recreationError = outcomes.get(item);
+          if (recreationError !== undefined) throw recreationError;
+          // After a recreation, the update changes at most the subjects, and its reply shows what the server has stored.
+          if (!outcomes.has(item)) {
+            throwIfAborted(ctx.signal, `Applying ${formatItemLabel(item)}`);
+            await assertStillAsPlanned(api, item, { confirmed });
+          }
           const savedIn = item.change.deletes && backups.get(item.change.stream);
           applied.set(item, { ...(await applyConfigurationItem(api, item)), ...(savedIn && { savedIn }) });
         } catch (error) {
@@ -102,21 +117,22 @@ export async function applyConfiguration(
     ...toDryRunResult(plan),
     applied: appliedInOrder,
     failed,
+    ...(recreated.length > 0 && { recreated }),
     ...(savedFolder === undefined ? {} : { saved: savedFolder }),
   };
 }
 
 /** Takes the requested safety backups, and returns their folders by stream. */
 async function backUpLosingStreams(
-  { settings, confirmed, backUpFirst }: ApplyRequest,
+  { settings, confirmed, safety, backUpFirst }: ApplyRequest,
   plan: ConfigurationPlan,
   ctx: OperationContext,
 ): Promise<Map<string, string>> {
   const backups = new Map<string, string>();
-  if (backUpFirst === undefined) return backups;
+  if (!backUpFirst || safety === undefined) return backups;
   for (const stream of listLosingStreams(plan).filter((name) => confirmed.includes(name))) {
     try {
-      backups.set(stream, await createSafetyBackup({ ...backUpFirst, settings }, stream, 'update', ctx));
+      backups.set(stream, await createSafetyBackup({ ...safety, settings }, stream, 'update', ctx));
     } catch (thrown) {
       const error = toPlainError(thrown);
       throw new BackupError(error.code, `The plan was not applied. ${error.message}`, { ...error, cause: thrown });

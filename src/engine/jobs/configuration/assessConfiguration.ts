@@ -4,13 +4,14 @@ import type {
   BackupConfigurationResult,
   FieldChange,
   PlannedChange,
+  RecreatedStream,
   RestoreConfigurationResult,
   StreamChoice,
 } from '../../results/configurationResults';
 import { countOf, formatFirstNames } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
 import { createAssessment, toFindings, type Assessment, type Finding, type RunReport } from '../run/assessment';
-import { isSent, listLosingStreams, type ConfigurationPlan } from './plan/plan';
+import { isSent, listLosingStreams, listRecreatedStreams, type ConfigurationPlan } from './plan/plan';
 
 type NamedItem = Pick<PlannedChange, 'stream' | 'consumer'>;
 
@@ -52,7 +53,10 @@ export function describePlannedChanges(changes: readonly PlannedChange[]): strin
         ...(error === undefined ? [] : [error.message]),
         ...warnings,
       ];
-      return [`  ${verbs[action]} ${labelOf(change)}`, ...notes.map((note) => `    ${note}`)];
+      return [
+        `  ${action === 'update' && change.recreation ? 'recreate' : verbs[action]} ${labelOf(change)}`,
+        ...notes.map((note) => `    ${note}`),
+      ];
     });
 }
 
@@ -101,10 +105,16 @@ export function toDryRunResult({
   };
 }
 
+/** Returns the step that plans the refused items again with recreations, if that can help. */
+export function offerRecreation({ items }: ConfigurationPlan, source: string): NextStep[] {
+  const streams = new Set(items.flatMap(({ change }) => (change.recreation === 'offered' ? change.stream : [])));
+  return streams.size === 0 ? [] : [{ kind: 'recreate', source, streams: [...streams] }];
+}
+
 /** Assesses a plan that was not applied. The details are the problems and warnings of its files. */
 export function assessDryRun(plan: ConfigurationPlan, source: string): RunReport {
   const { plan: changes, problems, warnings = [] } = toDryRunResult(plan);
-  const confirm = listLosingStreams(plan);
+  const confirm = [...listLosingStreams(plan), ...listRecreatedStreams(plan)];
   const apply: NextStep[] = confirm.length === 0 ? [] : [{ kind: 'applyPlan', source, confirm }];
   return {
     status: problems.length === 0 && changes.every(({ action }) => action !== 'refused') ? 'ok' : 'incomplete',
@@ -113,7 +123,7 @@ export function assessDryRun(plan: ConfigurationPlan, source: string): RunReport
       ...warnings.map(({ text }) => `  Warning: ${text}`),
     ],
     summary: `Dry run: ${countOf(plan.items.filter(isSent).length, 'change')} would be applied. Nothing was changed.`,
-    steps: [...apply, ...collectSteps([...changes, ...problems, ...warnings])],
+    steps: [...offerRecreation(plan, source), ...apply, ...collectSteps([...changes, ...problems, ...warnings])],
   };
 }
 
@@ -122,7 +132,7 @@ export function assessDryRun(plan: ConfigurationPlan, source: string): RunReport
  * streams or consumers still differ because updates were not requested.
  */
 export function assessApply(result: RestoreConfigurationResult): Assessment {
-  const { plan, problems, warnings = [], applied, failed } = result;
+  const { plan, problems, warnings = [], applied, failed, recreated = [] } = result;
   const altered = applied.flatMap((item) =>
     item.differences.map(
       ({ field, sent, returned }) =>
@@ -131,7 +141,8 @@ export function assessApply(result: RestoreConfigurationResult): Assessment {
   );
   const gaps = [...problems.map(({ message }) => message), ...failed.map(({ error }) => error.message), ...altered];
   const findings = [
-    ...toFindings('error', gaps, stepsFieldOf(problems)),
+    ...toFindings('error', [...new Set(gaps)], stepsFieldOf([...problems, ...recreated.map(({ error }) => error)])),
+    ...recreated.flatMap(describeRecreation),
     ...toFindings(
       'warning',
       applied.map(({ warning }) => warning),
@@ -146,7 +157,8 @@ export function assessApply(result: RestoreConfigurationResult): Assessment {
   const totals = `Created ${count(applied, 'create')} and updated ${count(applied, 'update')} of ${countOf(plan.length, 'configuration')}; ${unchanged} unchanged.`;
   if (failed.some(({ error }) => error.code === 'cancelled'))
     return createAssessment('cancelled', `The run was canceled. ${totals}`, findings);
-  if (applied.length + unchanged + different === 0) return createAssessment('failed', 'Nothing was applied.', findings);
+  if (applied.length + recreated.length + unchanged + different === 0)
+    return createAssessment('failed', 'Nothing was applied.', findings);
   if (gaps.length > 0) return createAssessment('incomplete', `Not everything was applied. ${totals}`, findings);
   if (different === 0) return createAssessment('ok', totals, findings);
   return createAssessment(
@@ -156,9 +168,21 @@ export function assessApply(result: RestoreConfigurationResult): Assessment {
   );
 }
 
+function describeRecreation({ stream, savedIn = '', pausedSeconds = 0, warnings, error }: RecreatedStream): Finding[] {
+  if (error !== undefined) return [];
+  return [
+    ...toFindings('warning', [`Recreated ${stream}. Now restart the clients that consume or watch it.`, ...warnings]),
+    ...toFindings('note', [
+      `Its publishers were rejected for ${pausedSeconds.toFixed(1)} s. Its safety backup is ${savedIn}`,
+    ]),
+  ];
+}
+
 /** States how to undo the updates, and whether that includes the messages that they have deleted. */
-function describeUndo({ plan, applied, saved }: RestoreConfigurationResult): Finding[] {
-  const deleting = new Set(plan.filter(({ deletes }) => deletes).map(labelOf));
+function describeUndo({ plan, applied, saved, recreated = [] }: RestoreConfigurationResult): Finding[] {
+  const deleting = new Set(
+    plan.filter(({ stream, deletes }) => deletes && !recreated.some((each) => each.stream === stream)).map(labelOf),
+  );
   const backups = new Map(
     applied.filter((item) => deleting.has(labelOf(item))).map((item) => [item.stream, item.savedIn]),
   );

@@ -36,6 +36,8 @@ export interface OperationRecord {
   limits?: TemporaryValue[];
   /** True if a repair started the operation, so that finishing it must remove no message. */
   isRepair?: true;
+  /** Present if the replacement is the stream's own safety backup with another configuration. */
+  isRecreation?: true;
   /** Present once the replacement has passed its checks, and only needs its subjects and its records in the catalog. */
   verified?: { closed: ClosedStream; created: string; observations: StreamObservation[] } | undefined;
   /** True once the server has confirmed the deletion. A stream of this name is then no longer the original. */

@@ -65,7 +65,12 @@ export async function findTemporaryLimitWarnings(
 export function describeOperation(operation: UnfinishedOperation): string {
   const { kind, stream, context, startedAt, original, limits = [], isDeleted, isRunning } = operation;
   const started = startedAt.replace(/\.\d+Z$/, 'Z');
-  const subject = `The ${kind === 'replace' && operation.isRepair ? 'repair' : operationNouns[kind]} of stream ${stream} in ${context}`;
+  const noun = operation.isRecreation
+    ? 'recreation'
+    : kind === 'replace' && operation.isRepair
+      ? 'repair'
+      : operationNouns[kind];
+  const subject = `The ${noun} of stream ${stream} in ${context}`;
   if (isRunning) return `${subject} has been in progress since ${started}.`;
   const limitNote = limits.length === 0 ? '' : ` The stream may have ${describeTemporaryValues(limits)}.`;
   const opening = `${subject}, started at ${started}, did not finish.${limitNote}`;

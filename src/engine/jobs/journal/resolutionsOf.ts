@@ -10,8 +10,8 @@ export function resolutionsOf({ kind, original, replacement, isDeleted }: Unfini
 }
 
 /** Returns whether finishing an operation is a merge, which removes no message. A repair finishes such an operation. */
-export function isFinishedByRepair({ kind, isRepair }: UnfinishedOperation): boolean {
-  return kind === 'merge' || isRepair === true;
+export function isFinishedByRepair({ kind, isRepair, isRecreation }: UnfinishedOperation): boolean {
+  return kind === 'merge' || isRepair === true || isRecreation === true;
 }
 
 /** Returns whether an abandoned operation may have left its stream missing or closed to publishers. */

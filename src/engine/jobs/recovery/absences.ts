@@ -18,7 +18,7 @@ import { inParallel } from '../../util/async/inParallel';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { countOf, joinFirstNames } from '../../util/text/format';
 import { isMqttStream } from '../repairPlan/decideMqttRepair';
-import { findRecreation, hasStartedEmpty } from '../repairPlan/findRecreation';
+import { findRecreation, hasStartedEmpty, listMissingConsumers } from '../repairPlan/findRecreation';
 import { createConsumerStep } from '../repairPlan/listRepairSteps';
 import { planRestore } from '../restore/plan/planRestore';
 import { discardRestorePlan } from '../restore/plan/restorePlan';
@@ -81,20 +81,18 @@ export class MissingConsumers {
 
   /** Returns the newest set that has each missing consumer, by the consumer's name. */
   private async find(stream: string, points: readonly DataRestorePoint[]): Promise<Map<string, string>> {
-    const saved = new Map<string, string>();
-    for (const { set } of points) {
-      const manifest = await this.manifests.read(set.directory).catch(ignoreUnreadable);
-      if (manifest) for (const name of listSavedConsumers(manifest, stream).keys()) saved.set(name, set.directory);
-    }
-    if (saved.size === 0) return saved;
+    const missing = new Map<string, string>();
+    let existing: Set<string> | undefined;
     try {
-      const added = (await this.api.listConsumerNames(stream)).filter((name) => !saved.delete(name));
-      // A repair leaves out the consumers of a work queue whose subjects a newer one has taken.
-      const wasRepaired = this.catalog.evidence.observations
-        .get(stream)
-        ?.some(({ time }) => time > (points[0]?.time ?? 0));
-      const isQueue = this.live.streams.get(stream)?.config.retention === 'workqueue';
-      return isQueue && wasRepaired && added.length > 0 ? new Map() : saved;
+      for (const point of points) {
+        const manifest = await this.manifests.read(point.set.directory).catch(ignoreUnreadable);
+        const saved = manifest && listSavedConsumers(manifest, stream);
+        if (!saved?.size) continue;
+        existing ??= new Set(await this.api.listConsumerNames(stream));
+        for (const name of listMissingConsumers(this.catalog, point, saved, existing))
+          missing.set(name, point.set.directory);
+      }
+      return missing;
     } catch (error) {
       if (isCancelled(error)) throw error;
       this.failures.push({

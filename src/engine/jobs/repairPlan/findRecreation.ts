@@ -3,7 +3,7 @@ import { findRewind, hasMessageOf } from '../../catalog/judgement/compareStates'
 import { mayBeSameDeployment } from '../../catalog/judgement/deployment';
 import { listRegularPoints, type StreamHistory } from '../../catalog/judgement/streamHistory';
 import type { LiveAccount } from '../../catalog/liveState';
-import type { DataRestorePoint } from '../../catalog/restorePoint';
+import type { DataRestorePoint, RestorePoint } from '../../catalog/restorePoint';
 import { toLiveSample, type StreamSample } from '../../catalog/streamSample';
 import { dayMs } from '../../util/dayMs';
 
@@ -90,4 +90,20 @@ function wasWiped(
     if (isTogether && hasStartedEmpty(lost.sample, toLiveSample(info))) return true;
   }
   return false;
+}
+
+/**
+ * Returns the consumers of a restore point that a stream lacks. Returns none for a repaired work queue that has a newer
+ * consumer, because a repair leaves out those whose subjects a newer one has taken.
+ */
+export function listMissingConsumers(
+  { evidence }: Catalog,
+  { stream, sample, time }: RestorePoint,
+  saved: ReadonlyMap<string, unknown>,
+  existing: ReadonlySet<string>,
+): string[] {
+  const wasRepaired = evidence.observations.get(stream)?.some((each) => each.time > time);
+  const hasSuccessor =
+    wasRepaired && sample?.config['retention'] === 'workqueue' && [...existing].some((name) => !saved.has(name));
+  return hasSuccessor ? [] : [...saved.keys()].filter((name) => !existing.has(name));
 }

@@ -47,7 +47,11 @@ export class SafeDeletion {
     readonly stream: string,
     readonly kind: 'replace' | 'merge' | 'delete',
     readonly ctx: OperationContext,
-    private readonly successor: { config?: StreamConfig | undefined; isRepair?: true | undefined } = {},
+    private readonly successor: {
+      config?: StreamConfig | undefined;
+      isRepair?: true | undefined;
+      isRecreation?: true;
+    } = {},
   ) {
     this.guard = new SwapGuard(request, stream, ctx);
   }
@@ -186,11 +190,12 @@ export class SafeDeletion {
   }
 
   private async beginRecord(replacement: Replacement | undefined, original?: OriginalStream): Promise<void> {
-    const { isRepair } = this.successor;
+    const { isRepair, isRecreation } = this.successor;
     await this.guard.beginRecord({
       kind: this.kind,
       server: this.request.server,
       ...(isRepair && { isRepair }),
+      ...(isRecreation && { isRecreation }),
       ...(original && { original }),
       ...(replacement && { replacement }),
     });

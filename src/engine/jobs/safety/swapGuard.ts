@@ -45,7 +45,7 @@ export class SwapGuard {
 
   /** Writes the record. Call this before the first write to the server. @throws BackupError `fileAccess`, `diskFull` */
   async beginRecord(
-    details: Pick<OperationRecord, 'kind' | 'server' | 'original' | 'replacement' | 'isRepair'>,
+    details: Pick<OperationRecord, 'kind' | 'server' | 'original' | 'replacement' | 'isRepair' | 'isRecreation'>,
   ): Promise<void> {
     const { safetyFolder, settings, resolves } = this.target;
     this.record = await RecordedOperation.begin(safetyFolder, {

@@ -20,6 +20,8 @@ export interface ArchiveChanges {
   rename?: { from: Bucket; to: Bucket };
   /** Configurations of durable consumers. Each replaces the saved one of its name and keeps its position, or is added. */
   consumers?: ConsumerConfig[];
+  /** Creation time of the live stream that the copy continues. It must hold no schedules. Only V1 keeps the time. */
+  continues?: string;
 }
 
 /** A task that verifies an archive, and writes and verifies a changed copy. */

@@ -146,7 +146,7 @@ export class Configurations {
       backupFolder === undefined
         ? await this.undoFolders.findOrDefault(context, anchors)
         : undoFolderOf(backupFolder, context);
-    const backUpFirst = {
+    const safety = {
       safetyFolder: backupFolder ?? this.undoFolders.safetyFolder(),
       parallel: this.settings.maxParallelTransfers(),
       toolVersion: this.toolVersion,
@@ -155,12 +155,13 @@ export class Configurations {
       settings: await this.resolve(context),
       confirmed,
       undoFolder,
-      ...(backsUpFirst && { backUpFirst }),
+      safety,
+      backUpFirst: backsUpFirst === true,
     };
     const title = t('Applying configuration to {0}', context);
     const result = await this.runner.run(title, (ctx) => applyConfiguration(request, plan, ctx), token);
     this.requests.request({ context });
-    if (backsUpFirst) this.requests.request();
+    if (backsUpFirst || result.recreated) this.requests.request();
     return result;
   }
 

@@ -40,6 +40,8 @@ export interface RuleContext {
   answer?: ServerValidation;
   /** Set if the stream or consumer is created by restoring an archive, which is exempt from some rules. */
   restores?: true;
+  /** Set if the stream may be recreated, which lifts most restrictions on updates. */
+  recreates?: true;
   /**
    * Consumers to check against. When a consumer is evaluated, these are the other consumers of its stream. When a
    * stream is evaluated, these are the stream's consumers.

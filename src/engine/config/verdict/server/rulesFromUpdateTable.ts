@@ -2,7 +2,8 @@ import type { ConfigurationKind } from '../../../results/configurationResults';
 import type { JsonValue } from '../../../model';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { isSameValue } from '../../fields/differences';
-import { createViolation, type RuleInput, type ConfigurationRule } from './ruleContext';
+import { findRecreationObstacle } from './findRecreationObstacle';
+import { createViolation, type RuleInput, type RuleViolation, type ConfigurationRule } from './ruleContext';
 import { updateTable, type UpdateRestriction } from './updateTable';
 
 /** Converts the update table's stream or consumer rows to rules. */
@@ -10,8 +11,29 @@ export function rulesFromUpdateTable(kind: ConfigurationKind): ConfigurationRule
   return updateTable[kind].map(
     (row) => (input) =>
       appliesToVersion(row, input.server.version) && isViolated(row, input)
-        ? createViolation(row.field, describeRestriction(row, kind, input))
+        ? createFixedFieldViolation(kind, row, describeRestriction(row, kind), input)
         : undefined,
+  );
+}
+
+/** Returns the violation for a change that no update can make, with its remedy. Returns none if a recreation makes the change. */
+export function createFixedFieldViolation(
+  kind: ConfigurationKind,
+  { field, isFinal, text }: Pick<UpdateRestriction, 'field' | 'isFinal' | 'text'>,
+  restriction: string,
+  input: RuleInput,
+): RuleViolation | undefined {
+  const { live = {}, desired, server } = input;
+  const remedy = typeof text === 'string' ? text : text(input);
+  if (isFinal || (kind === 'consumer' && !live['durable_name']))
+    return createViolation(field, `${restriction} ${remedy}`);
+  const obstacle = findRecreationObstacle(kind === 'stream' ? [live, desired] : [server.stream ?? {}], server.version);
+  if (obstacle !== undefined)
+    return createViolation(field, `${restriction} The stream cannot be recreated, because ${obstacle}. ${remedy}`);
+  if (server.recreates) return undefined;
+  return createViolation(
+    field,
+    `${restriction} Applying its file can recreate the stream, with its messages and consumer positions.`,
   );
 }
 
@@ -54,13 +76,9 @@ const ruleDescriptions: Readonly<Record<UpdateRestriction['rule'], string>> = {
   'bars updates': 'update a KIND that has',
 };
 
-function describeRestriction(
-  { field, rule, since, until, code, text }: UpdateRestriction,
-  kind: ConfigurationKind,
-  input: RuleInput,
-): string {
+function describeRestriction({ field, rule, since, until, code }: UpdateRestriction, kind: ConfigurationKind): string {
   const versions = [since && `${since} and later`, until && `before ${until}`].filter(Boolean).join(' but ');
   const servers = versions === '' ? 'The server' : `Servers ${versions}`;
   const what = `${ruleDescriptions[rule].replace('KIND', kind)} ${field}`;
-  return `${servers} cannot ${what}${code === undefined ? '' : ` (${code})`}. ${typeof text === 'string' ? text : text(input)}`;
+  return `${servers} cannot ${what}${code === undefined ? '' : ` (${code})`}.`;
 }

@@ -22,7 +22,9 @@ export interface UpdateRestriction {
   until?: string;
   /** The server's `err_code`, if it differs from the default of 10052 for a stream or 10012 for a consumer. */
   code?: number;
-  /** Suggested remedy, appended to the generated sentence that states the restriction. */
+  /** Present if the restriction also holds for a recreation. */
+  isFinal?: true;
+  /** Suggested remedy if the stream cannot be recreated, appended to the generated sentence that states the restriction. */
   text: string | ((input: RuleInput) => string);
 }
 
@@ -36,7 +38,7 @@ export function recreateStreamAdvice({ live = {}, desired, server }: RuleInput):
   return usesMemory && !isServerVersionAtLeast(server.version, 15)
     ? 'Create a stream under another name that has the new value, with this stream as its source. Then move the ' +
         'subjects to it and create its consumers.'
-    : 'Back up the stream, and restore it with the new value as a replacement for the existing stream.';
+    : 'Stop its publishers, back up the stream, and restore it with the new value as a replacement for the existing stream.';
 }
 
 /** Returns the remedy for a consumer that cannot be updated in place. */
@@ -56,31 +58,43 @@ function mirrorAdvice(input: RuleInput): string {
 /** Update restrictions. If a new server version changes them, add a row or set `since` or `until`. */
 export const updateTable: Readonly<Record<ConfigurationKind, readonly UpdateRestriction[]>> = {
   stream: [
-    { field: 'name', rule: 'never changes', code: 10056, text: 'Restore the stream under the new name instead.' },
+    {
+      field: 'name',
+      isFinal: true,
+      rule: 'never changes',
+      code: 10056,
+      text: 'Restore the stream under the new name instead.',
+    },
     { field: 'storage', rule: 'never changes', text: recreateStreamAdvice },
     { field: 'retention', rule: 'never changes', until: '2.10', text: recreateStreamAdvice },
     { field: 'max_consumers', rule: 'never changes', until: '2.12.5', text: keepValueAdvice },
-    { field: 'sealed', rule: 'only set', text: keepEnabledAdvice },
-    { field: 'deny_delete', rule: 'only set', text: keepEnabledAdvice },
-    { field: 'deny_purge', rule: 'only set', text: keepEnabledAdvice },
-    { field: 'mirror', rule: 'never changes', until: '2.12', code: 10055, text: mirrorAdvice },
-    { field: 'mirror', rule: 'only removed', since: '2.12', code: 10055, text: mirrorAdvice },
+    { field: 'sealed', isFinal: true, rule: 'only set', text: keepEnabledAdvice },
+    { field: 'deny_delete', isFinal: true, rule: 'only set', text: keepEnabledAdvice },
+    { field: 'deny_purge', isFinal: true, rule: 'only set', text: keepEnabledAdvice },
+    { field: 'mirror', isFinal: true, rule: 'never changes', until: '2.12', code: 10055, text: mirrorAdvice },
+    { field: 'mirror', isFinal: true, rule: 'only removed', since: '2.12', code: 10055, text: mirrorAdvice },
     { field: 'republish', rule: 'never changes', until: '2.10', text: keepValueAdvice },
     {
       field: 'template_owner',
+      isFinal: true,
       rule: 'bars updates',
       until: '2.14',
       text: ({ live }) => (live?.['template_owner'] === '' ? 'Remove the field.' : 'Leave the stream unchanged.'),
     },
     { field: 'allow_msg_ttl', rule: 'never changes', until: '2.11.2', text: keepValueAdvice },
     { field: 'allow_msg_ttl', rule: 'only set', since: '2.11.2', text: keepEnabledAdvice },
-    { field: 'allow_msg_counter', rule: 'never changes', text: 'Create a separate stream for counters.' },
+    {
+      field: 'allow_msg_counter',
+      isFinal: true,
+      rule: 'never changes',
+      text: 'Create a separate stream for counters.',
+    },
     { field: 'allow_msg_schedules', rule: 'only set', text: keepEnabledAdvice },
     { field: 'persist_mode', rule: 'never changes', text: recreateStreamAdvice },
   ],
   consumer: [
-    { field: 'durable_name', rule: 'only removed', code: 10017, text: recreateConsumerAdvice },
-    { field: 'durable_name', rule: 'only replaced', code: 10018, text: recreateConsumerAdvice },
+    { field: 'durable_name', isFinal: true, rule: 'only removed', code: 10017, text: recreateConsumerAdvice },
+    { field: 'durable_name', isFinal: true, rule: 'only replaced', code: 10018, text: recreateConsumerAdvice },
     { field: 'deliver_policy', rule: 'never changes', text: recreateConsumerAdvice },
     { field: 'opt_start_seq', rule: 'never changes', text: recreateConsumerAdvice },
     { field: 'opt_start_time', rule: 'never changes', text: recreateConsumerAdvice },
@@ -97,7 +111,7 @@ export const updateTable: Readonly<Record<ConfigurationKind, readonly UpdateRest
       text: (input) => `A consumer cannot be switched between pull and push. ${recreateConsumerAdvice(input)}`,
     },
     { field: 'mem_storage', rule: 'never changes', since: '2.14.4', text: recreateConsumerAdvice },
-    { field: 'direct', rule: 'never changes', since: '2.14.6', text: recreateConsumerAdvice },
-    { field: 'sourcing', rule: 'never changes', since: '2.14.6', text: recreateConsumerAdvice },
+    { field: 'direct', isFinal: true, rule: 'never changes', since: '2.14.6', text: recreateConsumerAdvice },
+    { field: 'sourcing', isFinal: true, rule: 'never changes', since: '2.14.6', text: recreateConsumerAdvice },
   ],
 };

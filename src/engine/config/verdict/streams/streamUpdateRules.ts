@@ -1,7 +1,7 @@
 import { isServerPatchAtLeast, isServerVersionAtLeast } from '../../../util/serverVersion';
 import { createViolation, type RuleInput, type ConfigurationRule, type RuleViolation } from '../server/ruleContext';
 import { integerField, objectField, stringField } from '../server/normalForm';
-import { rulesFromUpdateTable } from '../server/rulesFromUpdateTable';
+import { createFixedFieldViolation, rulesFromUpdateTable } from '../server/rulesFromUpdateTable';
 import { recreateStreamAdvice } from '../server/updateTable';
 
 /**
@@ -17,10 +17,8 @@ export const streamUpdateRules: readonly ConfigurationRule[] = [
 function checkWorkQueueRetention(input: RuleInput): RuleViolation | undefined {
   const { live, desired } = input;
   if ((live?.['retention'] === 'workqueue') === (desired['retention'] === 'workqueue')) return undefined;
-  return createViolation(
-    'retention',
-    `The server cannot change retention to or from "workqueue". ${recreateStreamAdvice(input)}`,
-  );
+  const restriction = 'The server cannot change retention to or from "workqueue".';
+  return createFixedFieldViolation('stream', { field: 'retention', text: recreateStreamAdvice }, restriction, input);
 }
 
 /**

@@ -11,7 +11,7 @@ import type { MessagesAtStake } from '../../../results/configurationResults';
 import { throwIfAborted } from '../../../util/async/abort';
 import { EventLoopYielder, groupYielding } from '../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../util/async/inParallel';
-import { minBigint } from '../../../util/bigintBounds';
+import { maxBigint, minBigint } from '../../../util/bigintBounds';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { countOf, formatBytes, formatDuration, groupDigits } from '../../../util/text/format';
 import { differsFromLive, type PlannedConfiguration } from './plan';
@@ -178,6 +178,7 @@ export async function countMessagesAtRisk(
       perSubject,
       perSubject && (await countRemovedByAckAll(change)),
       await countRemovedByInterest(change),
+      await countRemovedByWorkQueue(change),
     ];
     return combineCounts(
       counts.filter((count) => count !== undefined),
@@ -289,6 +290,20 @@ async function countRemovedByInterest({
   const bound = Math.min(bySequence, bySubject);
   const reason = 'with retention "interest", the messages that no consumer still needs are deleted';
   return bound === 0 ? undefined : { messages: bound, exact: false, reason };
+}
+
+/** Returns an upper bound for the recreation of a stream as a work queue, which need not keep the messages that a consumer has passed. */
+async function countRemovedByWorkQueue({
+  api,
+  info,
+  before,
+  after,
+}: StreamUpdateContext): Promise<MessagesAtStake | undefined> {
+  if (after['retention'] !== 'workqueue' || before['retention'] === 'workqueue') return undefined;
+  const consumers = await api.listConsumers(info.config.name);
+  const delivered = consumers.map(({ position }) => position.delivered.stream).reduce(maxBigint, 0n);
+  const { messages } = await countMessagesBelow(api, info, delivered + 1n);
+  return messages === 0 ? undefined : { messages, exact: false, reason: 'a work queue keeps no acknowledged messages' };
 }
 
 /**

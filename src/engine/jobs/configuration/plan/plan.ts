@@ -2,6 +2,7 @@ import type { SourceConfiguration } from '../../../backupSet/configuration/confi
 import type { IdentifiedSource } from '../../../backupSet/manifest/identifySource';
 import type { KnownBackups } from '../../../catalog/queries/findConsumerBackups';
 import type { ServerDefaults } from '../../../config/verdict/formatToMatch';
+import type { PlainError } from '../../../errors';
 import type { ConnectionSettings, ConsumerConfig, StreamConfig } from '../../../model';
 import type { PlannedChange, RestoreConfigurationResult } from '../../../results/configurationResults';
 import type { KnownServer } from '../../server/knownServer';
@@ -13,6 +14,8 @@ export interface ConfigurationRequest extends ConfigurationSourceRequest {
   file?: string;
   /** Whether to update existing streams and consumers that differ. If false, they are only reported. */
   updateStreams: boolean;
+  /** Whether an update that the server refuses is made by recreating its stream. Default: false. */
+  recreate?: boolean;
   /**
    * Whether the server validates the planned creations and updates. Each validation request counts as an API error in
    * the account's statistics. Default: true.
@@ -25,12 +28,14 @@ export interface ConfigurationRequest extends ConfigurationSourceRequest {
 /** The inputs needed to apply a plan, other than the plan itself. */
 export interface ApplyRequest {
   settings: ConnectionSettings;
-  /** Names of the streams for which the user has confirmed that an update may delete messages. */
+  /** Names of the streams for which the user has confirmed that an update may delete messages, or recreate them. */
   confirmed: string[];
   /** Absolute path of the undo folder. Each run saves the previous configuration in a new subfolder. */
   undoFolder: string;
-  /** If present, the streams that lose messages get a safety backup before anything is sent. */
-  backUpFirst?: { safetyFolder: string; parallel: number; toolVersion: string };
+  /** The options of safety backups. Required for `backUpFirst`, and for a plan that recreates a stream. */
+  safety?: { safetyFolder: string; otherLocations?: string[]; parallel: number; toolVersion: string };
+  /** Whether the streams that lose messages get a safety backup before anything is sent. Default: false. */
+  backUpFirst?: boolean;
 }
 
 /** One stream or consumer in a plan, with the inputs that it was planned from. */
@@ -114,7 +119,25 @@ export function isSent({ change }: PlannedConfiguration): boolean {
   return change.action === 'create' || change.action === 'update';
 }
 
-/** Returns the names of the streams from which applying the plan deletes messages. */
-export function listLosingStreams({ items }: ConfigurationPlan): string[] {
-  return [...new Set(items.filter(isSent).flatMap(({ change }) => (change.deletes ? change.stream : [])))];
+/** Returns the names of the streams from which an update deletes messages. Omits the recreated ones, which always get a safety backup. */
+export function listLosingStreams(plan: ConfigurationPlan): string[] {
+  const recreated = listRecreatedStreams(plan);
+  return listStreams(plan, ({ stream, deletes }) => deletes !== undefined && !recreated.includes(stream));
+}
+
+export function listRecreatedStreams(plan: Pick<ConfigurationPlan, 'items'>): string[] {
+  return listStreams(plan, ({ recreation }) => recreation === 'planned');
+}
+
+function listStreams(
+  { items }: Pick<ConfigurationPlan, 'items'>,
+  isListed: (change: PlannedChange) => boolean,
+): string[] {
+  return [...new Set(items.filter(isSent).flatMap(({ change }) => (isListed(change) ? change.stream : [])))];
+}
+
+export function toRefusedItem(item: PlannedConfiguration, error: PlainError): PlannedConfiguration {
+  const change: PlannedChange = { ...item.change, action: 'refused', judgedBy: 'rule', warnings: [], error };
+  delete change.recreation;
+  return { ...item, change };
 }

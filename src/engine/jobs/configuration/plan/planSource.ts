@@ -29,16 +29,19 @@ import {
 import { createRejectedItem, type PlannedServer } from './planner';
 import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
 import { readPlanAccount } from './readPlanAccount';
+import type { CheckRecreation } from './recreations';
 
 /**
  * Compares a source's configurations with the server and plans the changes needed to apply them. Changes nothing.
  *
+ * @param checkRecreation Without it, the plan neither has nor offers a recreation.
  * @throws BackupError if the source is empty, `file` is not in the source, the connection fails, or the run is
  * canceled.
  */
 export async function planConfiguration(
   request: ConfigurationRequest,
   ctx: OperationContext,
+  checkRecreation?: CheckRecreation,
 ): Promise<ConfigurationPlan> {
   const { signal } = ctx;
   const source = await readConfigurationSource(request, ctx);
@@ -52,8 +55,11 @@ export async function planConfiguration(
     const isFolder = isWholeFolder(source, request);
     const live = await readPlanAccount(api, listing, selected, ctx, isFolder);
     const onlyOnServer = isFolder ? listOnlyOnServer(live, source, request) : [];
-    const createServer = () => buildPlannedServer(api, assignedStreamsOf(listing), account);
-    const options = { ...request, invalidFile: findInvalidStreamFile(source, request) };
+    const createServer = async (): Promise<PlannedServer> => ({
+      ...(await buildPlannedServer(api, assignedStreamsOf(listing), account)),
+      recreation: checkRecreation && (request.recreate ? 'planned' : 'offered'),
+    });
+    const options = { ...request, checkRecreation, invalidFile: findInvalidStreamFile(source, request) };
     const planned = await planWithAndWithoutUpdates(api, live, createServer, selected, options, signal);
     const absent = planMissingStreams(source.configurations, request);
     const sources = await Promise.all(

@@ -5,6 +5,7 @@ import type { LiveAccount } from '../read/liveAccount';
 import { annotateMessagesAtRisk } from './messagesAtRisk';
 import { differsFromLive, type ConfigurationPlan, type ConfigurationRequest, type PlannedConfiguration } from './plan';
 import { Planner, type PlannedServer } from './planner';
+import { checkRecreations, type CheckRecreation } from './recreations';
 import { findUnsafeReleases } from './subjectHandover';
 import { validatePlanOnServer } from './validateOnServer';
 
@@ -14,6 +15,7 @@ type EvaluatedPlan = Pick<ConfigurationPlan, 'items' | 'switched' | 'asked'>;
 interface PlanOptions extends Pick<ConfigurationRequest, 'updateStreams' | 'askServer'> {
   /** An unusable file of the source that may define a stream. */
   invalidFile?: string | undefined;
+  checkRecreation?: CheckRecreation | undefined;
 }
 
 /**
@@ -28,7 +30,7 @@ export async function planWithAndWithoutUpdates(
   live: LiveAccount,
   createServer: () => Promise<PlannedServer>,
   sources: readonly SourceConfiguration[],
-  { updateStreams, askServer = true, invalidFile }: PlanOptions,
+  { updateStreams, askServer = true, invalidFile, checkRecreation }: PlanOptions,
   signal: AbortSignal,
 ): Promise<EvaluatedPlan> {
   const draft = await new Planner(live, await createServer()).planAll(sources, updateStreams, signal);
@@ -41,7 +43,12 @@ export async function planWithAndWithoutUpdates(
     // A stream whose update is withheld receives no subjects either, and its consumers keep its current limits.
     for (let planned = firstPass ?? (await runPass()); ; planned = await runPass()) {
       const withheld = await findUnsafeReleases(planned, invalidFile);
-      if (withheld.length === 0) return planned;
+      if (withheld.length === 0) {
+        if (checkRecreation === undefined) return planned;
+        const checked = await checkRecreations(planned, checkRecreation);
+        if (checked.refused.length === 0) return checked.items;
+        withheld.push(...checked.refused);
+      }
       for (const item of [...planned, ...withheld])
         if (item.change.action === 'refused') refused.set(item.source, item);
     }

@@ -10,7 +10,7 @@ import type { AccountStreams } from '../../../config/verdict/server/accountStrea
 import { findConsumerCommand, findStreamCommand } from '../../../config/verdict/server/publishedCommands';
 import { BackupError, toPlainError } from '../../../errors';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../model';
-import type { FieldChange, JudgedBy, PlanAction } from '../../../results/configurationResults';
+import type { FieldChange, JudgedBy, PlanAction, PlannedChange } from '../../../results/configurationResults';
 import { throwIfAborted } from '../../../util/async/abort';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
@@ -22,7 +22,11 @@ import { sortIntoSendingOrder, type OutgoingConfiguration } from './sendingOrder
 import type { ServerValidations } from './validateOnServer';
 
 /** The server state that a planner uses. `apiPrefix` comes from the context. */
-export type PlannedServer = RuleContext & { streams: AccountStreams; apiPrefix: string };
+export type PlannedServer = RuleContext & {
+  streams: AccountStreams;
+  apiPrefix: string /** Whether recreations are offered or planned. Default: neither. */;
+  recreation?: PlannedChange['recreation'];
+};
 
 /**
  * Plans configurations sequentially. Each is evaluated against the state that results from the items planned before it.
@@ -133,7 +137,13 @@ export class Planner {
     const { changes, needsUpdate } = compareWithServer(source.kind, live, source.config, server);
     if (!needsUpdate) return createItem('unchanged', changes);
     const action = updateStreams ? 'update' : 'differs';
-    return this.withConsequences(this.createItemUnlessRejected(source, createItem, action, changes, server), server);
+    const update = this.createItemUnlessRejected(source, createItem, action, changes, server);
+    const { recreation } = this.server;
+    if (update.change.action !== 'refused' || recreation === undefined) return this.withConsequences(update, server);
+    const lifted = compareWithServer(source.kind, live, source.config, { ...server, recreates: true });
+    const recreated = this.createItemUnlessRejected(source, createItem, action, lifted.changes, server);
+    const item = recreation === 'planned' ? this.withConsequences(recreated, server) : update;
+    return recreated.change.action === 'refused' ? item : { ...item, change: { ...item.change, recreation } };
   }
 
   private withConsequences(planned: PlannedConfiguration, server: RuleContext): PlannedConfiguration {

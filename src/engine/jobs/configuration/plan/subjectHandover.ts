@@ -4,7 +4,7 @@ import { findUncoveredSubjects } from '../../../config/verdict/server/subjectChe
 import { BackupError, toPlainError } from '../../../errors';
 import type { JsonObject, StreamConfig } from '../../../model';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
-import { isSent, type PlannedConfiguration } from './plan';
+import { isSent, toRefusedItem, type PlannedConfiguration } from './plan';
 
 /**
  * Returns, as refused items, the stream updates that would leave a moved subject without a stream: because the stream
@@ -61,6 +61,5 @@ function subjectsOf(config: JsonObject | undefined): string[] {
 
 function withhold(item: PlannedConfiguration, subjects: string[], receiver: string): PlannedConfiguration {
   const text = `Stream ${item.change.stream} is not updated, because no stream would store ${subjects.join(', ')}. These messages may be meant for ${receiver} first.`;
-  const error = toPlainError(new BackupError('notSupported', text));
-  return { ...item, change: { ...item.change, action: 'refused', judgedBy: 'rule', warnings: [], error } };
+  return toRefusedItem(item, toPlainError(new BackupError('notSupported', text)));
 }

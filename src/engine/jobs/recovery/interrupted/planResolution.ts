@@ -84,6 +84,8 @@ export async function planResolution(request: ResolutionRequest, ctx: OperationC
   return { ...steps, warnings, heartbeat, isVacant: state.isVacant };
 }
 
+const notRecreatedWarning = 'The stream keeps its previous configuration. Apply the new one again.';
+
 const discardedUploadWarning =
   'The interrupted upload has accepted no message, and will be deleted. Messages that consumers have read from it are delivered again.';
 
@@ -134,6 +136,8 @@ async function planSteps(
   const originalField = found && { original: { server: found.server, isPaused: found.isPaused } };
   if (found !== undefined && resolution === 'rollBack')
     return { operation, ...originalField, deletesStream: false, warnings: [] };
+  if (found !== undefined && operation.isRecreation)
+    return { operation, ...originalField, deletesStream: false, warnings: [notRecreatedWarning] };
   const warnings = found?.warnings ?? [];
   const recorded = buildResolutionRestoreRequest(request, operation);
   if (recorded === undefined) return { operation, ...originalField, deletesStream: found !== undefined, warnings };
@@ -182,7 +186,9 @@ async function planMergeResolution(
 ): Promise<Pick<ResolutionPlan, 'merges' | 'deletesStream' | 'warnings'>> {
   const { stream } = operation;
   const isFinish = request.resolution === 'finish';
-  const requests = isOriginalDeleted ? listSafetyMerges(request, operation) : [];
+  // The replacement of a recreation is its safety backup.
+  const requests =
+    isOriginalDeleted && !(isFinish && isVacant && operation.isRecreation) ? listSafetyMerges(request, operation) : [];
   if (isFinish) requests.push({ ...recorded, existing: 'merge' });
   for (const each of requests) await assertSourceReadable(each, ctx);
   const leftover = isOriginalDeleted && !isVacant ? await describeLeftover(request, stream, ctx) : undefined;
@@ -273,6 +279,7 @@ function buildResolutionRestoreRequest(
     inactive: replacement.inactive === true,
     renameBuckets: replacement.renameBuckets === true,
     consumers: replacement.consumers,
+    isRecreation: operation.isRecreation === true,
     repairs: new Map([[stream, replacement]]),
     confirmedDeletions: [stream],
     nextSequence,

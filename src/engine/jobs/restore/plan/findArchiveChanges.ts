@@ -1,6 +1,6 @@
 import type { SourceStream } from '../../../backupSet/read/source';
 import { withOverrides } from '../../../config/fields/overrides';
-import type { ArchiveSummary } from '../../../model';
+import type { ArchiveSummary, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { bigintOf } from '../../../nats/api/replies';
 import type { ArchiveChanges } from '../../../transfer/threads/rewriteTask';
@@ -14,15 +14,23 @@ import type { RestoreRequest } from './restorePlan';
 /**
  * Returns the changes that an archive needs before it is restored under `name`, or undefined if it needs none.
  *
- * @param target.liveLastSeq The last sequence of the stream that is replaced, or 0.
+ * @param target.live The stream that is replaced, if there is one.
  * @param summary The archive's summary, if it is already known.
  * @throws BackupError `invalidOption` if the stream cannot continue at the requested sequence.
  */
 export function findArchiveChanges(
-  { filter, renameBuckets, overrides, nextSequence, deletedLastSeq = 0n, consumers: requested }: RestoreRequest,
+  {
+    filter,
+    renameBuckets,
+    overrides,
+    nextSequence,
+    deletedLastSeq = 0n,
+    consumers: requested,
+    isRecreation,
+  }: RestoreRequest,
   { rules: { readsArchiveV2 }, server }: Pick<JetStreamApi, 'rules' | 'server'>,
   source: SourceStream,
-  { name, liveLastSeq, declared }: { name: string; liveLastSeq: bigint; declared?: Declarations | undefined },
+  { name, live, declared }: { name: string; live: StreamInfo | undefined; declared?: Declarations | undefined },
   summary?: ArchiveSummary,
 ): ArchiveChanges | undefined {
   const { config = { name: source.name } } = source;
@@ -31,12 +39,14 @@ export function findArchiveChanges(
   // If another server handles the restore, the connected server's limit is the best estimate of that server's.
   const isTooLarge =
     summary !== undefined && sent.storage !== 'memory' && exceedsMaxPayload(summary, server.maxPayload);
-  const needsV1 = !readsArchiveV2 || isTooLarge;
+  // Only V1 keeps the creation time, by which sourcing streams recognize their origin, and only V2 restores into memory.
+  const usesMemory = sent.storage === 'memory' || requested?.some((each) => each.mem_storage === true);
+  const needsV1 = !readsArchiveV2 || isTooLarge || (isRecreation && !usesMemory);
   const isReadable = !needsV1 || summary?.format !== 'v2';
   const backupLastSeq = summary?.lastSeq ?? findRecordedLastSequence(source);
   const lastSeq = chooseLastSequence(nextSequence, sent, {
     backup: backupLastSeq,
-    live: maxBigint(liveLastSeq, deletedLastSeq),
+    live: maxBigint(live?.state.lastSeq ?? 0n, deletedLastSeq),
   });
   const isContinued = lastSeq > backupLastSeq;
   const isRedefined =
@@ -46,6 +56,7 @@ export function findArchiveChanges(
   return {
     ...(filter && { filter }),
     ...(rename && { rename }),
+    ...(isRecreation && live && { continues: live.created }),
     ...(consumers && { consumers }),
     ...(isContinued && { lastSeq }),
     ...(needsV1 && { format: 'v1' }),

@@ -153,10 +153,15 @@ async function createPlan(
     // A stream that exists and stays is skipped or rejected, so a copy of its archive would not be used.
     const findChanges: FindChanges = (source, summary) => {
       const name = restoredNameOf(source);
-      const liveLastSeq = replaced.get(name)?.state.lastSeq ?? 0n;
       return listed.has(name)
         ? undefined
-        : findArchiveChanges(request, api, source, { name, liveLastSeq, declared: declared.get(name) }, summary);
+        : findArchiveChanges(
+            request,
+            api,
+            source,
+            { name, live: replaced.get(name), declared: declared.get(name) },
+            summary,
+          );
     };
     const verified = await verifySources(toVerify, { ...request, backup, pool, findChanges }, ctx);
     const earlierUploads = uploadsOf(request.plannedEarlier ?? []);

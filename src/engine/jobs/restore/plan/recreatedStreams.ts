@@ -2,9 +2,10 @@
 import { formatChangedValues } from '../../../config/fields/describeField';
 import { withOverrides } from '../../../config/fields/overrides';
 import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
-import { subjectCovers, subjectsOverlap } from '../../../config/names/subjects';
+import { subjectsOverlap } from '../../../config/names/subjects';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { findEffectiveChanges } from '../../../config/verdict/formatToMatch';
+import { isSubjectSubset } from '../../../config/verdict/server/subjectChecks';
 import type { ConsumerConfig, ConsumerSnapshot, StreamConfig, StreamInfo } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { inParallel } from '../../../util/async/inParallel';
@@ -32,7 +33,9 @@ export class Declarations {
   /** Returns the backup's configuration with the additional subjects and the higher replica count. */
   extend(saved: StreamConfig): StreamConfig {
     const { subjects = [], mirror } = saved;
-    const added = (this.config.subjects ?? []).filter((each) => !subjects.some((other) => subjectCovers(other, each)));
+    const added = (this.config.subjects ?? []).filter(
+      (each) => !subjects.some((other) => isSubjectSubset(each, other)),
+    );
     // The subjects of one stream must not overlap.
     const kept = subjects.filter((each) => !added.some((other) => subjectsOverlap(other, each)));
     return {
@@ -103,7 +106,7 @@ function withDroppedSubjects(planned: PlannedStream, live: StreamConfig): Planne
   const { config, source } = planned.upload ?? {};
   const dropped = (source?.config.subjects ?? []).filter(
     (each) =>
-      !config?.subjects?.some((other) => subjectCovers(other, each)) &&
+      !config?.subjects?.some((other) => isSubjectSubset(each, other)) &&
       live.subjects?.some((other) => subjectsOverlap(other, each)),
   );
   if (dropped.length === 0 || planned.merge) return planned;

@@ -65,7 +65,7 @@ export async function planReplacement(
   planned: PlannedStream,
   live: StreamInfo,
   listed: readonly StreamInfo[],
-  { askServer, safetyFolder, isRollback, liveBackup, nextSequence, repairs }: RestoreRequest,
+  { askServer, safetyFolder, isRollback, liveBackup, nextSequence, repairs, isRecreation }: RestoreRequest,
   isEmpty: boolean,
 ): Promise<PlannedStream> {
   const { upload } = planned;
@@ -91,6 +91,7 @@ export async function planReplacement(
   };
   if (planned.merge !== undefined)
     return { ...replacement, action: 'merge', warnings: [...planned.warnings, ...publisherWarnings] };
+  if (isRecreation) return replacement;
   if (isEmpty) {
     const empty = await planEmptyReplacement(
       api,

@@ -102,6 +102,8 @@ export interface RestoreRequest {
   isRepair?: boolean;
   /** The findings of the repair plan for each stream, by its name. */
   repairs?: ReadonlyMap<string, Pick<StreamRepair, 'isRecreated' | 'keptBackups'>> | undefined;
+  /** Whether a stream is replaced with its own backup, only to change fields that no update can. Default: false. */
+  isRecreation?: boolean;
   /** Consumer configurations for the only restored stream. See `ArchiveChanges.consumers`. */
   consumers?: ConsumerConfig[] | undefined;
   /** Throws if another process has taken over the operation that this upload is a part of. */

@@ -1,5 +1,6 @@
 import { createChangeObservations } from '../../../catalog/recordObservations';
 import { BackupError, toBackupError, toPlainError } from '../../../errors';
+import type { StreamConfig } from '../../../model';
 import { stepsFieldOf } from '../../../nextStep';
 import type { Emit } from '../../../progress';
 import type { ReplacedStream, StreamRestoreResult } from '../../../results/runResults';
@@ -37,12 +38,14 @@ interface PlannedArchive {
   planned: PlannedStream;
 }
 
-/** The part in which a replace, a rollback and a merge differ. */
+/** The part in which a replace, a rollback, a merge and a recreation differ. */
 interface ArchiveSource {
   stream: string;
   kind: 'replace' | 'merge';
   /** The archive that the user has reviewed. Undefined if it exists only after the safety backup. */
   reviewed?: PlannedArchive;
+  /** The new configuration, if the stream is recreated from its own safety backup. */
+  recreatedAs?: StreamConfig;
   /** Returns the archive for the stream as it was saved. Throws to prevent the deletion. */
   update(saved: SavedOriginal): Promise<PlannedArchive>;
   /** See `backUpAndDelete`. */
@@ -82,8 +85,10 @@ export async function replaceWithArchive(
   source: ArchiveSource,
   ctx: OperationContext,
 ): Promise<StreamRestoreResult> {
-  const { stream, kind, reviewed, acceptDamage } = source;
-  const successor = { config: reviewed?.planned.upload?.config, isRepair: reviewed?.planned.isRepair };
+  const { stream, kind, reviewed, recreatedAs, acceptDamage } = source;
+  const successor = recreatedAs
+    ? { config: recreatedAs, isRecreation: true as const }
+    : { config: reviewed?.planned.upload?.config, isRepair: reviewed?.planned.isRepair };
   const deletion = new SafeDeletion(target, stream, kind, ctx, successor);
   const awaitStableCluster = createStabilityCheck(target, ctx);
   const space = new ReplacementSpace(target, stream, ctx);

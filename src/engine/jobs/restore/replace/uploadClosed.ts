@@ -92,7 +92,7 @@ async function uploadAndOpen(
   const { actual, compared } = result;
   if (closed === undefined || actual === undefined) return { result, hadSingleReplica };
   try {
-    if (canRollBack === true) assertKeepsMessages(result, config);
+    if (canRollBack === true) assertKeepsMessages(result, config, request);
     await guard.open(
       config,
       closed,
@@ -105,11 +105,12 @@ async function uploadAndOpen(
   }
 }
 
-/** @throws BackupError `restoredDiffers` if an upload lacks messages, or would discard new ones once it is open. */
-function assertKeepsMessages({ error, differences }: StreamRestoreResult, { name, retention }: StreamConfig): void {
+/** @throws BackupError `restoredDiffers` if an upload lacks messages, or would discard new ones once it is open. A recreation must not differ at all. */
+function assertKeepsMessages({ error, differences }: StreamRestoreResult, { name, retention }: StreamConfig, { isRecreation }: RestoreRequest): void {
   const harmful = differences.filter(
     ({ what, actual, expected }) =>
       error !== undefined ||
+      isRecreation === true ||
       (what === 'messages' && Number(actual) < Number(expected)) ||
       (retention === 'interest' && actual === 'missing'),
   );

@@ -1,0 +1,57 @@
+import { isCancelled, toPlainError } from '../../../errors';
+import type { ConsumerConfig, StreamConfig } from '../../../model';
+import { groupBy } from '../../../util/groupBy';
+import { isSent, listRecreatedStreams, toRefusedItem, type PlannedConfiguration } from './plan';
+
+/** The configurations with which a stream is replaced by its own backup. */
+export interface Recreation {
+  live: StreamConfig;
+  /** The new configuration, with the current subjects. An ordinary update changes those afterward, in its turn. */
+  config: StreamConfig;
+  /** The new configurations of existing consumers. */
+  consumers: ConsumerConfig[];
+  /** All items that the plan sends for the stream. They were planned on the assumption that the recreation succeeds. */
+  items: PlannedConfiguration[];
+}
+
+/** Returns the warnings of a recreation, and throws if it is impossible. */
+export type CheckRecreation = (recreation: Recreation) => Promise<string[]>;
+
+/** Returns one recreation for each stream that needs one, which covers the updates of the stream and of all its consumers. */
+export function listRecreations(planned: PlannedConfiguration[]): Recreation[] {
+  const names = new Set(listRecreatedStreams({ items: planned }));
+  const affected = planned.filter((item) => isSent(item) && names.has(item.change.stream));
+  return [...groupBy(affected, ({ change }) => change.stream).values()].flatMap((items) => {
+    const own = items.find(({ change }) => change.kind === 'stream');
+    const live = (own?.live ?? items[0]?.liveStream) as StreamConfig | undefined;
+    if (live === undefined) return [];
+    const config = { ...((own?.wanted ?? live) as StreamConfig), subjects: live.subjects ?? [] };
+    // An update keeps a pause, whereas an archive would set it.
+    const consumers = items.flatMap(({ wanted, live: current }) =>
+      current?.['durable_name'] ? { ...(wanted as ConsumerConfig), pause_until: current['pause_until'] } : [],
+    );
+    return { live, config, consumers, items };
+  });
+}
+
+/** Returns the items with the warnings of their recreations, and refuses those whose recreation is impossible. */
+export async function checkRecreations(
+  planned: PlannedConfiguration[],
+  check: CheckRecreation,
+): Promise<{ items: PlannedConfiguration[]; refused: PlannedConfiguration[] }> {
+  const revised = new Map<PlannedConfiguration, PlannedConfiguration>();
+  for (const recreation of listRecreations(planned)) {
+    const first = recreation.items.find(({ change }) => change.recreation)!;
+    try {
+      const warnings = [...(await check(recreation)), ...first.change.warnings];
+      revised.set(first, { ...first, change: { ...first.change, warnings } });
+    } catch (thrown) {
+      if (isCancelled(thrown)) throw thrown;
+      for (const item of recreation.items) revised.set(item, toRefusedItem(item, toPlainError(thrown)));
+    }
+  }
+  return {
+    items: planned.map((item) => revised.get(item) ?? item),
+    refused: [...revised.values()].filter((item) => !isSent(item)),
+  };
+}

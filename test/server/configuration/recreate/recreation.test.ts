@@ -1,0 +1,134 @@
+import assert from 'node:assert/strict';
+import { AckPolicy, DeliverPolicy, headers } from 'nats';
+import { useRecreationSite } from '../../../support/application/useRecreationSite';
+import { backlog, history } from '../../../support/application/useSwapSite';
+import { eventually } from '../../../support/eventually';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+describe('the recreation of a stream', () => {
+  const site = useRecreationSite(
+    '2.15.2',
+    1,
+    'accounts { A: { jetstream: { max_mem: 500 }, users: [{ user: a }] } }\nno_auth_user: a',
+  );
+  const asQueue = { stream: { retention: 'workqueue' } };
+  const connect = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(site.url(), body);
+  const readRetention = async () => (await site.readInfo()).config.retention;
+  beforeEach(async () => {
+    await site.createBacklog({}, { deliver_policy: DeliverPolicy.All });
+    await site.edit(asQueue);
+  });
+
+  it('is offered by the refusal, needs its name, raises no alarm and can be undone', async () => {
+    const run = (code: number, ...args: string[]) => site.tool.run(code, ...args, ...site.target());
+    await run(0, 'backup');
+    assert.match(
+      (await run(3, 'apply', site.files(), '--update-streams', '--yes')).out,
+      /apply \S+ --update-streams --recreate/,
+    );
+    const { out: plan, log } = await run(2, ...site.command(), '--yes');
+    assert.match(plan + log, /Deletes up to 20 messages[^]*publishers get errors[^]*add --confirm ORDERS$/m);
+    const app = await site.startApplication('declares its stream again');
+    await app.work(3);
+    const listRepeats = app.watchForRepeats(history);
+    const { out } = await site.run(0, ...site.command());
+    assert.equal(await readRetention(), 'workqueue');
+    await app.work(3);
+    assert.doesNotMatch((await run(0, 'backup')).out, /lost/);
+    await site.tool.run(0, 'status', ...site.location());
+    await site.run(0, 'apply', /, apply (\S+)/.exec(out)?.[1] ?? '', '--update-streams', '--recreate');
+    assert.equal(await readRetention(), 'limits');
+    await app.work(3);
+    assert.deepEqual([await app.listUndelivered(backlog), listRepeats()], [[], []]);
+    await site.assertOpen();
+  });
+
+  it('uses one swap for the stream and its consumer, and then changes the subjects @quick', async () => {
+    await site.edit({ stream: { ...asQueue.stream, subjects: ['ORDERS.*', 'more'] }, consumer: { max_waiting: 7 } });
+    assert.equal((await site.run(0, ...site.command())).out.match(/Its safety backup is/g)?.length, 1);
+    await site.tool.run(0, 'drift', site.files(), ...site.target());
+  });
+
+  it('keeps the backlog of an unused consumer that now starts with new messages', async () => {
+    await connect(async (_, jsm) => {
+      await jsm.consumers.delete('ORDERS', 'worker');
+      await jsm.consumers.add('ORDERS', { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
+    });
+    await site.edit({ consumer: { deliver_policy: 'new' } });
+    await site.run(0, ...site.command());
+    assert.equal((await site.readWorker()).num_pending, 30);
+  });
+
+  it('does not make a sourcing stream copy everything again', async () => {
+    const readCopy = () => connect(async (_, jsm) => (await jsm.streams.info('COPY')).state);
+    await connect((_, jsm) => jsm.streams.add({ name: 'COPY', sources: [{ name: 'ORDERS' }] }));
+    await eventually(async () => assert.equal((await readCopy()).messages, 30));
+    await site.edit({ consumer: { max_waiting: 7 } });
+    await site.run(0, ...site.command());
+    await connect((nc) => nc.jetstream().publish('ORDERS.last'));
+    await eventually(async () => assert.equal((await readCopy()).num_subjects, 3));
+    assert.equal((await readCopy()).messages, 31);
+  });
+
+  it('is rolled back if a consumer does not keep its position', async () => {
+    const disturb = () => connect((_, jsm) => jsm.consumers.delete('ORDERS', 'worker'));
+    const { code, out } = await site.start(site.command(), (step) =>
+      step === 'directly after the upload' ? disturb() : undefined,
+    ).ended;
+    assert.deepEqual([code, await readRetention(), (await site.readWorker()).num_pending], [3, 'limits', 10], out);
+    assert.match(out, /rolled back/);
+    await site.assertOpen();
+  });
+
+  for (const [step, resolution, retention] of [
+    ['before the deletion', 'finish', 'limits'],
+    ['in the middle of the upload', 'finish', 'workqueue'],
+    ['in the middle of the upload', 'roll-back', 'limits'],
+    ['before the fence is deleted', 'roll-back', 'workqueue'],
+  ] as const) {
+    it(`loses no message after a kill ${step} and --resolve ${resolution}`, async () => {
+      const app = await site.startApplication('declares its stream again');
+      await site.kill(site.command(), step);
+      await site.run(0, 'restore', '--resolve', resolution);
+      await app.work(3);
+      assert.deepEqual([await readRetention(), await app.listUndelivered(backlog)], [retention, []]);
+      await site.assertOpen();
+    });
+  }
+
+  const obstacles: Record<string, [() => Promise<unknown>, RegExp]> = {
+    'consumers that overlap on a work queue': [
+      () => connect((_, jsm) => jsm.consumers.add('ORDERS', { durable_name: 'audit', ack_policy: AckPolicy.Explicit })),
+      /overlap/,
+    ],
+    'too little memory': [() => site.edit({ stream: { storage: 'memory' } }), /cannot be recreated.*memory/],
+    'a sealed stream that would be unsealed': [
+      () => connect((_, jsm) => jsm.streams.update('ORDERS', { sealed: true } as object)),
+      /disable a stream's sealed/,
+    ],
+    'a pending acknowledgment that would be dropped': [
+      async () => {
+        await connect((nc) => nc.jetstream().pull('ORDERS', 'worker'));
+        await site.edit({ consumer: { ack_policy: 'none' } });
+      },
+      /1 unacknowledged message/,
+    ],
+    'a message schedule': [
+      async () => {
+        const schedule = headers();
+        schedule.set('Nats-Schedule', '@at 2100-01-01T00:00:00Z');
+        schedule.set('Nats-Schedule-Target', 'ORDERS.alarm');
+        await connect((_, jsm) => jsm.streams.update('ORDERS', { allow_msg_schedules: true } as object));
+        await connect((nc) => nc.jetstream().publish('ORDERS.timer', '', { headers: schedule }));
+        await site.edit(asQueue);
+      },
+      /holds message schedules/,
+    ],
+  };
+  for (const [title, [arrange, reason]] of Object.entries(obstacles)) {
+    it(`is refused in the plan for ${title}`, async () => {
+      await arrange();
+      assert.match((await site.run(3, ...site.command(), '--dry-run')).out, reason);
+    });
+  }
+});
