@@ -4,6 +4,7 @@ import type { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import { toStreamState } from '../../../nats/api/replies';
 import { maxBigint } from '../../../util/bigintBounds';
+import { bucketOf } from '../../../util/bucketNames';
 import { describeOmittedBlock } from '../../source/describeOmittedBlock';
 import { describeRolledBackConsumers } from '../../source/describeRolledBackConsumers';
 import { buildRestoreConfig } from '../checks/buildRestoreConfig';
@@ -117,7 +118,11 @@ function describeNextSequence(
   // The warnings about a filter that drops messages state the next sequence.
   if (rewritten?.changes.lastSeq === undefined || rewritten.dropped > 0) return [];
   const caveat = isExact ? '' : ', or later if more messages arrive first';
-  return [{ text: `New messages continue at sequence ${summary.lastSeq + 1n}${caveat}.` }];
+  const repetition =
+    bucketOf(config.name)?.kind === 'kv'
+      ? ' The first may repeat the newest entry, so that the bucket ends with a message.'
+      : '';
+  return [{ text: `New messages continue at sequence ${summary.lastSeq + 1n}${caveat}.${repetition}` }];
 }
 
 /** Warns about consumers that were ahead of the stream. Once they are restored at its end, nothing shows what they skipped. */

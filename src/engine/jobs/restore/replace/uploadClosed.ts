@@ -15,6 +15,7 @@ import {
   type RestoreRequest,
 } from '../plan/restorePlan';
 import { describeDifference } from '../upload/diffValues';
+import { fillLastSequence } from '../upload/fillLastSequence';
 import { uploadStreams } from '../upload/uploadStreams';
 import { deleteClosedUpload } from './deleteClosedUpload';
 
@@ -98,7 +99,7 @@ async function uploadAndOpen(
       closed,
       compared === 'equal' ? { state: actual, observations: observe?.(result) } : undefined,
     );
-    return { result, hadSingleReplica };
+    return { result: await fillLastSequence(guard.target, planned, result, ctx.emit), hadSingleReplica };
   } catch (thrown) {
     ctx.emit({ kind: 'message', level: 'error', text: toPlainError(thrown).message });
     return { result: { ...createFailedResult(planned, thrown), leftBehind: 'unknown' }, hadSingleReplica };
@@ -106,7 +107,11 @@ async function uploadAndOpen(
 }
 
 /** @throws BackupError `restoredDiffers` if an upload lacks messages, or would discard new ones once it is open. A recreation must not differ at all. */
-function assertKeepsMessages({ error, differences }: StreamRestoreResult, { name, retention }: StreamConfig, { isRecreation }: RestoreRequest): void {
+function assertKeepsMessages(
+  { error, differences }: StreamRestoreResult,
+  { name, retention }: StreamConfig,
+  { isRecreation }: RestoreRequest,
+): void {
   const harmful = differences.filter(
     ({ what, actual, expected }) =>
       error !== undefined ||
