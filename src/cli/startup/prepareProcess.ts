@@ -1,7 +1,11 @@
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { findHomeFolder, missingHomeFolder, setUserTerms, WorkerThreads } from '../../engine/startup';
 import { flagsByOption } from '../flags';
 import { workerFile } from '../installation';
 import { needsRelaunch } from './needsRelaunch';
+
+const maxYoungGenerationBytes = 32 * 1024 * 1024;
+const heapCheckIntervalMs = 250;
 
 /**
  * Makes the settings that all threads share, and creates the owner of the worker threads. If the first argument is a
@@ -15,7 +19,21 @@ export function prepareProcess(command: string | undefined): WorkerThreads {
   const threads = new WorkerThreads(workerFile);
   if ((command === 'backup' || command === 'restore' || command === 'verify') && !needsRelaunch())
     threads.prepare(command);
+  if (command === 'repair' && !needsRelaunch()) threads.prepare('restore');
+  if (command === 'repair' || command === 'restore') limitHeapGrowth();
   return threads;
+}
+
+/**
+ * Keeps V8 from holding over 200 MB of garbage while hundreds of streams are merged. On Node.js 24, the young generation grows to
+ * 128 MB, and the old one to four times its live size.
+ */
+function limitHeapGrowth(): void {
+  // A running process can no longer set a maximum. A changed flag invalidates the cache of compiled code, so short runs set none.
+  setInterval(() => {
+    const size = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_size ?? 0;
+    if (size >= maxYoungGenerationBytes) setFlagsFromString('--semi-space-growth-factor=1 --heap-growing-percent=50');
+  }, heapCheckIntervalMs).unref();
 }
 
 /**

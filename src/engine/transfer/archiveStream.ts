@@ -47,9 +47,7 @@ export async function openArchiveStream(
   signal: AbortSignal,
   { hash, ...memory }: StreamOptions = {},
 ): Promise<ArchiveStream> {
-  const isSmall = identity.size > 0 && identity.size <= maxSingleReadBytes;
-  const contents = isSmall ? await readEntireFile(path, identity, signal) : undefined;
-  const format = contents === undefined ? await readCompressionFormat(path) : detectCompressionFormat(contents);
+  const { contents, format } = await inspectFile(path, identity, signal);
   let fileBytes = 0;
   const count = (bytes: Uint8Array) => void (fileBytes += bytes.length);
   const countAndHash = (bytes: Uint8Array) => {
@@ -86,13 +84,14 @@ export async function openArchiveBytes(
   identity: FileIdentity,
   signal: AbortSignal,
 ): Promise<ArchiveBytes> {
-  const format = await readCompressionFormat(path);
+  const { contents, format } = await inspectFile(path, identity, signal);
   if (format === 'age') {
     const file = await EncryptedFile.open(path, identity, signal);
     if (!(await containsGzip(file)))
       return { canSeek: true, read: (begin, end) => file.read({ inPlace: true, range: { begin, end } }) };
   } else if (format !== 'gzip') {
-    return { canSeek: true, read: createRangeReader(path, { signal, identity }) };
+    if (contents === undefined) return { canSeek: true, read: createRangeReader(path, { signal, identity }) };
+    return { canSeek: true, read: (begin, end) => observeChunks([contents.subarray(begin, end)], () => undefined) };
   }
   async function* read(begin: number, end: number): AsyncGenerator<Uint8Array, void> {
     let position = 0;
@@ -162,6 +161,16 @@ async function containsGzip(file: EncryptedFile): Promise<boolean> {
   for await (const start of file.read({ range: { begin: 0, end: 4 } }))
     return detectCompressionFormat(start) === 'gzip';
   return false;
+}
+
+/** Returns the format of a file, and its contents if it is small. */
+async function inspectFile(path: string, identity: FileIdentity, signal: AbortSignal) {
+  const isSmall = identity.size > 0 && identity.size <= maxSingleReadBytes;
+  const contents = isSmall ? await readEntireFile(path, identity, signal) : undefined;
+  return {
+    contents,
+    format: contents === undefined ? await readCompressionFormat(path) : detectCompressionFormat(contents),
+  };
 }
 
 /** Reads a small file into one buffer, with the checks of {@link readChunks}. */

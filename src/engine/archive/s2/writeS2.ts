@@ -71,7 +71,7 @@ export class S2Writer<Chunk = Uint8Array> {
         chunks.push(this.toChunk(part));
         continue;
       }
-      if (this.bufferedBytes + part.length > this.slice.length) this.growSlice();
+      if (this.bufferedBytes + part.length > this.slice.length) this.growSlice(this.bufferedBytes + part.length);
       this.slice.set(part, this.bufferedBytes);
       this.bufferedBytes += part.length;
       if (this.bufferedBytes === sliceSize) chunks.push(...this.end());
@@ -86,8 +86,8 @@ export class S2Writer<Chunk = Uint8Array> {
     return rest.length === 0 ? [] : [this.toChunk(rest)];
   }
 
-  private growSlice(): void {
-    const slice = new Uint8Array(sliceSize);
+  private growSlice(minBytes: number): void {
+    const slice = new Uint8Array(Math.min(sliceSize, 4 * minBytes));
     slice.set(this.slice);
     this.slice = slice;
   }

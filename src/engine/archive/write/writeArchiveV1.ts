@@ -57,6 +57,8 @@ async function writeMessages(content: StreamContent, tally: ContentTally, tar: C
 
 /** The largest block size that servers use. With smaller blocks, the numbers of reusable blocks would be taken. */
 const targetBlockBytes = 8 * 1024 * 1024;
+/** Buffer size that suffices for a small stream. A full block for each of many streams would keep the garbage collector busy. */
+const initialBlockBytes = 256 * 1024;
 /** Maximum number of missing sequences that are filled with erased records. A larger gap starts a new block. */
 const maxFilledGap = 1000;
 const maxSubjectBytes = 0xffff;
@@ -66,7 +68,7 @@ const maxSubjectBytes = 0xffff;
  * tombstones, which 2.9 misreads as messages, and no gaps within a block, which 2.9.10 cannot read past.
  */
 class BlockWriter {
-  private block = Buffer.allocUnsafeSlow(targetBlockBytes);
+  private block = Buffer.allocUnsafeSlow(initialBlockBytes);
   private view = new DataView(this.block.buffer);
   private size = 0;
   private lastBlockNumber = 0;
@@ -87,7 +89,6 @@ class BlockWriter {
     const gap = (seqHigh - this.lastSeqHigh) * 0x1_0000_0000 + (seqLow - this.lastSeqLow) - 1;
     if (gap > maxFilledGap || this.size + gap * minRecordSize + size > targetBlockBytes) this.flush();
     if (this.size > 0) this.fillGap(gap, message);
-    if (size > this.block.length) this.view = new DataView((this.block = Buffer.allocUnsafeSlow(size)).buffer);
     const at = this.size + recordHeaderSize;
     this.appendRecord(size, seqHigh, seqLow, message.timeHigh, message.timeLow);
     this.view.setUint16(at - 2, subjectSize, true);
@@ -137,8 +138,16 @@ class BlockWriter {
     }
   }
 
+  private grow(minBytes: number): void {
+    const block = Buffer.allocUnsafeSlow(Math.max(minBytes, targetBlockBytes));
+    this.block.copy(block, 0, 0, this.size);
+    this.block = block;
+    this.view = new DataView(block.buffer);
+  }
+
   /** Reserves `size` bytes for a record, and writes its header with an empty subject. */
   private appendRecord(size: number, seqHigh: number, seqLow: number, timeHigh: number, timeLow: number): void {
+    if (this.size + size > this.block.length) this.grow(this.size + size);
     const { view, size: at } = this;
     view.setUint32(at, size, true);
     view.setUint32(at + 4, seqLow, true);

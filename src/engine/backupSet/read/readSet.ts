@@ -16,6 +16,9 @@ import { withUnreadableManifest, type BackupSource, type SourceStream } from './
 
 const maxConcurrentFolders = 16;
 
+/** The files of each cached manifest by path. A merge reads its set again for every stream. */
+const fileIndexes = new WeakMap<Manifest['files'], Map<string, ManifestFileEntry>>();
+
 export interface InspectOptions {
   /** The streams that the caller needs. If a set has all of them, its other streams are not read. Default: all. */
   streams?: readonly string[] | undefined;
@@ -67,8 +70,7 @@ export async function readListedStreams(
   manifests?: ManifestCache,
 ): Promise<SourceStream[]> {
   if (entries.length === 0) return [];
-  const files = new Map<string, ManifestFileEntry>();
-  await mapYielding(manifest.files, (file) => void files.set(file.path, file));
+  const files = await indexFiles(manifest);
   const finder = AncestorFinder.around(path, manifests);
   const streams = await inParallel(entries, maxConcurrentFolders, async (entry) => {
     const stream = await readListedStream(path, entry, files);
@@ -77,6 +79,13 @@ export async function readListedStreams(
   if (streams.some(({ problem }) => problem !== undefined)) await locationOf(path).assertNotDeleted(path);
   const userEncryption = manifest.safety === 'copy' ? undefined : manifest.encryption;
   return userEncryption === undefined ? streams : streams.map((stream) => ({ ...stream, userEncryption }));
+}
+
+async function indexFiles({ files }: Manifest): Promise<ReadonlyMap<string, ManifestFileEntry>> {
+  const index = fileIndexes.get(files) ?? new Map<string, ManifestFileEntry>();
+  if (index.size === 0) await mapYielding(files, (file) => void index.set(file.path, file));
+  fileIndexes.set(files, index);
+  return index;
 }
 
 async function withAncestors(

@@ -1,30 +1,35 @@
 import { BackupError } from '../../errors';
-import type { RunProgress } from '../../progress';
+import { assertWritable } from '../../nats/connection/readOnly';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { pathExists } from '../../storage/storedFiles';
+import { withWorkers } from '../../transfer/threads/workerPool';
+import { groupBy } from '../../util/groupBy';
 import type { OperationContext } from '../run/operationContext';
 import { recordStreamChanges } from '../safety/createSafetyBackup';
-import { omitStreamFromIdentity } from '../server/knownServer';
+import { omitStreamFromIdentity, type KnownServer } from '../server/knownServer';
+import { reuseConnections } from '../server/reuseConnections';
 import type { LocalArchives } from '../source/fetchArchives';
 import type { OpenedBackup } from '../source/openBackup';
-import { findQueueObstacle } from './findQueueObstacle';
-import { listRepairStages } from './plan/repairOrder';
 import { addPlannedAdvice } from './addPlannedAdvice';
+import { findQueueObstacle } from './findQueueObstacle';
 import { mergeKeptBackups } from './mergeKeptBackups';
+import { listRepairStages, type RepairStage } from './plan/repairOrder';
 import {
   createFailedResult,
   createNotRestoredResult,
+  needsOwnOperation,
   uploadsOf,
   type PlannedStream,
   type RestorePlan,
 } from './plan/restorePlan';
+import { PlanMeter } from './planMeter';
 import { recordRestore } from './recordRestore';
 import { replaceStream, type ReplaceRequest } from './replace/replaceStream';
 import { restoreMissingStream } from './replace/restoreMissingStream';
 import { buildRestoreObservations } from './replace/restoreObservations';
 import { runMerge } from './runMerge';
+import { canJoinWave, runWave, waveLimits } from './runWave';
 import { uploadStreams } from './upload/uploadStreams';
-import { maxUnfinishedFraction, weightOf } from '../run/runMeter';
 
 /**
  * Runs a restore plan. Each stream that the plan replaces is backed up, verified, deleted and then
@@ -59,145 +64,152 @@ function whileReading<T>(
   return first === undefined ? body() : first.read(() => whileReading(others, body, signal), signal);
 }
 
+/** Streams that run in the same way. A batch starts after the previous one has ended, so no stream is closed during another batch. */
+interface Batch {
+  mode: 'upload' | 'waves' | 'oneAtATime';
+  streams: PlannedStream[];
+  group?: RepairStage['group'];
+}
+
+/** Runs the streams of a plan in their order, and records the result. Call it while the plan's backups are in use. */
 async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: OperationContext): Promise<RestoreResult> {
   const startTime = performance.now();
-  const streams: StreamRestoreResult[] = [];
-  let { server } = plan;
-  // Any other plan is already in its order, in which origins precede the streams that mirror or source them.
-  const stages = plan.isRepair ? listRepairStages(plan.streams) : [{ group: undefined, streams: plan.streams }];
+  const batches = splitIntoBatches(plan);
   // The progress of a single upload covers the plan.
-  const meter = stages.length > 1 || plan.streams.some(runsAlone) ? new PlanMeter(plan.streams) : undefined;
-  const firstQueues = stages.find(({ group }) => group === 'queues');
-  let postpone: ((queue: string) => BackupError) | undefined;
-  for (const stage of stages) {
-    if (stage === firstQueues)
-      postpone = await findQueueObstacle({ ...request, server }, plan.streams, streams, ctx.signal);
-    for (const batch of splitIntoBatches(stage.streams)) {
-      const batchCtx = meter?.startBatch(batch, ctx) ?? ctx;
-      const results = postpone
-        ? failBatch(batch, postpone)
-        : await runBatch(request, { ...plan, server }, batch, batchCtx).catch((thrown: unknown) => {
-            // Once the server may have changed, the caller needs the result.
-            if (streams.length === 0) throw thrown;
-            return failBatch(batch, () => thrown);
-          });
-      streams.push(...results);
-      for (const { restoredAs, replaced } of results)
-        if (replaced !== undefined && replaced.now !== 'asItWas') server = omitStreamFromIdentity(server, restoredAs);
-    }
+  const needsMeter = batches.length > 1 || plan.streams.some(needsOwnOperation);
+  const run = new PlanRun(plan, needsMeter ? new PlanMeter(plan.streams) : undefined);
+  const firstQueues = batches.find(({ group }) => group === 'queues');
+  let postpone: ((queue: string) => unknown) | undefined;
+  for (const batch of batches) {
+    const { mode, streams } = batch;
+    if (batch === firstQueues)
+      postpone = await findQueueObstacle({ ...request, server: run.server }, plan.streams, run.results, ctx.signal);
+    if (postpone !== undefined) run.fail(streams, postpone);
+    else if (mode === 'upload') await run.upload(request, streams, ctx);
+    else if (mode === 'oneAtATime') await run.runOneAtATime(request, streams, ctx);
+    else
+      await reuseConnections(request.settings, (settings) =>
+        withWorkers(ctx, 'restore', (pool) =>
+          pool.share(ctx, (shared) => run.runInWaves({ ...request, settings }, streams, shared)),
+        ),
+      );
   }
   const result = {
-    streams: await addPlannedAdvice(streams, plan, request.safetyFolder),
+    streams: await addPlannedAdvice(run.results, plan, request.safetyFolder),
     seconds: (performance.now() - startTime) / 1000,
   };
   await recordRestore(request, plan, result);
   return result;
 }
 
-function failBatch(batch: readonly PlannedStream[], errorOf: (stream: string) => unknown): StreamRestoreResult[] {
-  return batch.map((each) =>
-    each.action === 'skip' || each.action === 'refused'
-      ? createNotRestoredResult(each)
-      : createFailedResult(each, errorOf(each.name)),
-  );
-}
-
-async function runBatch(
-  request: ReplaceRequest,
-  plan: RestorePlan,
-  batch: PlannedStream[],
-  ctx: OperationContext,
-): Promise<StreamRestoreResult[]> {
-  const [first] = batch;
-  if (first !== undefined && runsAlone(first)) {
-    if (first.keptBackups) {
-      const run = async (part: RestorePlan) => (await restore(request, part, ctx)).streams[0]!;
-      return [await mergeKeptBackups(request, plan, first, run, ctx)];
-    }
-    if (first.merge) return [await runMerge(request, plan, first, first.merge, ctx)];
-    return [await (first.isClosed ? restoreMissingStream : replaceStream)(request, plan, first, ctx)];
-  }
-  // Take the time before the restore. These streams do not exist yet, so every backup of the restored streams will be newer.
-  const time = Date.now();
-  const { streams } = await uploadStreams(request, { ...plan, streams: batch }, ctx);
-  await recordStreamChanges(request, plan, buildRestoreObservations(batch, streams, time));
-  return streams;
-}
-
-/** Turns the progress of each step of a plan, such as a safety backup or an upload, into that of the whole plan. */
-class PlanMeter {
-  private readonly total: Workload;
-  private started: Workload = { streams: 0, weight: 0 };
-  private fraction = 0;
-
-  constructor(streams: readonly PlannedStream[]) {
-    this.total = measureWorkload(streams);
-  }
-
-  /** Returns the context for the next batch. All earlier batches count as done. */
-  startBatch(batch: readonly PlannedStream[], ctx: OperationContext): OperationContext {
-    const { started: done, total } = this;
-    const { streams, weight } = measureWorkload(batch);
-    this.started = { streams: done.streams + streams, weight: done.weight + weight };
-    const isAlone = batch.some((planned) => planned.exists && runsAlone(planned));
-    const toPlanProgress = ({ phase, fraction = 0, streamsDone, bytesPerSecond, active }: RunProgress): RunProgress => {
-      // The safety backup is the first half of a replacement. Any other step, such as a rollback, holds the bar.
-      const isUpload = phase === 'upload' || phase === 'recover';
-      const halves = isUpload ? 1 + fraction : phase === 'backup' || phase === 'store' ? fraction : 0;
-      const doneWeight = done.weight + weight * (isAlone ? halves / 2 : fraction);
-      this.fraction = Math.min(maxUnfinishedFraction, Math.max(this.fraction, doneWeight / total.weight));
-      return {
-        phase,
-        fraction: this.fraction,
-        streamsDone: done.streams + (isUpload || !isAlone ? Math.min(streams, streamsDone) : 0),
-        streamsTotal: total.streams,
-        // The bytes of one step would contradict the percentage.
-        bytes: 0,
-        total: 0,
-        bytesPerSecond,
-        active,
-      };
-    };
-    return {
-      ...ctx,
-      emit: (event) =>
-        ctx.emit(event.kind === 'progress' ? { ...event, progress: toPlanProgress(event.progress) } : event),
-    };
-  }
-}
-
-interface Workload {
-  streams: number;
-  weight: number;
-}
-
-function measureWorkload(streams: readonly PlannedStream[]): Workload {
-  const written = streams.filter((planned) => planned.action === 'restore' || runsAlone(planned));
-  const weights = written.map(({ upload, merge }) =>
-    weightOf(upload?.summary.archiveBytes ?? merge?.source.archiveBytes ?? 0),
-  );
-  return { streams: written.length, weight: weights.reduce((sum, weight) => sum + weight, 0) };
-}
-
-function runsAlone({ action, merge, isClosed, keptBackups }: PlannedStream): boolean {
-  if (keptBackups !== undefined) return true;
-  return (
-    action === 'replace' || (action === 'restore' && isClosed === true) || (merge !== undefined && action !== 'refused')
-  );
-}
-
-/**
- * Splits the streams into batches, in order. Each closed swap or merge is a separate batch, and consecutive other streams share
- * one.
- */
-function splitIntoBatches(streams: readonly PlannedStream[]): PlannedStream[][] {
-  const batches: PlannedStream[][] = [];
-  for (const planned of streams) {
+function splitIntoBatches(plan: RestorePlan): Batch[] {
+  if (plan.isRepair)
+    return listRepairStages(plan.streams).flatMap((stage) =>
+      [...groupBy(stage.streams, modeOf)].map(([mode, streams]) => ({ mode, streams, group: stage.group })),
+    );
+  // Keep the plan's order, in which origins precede the streams that mirror or source them.
+  const batches: Batch[] = [];
+  for (const planned of plan.streams) {
+    const mode = modeOf(planned);
     const last = batches.at(-1);
-    if (last?.[0] === undefined || runsAlone(last[0]) || runsAlone(planned)) batches.push([planned]);
-    else last.push(planned);
+    if (last?.mode === mode) last.streams.push(planned);
+    else batches.push({ mode, streams: [planned] });
   }
   return batches;
+}
+
+function modeOf(planned: PlannedStream): Batch['mode'] {
+  if (!needsOwnOperation(planned)) return 'upload';
+  return canJoinWave(planned) ? 'waves' : 'oneAtATime';
+}
+
+/** Collects the results of a plan's batches. */
+class PlanRun {
+  readonly results: StreamRestoreResult[] = [];
+  /** The server's identity, without the streams that have been replaced. */
+  server: KnownServer;
+
+  constructor(
+    private readonly plan: RestorePlan,
+    private readonly meter: PlanMeter | undefined,
+  ) {
+    this.server = plan.server;
+  }
+
+  async upload(request: ReplaceRequest, streams: PlannedStream[], ctx: OperationContext): Promise<void> {
+    const plan = { ...this.plan, server: this.server, streams };
+    const work = async (tracked: OperationContext) => {
+      // Take the time before the restore. These streams do not exist yet, so every backup of the restored streams will be newer.
+      const time = Date.now();
+      const { streams: results } = await uploadStreams(request, plan, tracked);
+      await recordStreamChanges(request, plan, buildRestoreObservations(streams, results, time));
+      return results;
+    };
+    await this.collect(streams, () => this.meter?.track(streams, ctx, work) ?? work(ctx));
+  }
+
+  async runOneAtATime(request: ReplaceRequest, streams: PlannedStream[], ctx: OperationContext): Promise<void> {
+    for (const planned of streams)
+      await this.collect([planned], async () => [await this.runStream(request, planned, this.server, ctx)]);
+  }
+
+  async runInWaves(request: ReplaceRequest, streams: PlannedStream[], ctx: OperationContext): Promise<void> {
+    assertWritable(request.settings);
+    const size = request.parallel > 1 ? waveLimits.streams : 1;
+    for (let start = 0; start < streams.length; start += size) {
+      const wave = streams.slice(start, start + size);
+      const target = { ...request, server: this.server };
+      const results =
+        wave.length > 1 && (await runWave(target, wave, (...args) => this.runStream(request, ...args), ctx));
+      if (results) this.add(results);
+      else await this.runOneAtATime(request, wave, ctx);
+    }
+  }
+
+  fail(streams: readonly PlannedStream[], errorOf: (stream: string) => unknown): void {
+    this.add(
+      streams.map((each) =>
+        each.action === 'skip' || each.action === 'refused'
+          ? createNotRestoredResult(each)
+          : createFailedResult(each, errorOf(each.name)),
+      ),
+    );
+  }
+
+  private runStream(
+    request: ReplaceRequest,
+    planned: PlannedStream,
+    server: KnownServer,
+    ctx: OperationContext,
+  ): Promise<StreamRestoreResult> {
+    const plan = { ...this.plan, server };
+    const work = (tracked: OperationContext) => {
+      if (planned.keptBackups) {
+        const run = async (part: RestorePlan) => (await restore(request, part, tracked)).streams[0]!;
+        return mergeKeptBackups(request, plan, planned, run, tracked);
+      }
+      if (planned.merge) return runMerge(request, plan, planned, planned.merge, tracked);
+      return (planned.isClosed ? restoreMissingStream : replaceStream)(request, plan, planned, tracked);
+    };
+    return this.meter?.track([planned], ctx, work) ?? work(ctx);
+  }
+
+  private async collect(streams: readonly PlannedStream[], work: () => Promise<StreamRestoreResult[]>): Promise<void> {
+    try {
+      this.add(await work());
+    } catch (thrown) {
+      // Once the server may have changed, the caller needs the result.
+      if (this.results.length === 0) throw thrown;
+      this.fail(streams, () => thrown);
+    }
+  }
+
+  private add(results: readonly StreamRestoreResult[]): void {
+    this.results.push(...results);
+    for (const { restoredAs, replaced } of results)
+      if (replaced !== undefined && replaced.now !== 'asItWas')
+        this.server = omitStreamFromIdentity(this.server, restoredAs);
+  }
 }
 
 /**

@@ -73,7 +73,7 @@ async function mergeStream(
     // The server has validated the configuration for the reviewed plan.
     const again = { ...options, settings, parallel, streams: [stream], confirmedDeletions: [], askServer: false };
     const current = await planRestore(
-      { ...again, existing: 'merge', liveBackup: folder, verifiedSource: verified },
+      { ...again, source: options.source.fork(), existing: 'merge', liveBackup: folder, verifiedSource: verified },
       ctx,
     );
     latest = current.streams[0]!;

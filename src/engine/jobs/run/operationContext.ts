@@ -1,7 +1,9 @@
 import { toBackupError } from '../../errors';
+import type { StreamListing } from '../../model';
 import type { Emit, RunProgress } from '../../progress';
 import type { Runtime } from '../../transfer/threads/workerPool';
 import { neverAborted } from '../../util/async/abort';
+import type { Semaphore } from '../../util/async/semaphore';
 
 /**
  * Everything that an operation needs besides its request. Every operation has the form `(request, ctx) => Promise`. The
@@ -12,6 +14,21 @@ export interface OperationContext extends Runtime {
   signal: AbortSignal;
   /** Receives log messages and progress. */
   emit: Emit;
+  /** Present while the operation's stream is swapped together with others. */
+  wave?: Wave;
+}
+
+/** The state that the concurrent swaps of a few small streams share. */
+export interface Wave {
+  /** The queue that takes the place of the server lock, which is held for the whole wave. */
+  serverQueue: Semaphore;
+  /**
+   * The account's streams directly before the wave. In a cluster, another listing would wait 4 seconds for a stream that is
+   * being uploaded, while the others are closed.
+   */
+  listing: StreamListing;
+  /** The records of earlier uploads, so that no swap reads the records of all others while its stream is closed. */
+  interruptedUploads: readonly { stream: string; folder: string }[];
 }
 
 /** Returns the context for work that must finish even after a cancellation, such as a rollback. */

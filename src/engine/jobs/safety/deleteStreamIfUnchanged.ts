@@ -5,7 +5,7 @@ import { neverAborted, throwIfAborted } from '../../util/async/abort';
 import type { OperationContext } from '../run/operationContext';
 import { findAssignedStream, leaderlessStreamError } from '../server/findAssignedStream';
 import { omitStreamFromIdentity } from '../server/knownServer';
-import { ServerLock } from '../server/serverLock';
+import { ServerLock, type RunShared } from '../server/serverLock';
 import { retryWhileUnavailable, withApi, type ServerTarget } from '../server/withApi';
 import { DeletionPendingError, DeletionUnknownError } from './deletionErrors';
 import type { IntakePause } from './intakePause';
@@ -27,11 +27,11 @@ export async function deleteStreamIfUnchanged(
   ctx: OperationContext,
 ): Promise<boolean> {
   const { name } = before.info.config;
-  return await withDeleteLock(target, name, ctx, async (api) => {
+  return await withDeleteLock(target, name, ctx, async (api, runShared) => {
     // Replacing the subjects sends the entire configuration, which would undo any change made since the backup.
     if (!(await isStreamUnchanged(api, before.info, await api.streamInfo(name), pause.config))) return false;
     throwIfAborted(ctx.signal, `Deleting stream ${name}`);
-    await pause.start(api);
+    await runShared(() => pause.start(api));
     const currentFingerprint = await readFingerprint(api, name);
     // A replica without a leader may report an old sequence.
     const leaderlessError = leaderlessStreamError(currentFingerprint.info);
@@ -46,20 +46,20 @@ export async function deleteStreamIfUnchanged(
 }
 
 /**
- * Runs `work` on a new connection. On a standalone server, holds the lock that keeps other processes on this machine
+ * Runs `work` like `withApi`. On a standalone server, holds the lock that keeps other processes on this machine
  * from restoring a stream concurrently.
  */
 export async function withDeleteLock<T>(
   target: ServerTarget,
   stream: string,
   ctx: OperationContext,
-  work: (api: JetStreamApi) => Promise<T>,
+  work: (api: JetStreamApi, runShared: RunShared) => Promise<T>,
 ): Promise<T> {
   return await withApi(target, ctx.signal, (api) =>
     new ServerLock(api, ctx).runExclusive(
       `Deleting stream ${stream}`,
       () => undefined,
-      () => work(api),
+      (runShared) => work(api, runShared),
     ),
   );
 }

@@ -65,7 +65,7 @@ export async function findConsumerObstacle(api: JetStreamApi): Promise<string | 
 }
 
 /** Returns how many more streams like `config` the account allows at least. */
-function countFreeStreams({ limits, tiers, streams }: AccountInfo, config: StreamConfig): number {
+export function countFreeStreams({ limits, tiers, streams }: AccountInfo, config: StreamConfig): number {
   const maxStreams = Number((tiers?.[tierNameOf(config.num_replicas || 1)] ?? limits).maxStreams);
   return maxStreams > 0 ? maxStreams - streams : Infinity;
 }

@@ -116,8 +116,10 @@ export function describeKnownServer(server: KnownServer): string {
  * Returns the server's identity without a stream that the operation has deleted, because recreating the stream changes
  * its creation time.
  */
-export function omitStreamFromIdentity(server: KnownServer, stream: string): KnownServer {
-  return { ...server, created: new Map([...server.created].filter(([name]) => name !== stream)), trustsAddress: true };
+export function omitStreamFromIdentity(server: KnownServer, ...streams: string[]): KnownServer {
+  const created = new Map(server.created);
+  for (const stream of streams) created.delete(stream);
+  return { ...server, created, trustsAddress: true };
 }
 
 /**

@@ -26,6 +26,9 @@ interface HeldLock {
   shouldRelease(): Promise<boolean>;
 }
 
+/** Runs a step that creates and deletes no stream. The other streams of a wave can continue, but other runs still wait. */
+export type RunShared = (step: () => Promise<void>) => Promise<void>;
+
 /** A handle through which one task acquires and releases the server lock. */
 export interface ServerLockHandle {
   /**
@@ -34,7 +37,7 @@ export interface ServerLockHandle {
    * @throws BackupError `cancelled`
    */
   acquire(): Promise<void>;
-  /** Releases the lock if it is held. Never throws. */
+  /** Releases the lock if it is held, or withdraws a pending request. Never throws. */
   release(): Promise<void>;
 }
 
@@ -45,14 +48,16 @@ export interface ServerLockHandle {
  */
 export class ServerLock {
   /** Queue for the tasks of this run. Only the first task waits for other runs on the machine. */
-  private readonly localQueue = new Semaphore(1);
+  private readonly localQueue: Semaphore;
   private heldLock: HeldLock | undefined;
 
   constructor(
     private readonly api: JetStreamApi,
     private readonly ctx: OperationContext,
     private readonly folder = serverLockFolder(),
-  ) {}
+  ) {
+    this.localQueue = ctx.wave?.serverQueue ?? new Semaphore(1);
+  }
 
   /**
    * Runs `work` while holding the lock. Starts immediately if the lock is free.
@@ -60,11 +65,21 @@ export class ServerLock {
    * @param description Description of the work, such as `The restore of stream ORDERS`.
    * @throws BackupError `cancelled` while waiting, or any error that `work` throws
    */
-  async runExclusive<T>(description: string, onWait: () => void, work: () => Promise<T>): Promise<T> {
+  async runExclusive<T>(
+    description: string,
+    onWait: () => void,
+    work: (runShared: RunShared) => Promise<T>,
+  ): Promise<T> {
     const lock = this.createHandle(description, onWait);
     await lock.acquire();
+    const runShared: RunShared = async (step) => {
+      if (this.ctx.wave === undefined) return await step();
+      await lock.release();
+      await step();
+      await lock.acquire();
+    };
     try {
-      return await work();
+      return await work(runShared);
     } finally {
       await lock.release();
     }
@@ -72,15 +87,19 @@ export class ServerLock {
 
   /** Creates a lock handle for work that needs the lock for only part of its duration. */
   createHandle(description: string, onWait: () => void): ServerLockHandle {
-    let releaseAcquiredLock: (() => Promise<void>) | undefined;
+    let request: { release?: () => Promise<void> } | undefined;
     return {
       acquire: async () => {
-        releaseAcquiredLock = await this.acquire(description, onWait);
+        const own: typeof request = (request = {});
+        const release = await this.acquire(description, onWait);
+        // An upload can fail while it waits, and its lock would then block all other streams of the run.
+        if (request === own) own.release = release;
+        else await release();
       },
       release: async () => {
-        const releaseLock = releaseAcquiredLock;
-        releaseAcquiredLock = undefined;
-        await releaseLock?.();
+        const held = request;
+        request = undefined;
+        await held?.release?.();
       },
     };
   }
@@ -90,7 +109,7 @@ export class ServerLock {
     const leaveQueue = await this.localQueue.acquire();
     try {
       throwIfAborted(this.ctx.signal, description);
-      this.heldLock ??= await this.acquireMachineLock(description, onWait);
+      if (this.ctx.wave === undefined) this.heldLock ??= await this.acquireMachineLock(description, onWait);
       return () => this.handOver(leaveQueue);
     } catch (error) {
       await this.handOver(leaveQueue);

@@ -5,6 +5,7 @@ import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { onAbort, throwIfAborted } from '../../util/async/abort';
 import { connectForRun } from './connectForRun';
 import { poll } from '../../util/async/retry';
+import { releaseConnection, takeIdleConnection } from './reuseConnections';
 
 const heartbeatIntervalMs = 500;
 
@@ -57,6 +58,8 @@ export class ServerWatch {
   private isClosed = false;
   private readonly heartbeatTimer: NodeJS.Timeout;
   private readonly removeAbortListener: () => void;
+  private readonly removeCloseListener: () => void;
+  private markClosed: () => void = () => undefined;
   private readonly whenClosed: Promise<false>;
 
   private constructor(
@@ -71,12 +74,15 @@ export class ServerWatch {
       this.unreachableTimeoutMs = unreachableAfterCancelTimeoutMs;
       graceTimer = setTimeout(() => this.abort(), graceMs);
     });
-    this.whenClosed = connection.closed.then(() => {
-      this.isClosed = true;
-      clearTimeout(graceTimer);
-      clearInterval(this.heartbeatTimer);
-      return false;
+    this.whenClosed = new Promise((resolve) => {
+      this.markClosed = () => {
+        this.isClosed = true;
+        clearTimeout(graceTimer);
+        clearInterval(this.heartbeatTimer);
+        resolve(false);
+      };
     });
+    this.removeCloseListener = connection.onClosed(this.markClosed);
   }
 
   /**
@@ -87,7 +93,8 @@ export class ServerWatch {
    * @throws BackupError if the connection fails or the attempt is canceled.
    */
   static async connect(request: WatchOptions, signal: AbortSignal, { changes = false } = {}): Promise<ServerWatch> {
-    const connection = await connectForRun(request.settings, signal, { pingIntervalMs });
+    const idle = signal.aborted ? undefined : takeIdleConnection(request.settings);
+    const connection = idle ?? (await connectForRun(request.settings, signal, { pingIntervalMs }));
     const graceMs = changes ? changeGraceMs : queryGraceMs;
     return new ServerWatch(connection, signal, request.serverAwayMs ?? defaultUnreachableTimeoutMs, graceMs);
   }
@@ -131,7 +138,9 @@ export class ServerWatch {
 
   async close(): Promise<void> {
     this.removeAbortListener();
-    await this.connection.close();
+    this.removeCloseListener();
+    this.markClosed();
+    await (this.signal.aborted ? this.connection.close() : releaseConnection(this.connection));
   }
 
   private handleHeartbeat(): void {

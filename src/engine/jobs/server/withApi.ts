@@ -12,12 +12,12 @@ export interface ServerTarget {
   settings: ConnectionSettings;
   /** Time to wait for an unreachable server to return, in milliseconds. Intended for tests. */
   serverAwayMs?: number;
-  /** The server that the operation was planned for. Every new connection is checked against it. */
+  /** The server that the operation was planned for. The connection of every step is checked against it. */
   server?: KnownServer;
 }
 
 /**
- * Runs `work` on a new connection.
+ * Runs `work` on a connection of its own.
  *
  * @throws BackupError `changedMeanwhile`, without running `work`, if the connection does not reach the planned server.
  */

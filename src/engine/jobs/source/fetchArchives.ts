@@ -16,7 +16,7 @@ import { BackupError, isBackupError, isDamageCode, toBackupError } from '../../e
 import type { Phase, TransferProgress } from '../../progress';
 import { traitsOf } from '../../storage/address';
 import { readStoredFingerprint } from '../../storage/storedFiles';
-import { WorkerPool } from '../../transfer/threads/workerPool';
+import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
 import { inParallel } from '../../util/async/inParallel';
 import { Semaphore } from '../../util/async/semaphore';
 import { maxSmallStreamBytes } from '../run/inFlightLimiter';
@@ -114,23 +114,25 @@ export async function fetchArchives(
     'download',
     needed.map(({ stream, size }) => [stream, size]),
   );
-  const combineRun = { pool: new WorkerPool(ctx), verifications: new VerificationLog(), signal };
+  const verifications = new VerificationLog();
   const largeChains = new Semaphore(maxConcurrentLargeChains);
-  const fetchArchive = async (archive: NamedArchive) => {
+  const fetchArchive = async (archive: NamedArchive, pool: WorkerPool) => {
     const { increment, path, size } = archive;
     const onProgress = (phase: Phase, bytes: number) =>
       reportProgress(ctx, meter.report({ ...toDownloadProgress(archive, bytes), phase }));
     const create = () => {
       if (increment === undefined)
         return downloadArchive(archive, { signal, onProgress: (bytes) => onProgress('download', bytes) });
-      const combine = () => combineChain(increment, { ...combineRun, onProgress });
+      const combine = () => combineChain(increment, { pool, verifications, signal, onProgress });
       return size > maxSmallStreamBytes ? largeChains.run(combine) : combine();
     };
     onProgress(traitsOf(path).isOnDisk ? 'verify' : 'download', 0);
     outcomes.set(path, await copies.get(toCopyRequest(archive), create, signal).catch(toArchiveProblem));
     reportProgress(ctx, meter.end(archive.stream));
   };
-  await inParallel(needed, maxConcurrentDownloads, fetchArchive).finally(() => combineRun.pool.dispose());
+  await withWorkers(ctx, undefined, (pool) =>
+    inParallel(needed, maxConcurrentDownloads, (archive) => fetchArchive(archive, pool)),
+  );
   return new LocalArchives(outcomes);
 }
 

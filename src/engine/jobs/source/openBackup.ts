@@ -26,7 +26,7 @@ export function openBackup(source: string | OpenedBackup, manifests = new Manife
  * again afterward, and then creates its copies again.
  */
 export class OpenedBackup {
-  private readonly copies = new CopyHolder();
+  private readonly copies: CopyHolder;
   private readonly ownFiles = new Map<string, TemporaryEntry>();
   /** The address of the archive that each copy stands for, by the copy's path. */
   private readonly originals = new Map<string, string>();
@@ -40,7 +40,18 @@ export class OpenedBackup {
   constructor(
     readonly path: string,
     private manifests: ManifestCache,
-  ) {}
+    private readonly parent?: OpenedBackup,
+  ) {
+    this.copies = parent?.copies ?? new CopyHolder();
+  }
+
+  /**
+   * Returns a handle with the same read lock, manifests and copies, but with its own temporary files, so that concurrent plans
+   * do not remove each other's. Use it only during {@link read}.
+   */
+  fork(): OpenedBackup {
+    return new OpenedBackup(this.path, this.manifests, this);
+  }
 
   /** Returns the set that is or contains the source. */
   identify(): Promise<IdentifiedSource> {
@@ -103,7 +114,7 @@ export class OpenedBackup {
 
   /** Runs `body` while the source cannot be deleted or renamed, and its copies are kept. */
   read<T>(body: () => Promise<T>, signal?: AbortSignal): Promise<T> {
-    return this.use(() => withReadLock(this.path, body, signal));
+    return this.use(this.parent ? body : () => withReadLock(this.path, body, signal));
   }
 
   /** Runs `body` while the copies are kept, without a read lock. An error names the archives instead of their copies. */

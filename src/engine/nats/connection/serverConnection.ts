@@ -96,6 +96,7 @@ export class ServerConnection {
   private closeReason: BackupError | undefined;
   private cancellationError: BackupError | undefined;
   private isClosing = false;
+  private hasFailed = false;
 
   /**
    * Wraps an established NATS client connection.
@@ -145,6 +146,11 @@ export class ServerConnection {
    */
   get lostReason(): BackupError | undefined {
     return this.cancellationError ?? this.closeReason;
+  }
+
+  /** Whether the connection is open, has never been interrupted, and has received a reply to every request. */
+  get isReusable(): boolean {
+    return !this.hasFailed && !this.isClosing && !this.#client.isClosed() && this.pendingRequestRejecters.size === 0;
   }
 
   /**
@@ -216,6 +222,9 @@ export class ServerConnection {
     }
     try {
       return await request.waitForReply();
+    } catch (error) {
+      this.hasFailed = true;
+      throw error;
     } finally {
       this.pendingRequestRejecters.delete(onLost);
     }
@@ -356,6 +365,7 @@ export class ServerConnection {
   private handleStatus(status: Status): void {
     switch (status.type as string) {
       case 'disconnect':
+        this.hasFailed = true;
         for (const onLost of this.pendingRequestRejecters) onLost();
         this.onStatus({ kind: 'disconnected', error: this.lostError(undefined) });
         break;

@@ -55,6 +55,8 @@ export interface MergeTask {
   configOption: string;
   /** Absolute path of the result, which must not exist yet. A partial file is not removed after a failure. */
   path: string;
+  /** Whether the task may share its worker. Default: false. */
+  isSmall?: boolean;
 }
 
 export interface MergeTaskResult extends Pick<MergedConsumers, 'effects' | 'backupOnly'> {

@@ -4,8 +4,9 @@ import type { Keyring } from '../../encryption/keyring';
 import { BackupError, fromPlainError, toBackupError, toPlainError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import type { TransferProgress } from '../../progress';
-import { onAbort, settledWithin } from '../../util/async/abort';
+import { neverAborted, onAbort, settledWithin } from '../../util/async/abort';
 import { EventLoopYielder } from '../../util/async/eventLoopYielder';
+import { Semaphore } from '../../util/async/semaphore';
 import { startThread } from '../../util/startThread';
 import type { TransferResult, TransferTask } from './transferTasks';
 import type { FromWorkerMessage, ToWorkerMessage } from './workerProtocol';
@@ -34,6 +35,9 @@ export const maxSmallTransfersPerWorker = 64;
  */
 export const maxVerificationsPerWorker = 8;
 
+/** Maximum number of concurrent tasks of a shared pool that need a worker of their own. Each worker costs about 25 MB. */
+const maxExclusiveTasks = 1;
+
 /** Consumes a part of a task's output. The task continues when the promise resolves, and fails if it rejects. */
 export type WriteOutput = (bytes: Uint8Array) => Promise<void>;
 
@@ -53,10 +57,13 @@ export class WorkerAbandonedError extends BackupError {}
 export interface Runtime {
   threads: WorkerThreads;
   keyring: Keyring;
+  /** The pool that nested operations use instead of their own. See {@link WorkerPool.share}. */
+  sharedPool?: WorkerPool;
 }
 
 interface PendingTask {
   task: TransferTask;
+  signal: AbortSignal | undefined;
   resolve: (result: never) => void;
   reject: (error: Error) => void;
   progress: (progress: TransferProgress) => void;
@@ -75,8 +82,17 @@ export class WorkerPool {
    * in one batch, and runs the work that each message triggers without a pause.
    */
   private readonly yielder = new EventLoopYielder();
+  /** Present while the pool is shared. */
+  private exclusiveTasks: Semaphore | undefined;
 
   constructor(private readonly runtime: Runtime) {}
+
+  /** Runs `body` with a runtime whose operations all use this pool. Starting a thread costs more than transferring a small stream. */
+  async share<R extends Runtime, T>(runtime: R, body: (shared: R) => Promise<T>): Promise<T> {
+    if (runtime.sharedPool === this) return await body(runtime);
+    this.exclusiveTasks = new Semaphore(maxExclusiveTasks);
+    return await body({ ...runtime, sharedPool: this }).finally(() => (this.exclusiveTasks = undefined));
+  }
 
   /**
    * Runs a task on a worker.
@@ -91,13 +107,16 @@ export class WorkerPool {
     waitForLock: () => Promise<void> = () => Promise.resolve(),
     write?: WriteOutput,
   ): Promise<TransferResult<T>> {
-    const worker = this.selectWorker(task);
-    try {
-      return await worker.run(task, progress, signal, waitForLock, write);
-    } finally {
-      if (!worker.isAlive) this.workers.delete(worker);
-      await this.yielder.yieldIfDue();
-    }
+    const runOnWorker = async () => {
+      const worker = this.selectWorker(task, signal);
+      try {
+        return await worker.run(task, progress, signal, waitForLock, write);
+      } finally {
+        if (!worker.isAlive) this.workers.delete(worker);
+        await this.yielder.yieldIfDue();
+      }
+    };
+    return await (this.exclusiveTasks && !canShareWorker(task) ? this.exclusiveTasks.run(runOnWorker) : runOnWorker());
   }
 
   /** Starts a thread before it is needed. */
@@ -123,8 +142,10 @@ export class WorkerPool {
    * Selects a worker, preferring one with similar tasks so that they share its connection. Skips dead workers, because
    * a worker can die while idle.
    */
-  private selectWorker(task: TransferTask): TransferWorker {
-    const availableWorkers = [...this.workers].filter((worker) => worker.isAlive && worker.hasCapacityFor(task));
+  private selectWorker(task: TransferTask, signal: AbortSignal | undefined): TransferWorker {
+    const availableWorkers = [...this.workers].filter(
+      (worker) => worker.isAlive && worker.hasCapacityFor(task, signal, this.exclusiveTasks !== undefined),
+    );
     return availableWorkers.find((worker) => worker.taskCount > 0) ?? availableWorkers[0] ?? this.spawn();
   }
 
@@ -136,16 +157,18 @@ export class WorkerPool {
 }
 
 /**
- * Runs `body` with a worker pool and disposes of the pool afterward. The first worker starts immediately and prepares
- * for tasks of the given kind.
+ * Runs `body` with the runtime's shared pool, or else with a new one that is disposed of afterward.
+ *
+ * @param kind The tasks for which the first worker starts immediately. If undefined, workers start on demand.
  */
 export async function withWorkers<T>(
   runtime: Runtime,
-  kind: TransferTask['kind'],
+  kind: TransferTask['kind'] | undefined,
   body: (pool: WorkerPool) => Promise<T>,
 ): Promise<T> {
+  if (runtime.sharedPool !== undefined) return await body(runtime.sharedPool);
   const pool = new WorkerPool(runtime);
-  pool.prepare(kind);
+  if (kind !== undefined) pool.prepare(kind);
   try {
     return await body(pool);
   } finally {
@@ -180,13 +203,16 @@ class TransferWorker {
     return this.pending.size;
   }
 
-  hasCapacityFor(task: TransferTask): boolean {
+  /** A canceled task can terminate its thread, so it never shares one with a task that must finish, such as a rollback. */
+  hasCapacityFor(task: TransferTask, signal: AbortSignal | undefined, isShared: boolean): boolean {
     if (this.taskCount === 0) return true;
-    const maxTasks = task.kind === 'verify' ? maxVerificationsPerWorker : maxSmallTransfersPerWorker;
+    const maxTasks = task.kind === 'verify' && !isShared ? maxVerificationsPerWorker : maxSmallTransfersPerWorker;
     return (
       canShareWorker(task) &&
       this.taskCount < maxTasks &&
-      [...this.pending.values()].every((each) => canShareWorker(each.task))
+      [...this.pending.values()].every(
+        (each) => canShareWorker(each.task) && (each.signal === neverAborted) === (signal === neverAborted),
+      )
     );
   }
 
@@ -200,7 +226,7 @@ class TransferWorker {
     if (signal?.aborted) throw taskCanceledError(task);
     const id = ++this.lastTaskId;
     const done = new Promise<TransferResult<T>>((resolve, reject) => {
-      this.pending.set(id, { task, resolve, reject, progress, turn: waitForLock, write });
+      this.pending.set(id, { task, signal, resolve, reject, progress, turn: waitForLock, write });
     });
     this.post({ type: 'run', id, task });
     let graceTimer: NodeJS.Timeout | undefined;

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { ServerLock } from '../../../../src/engine/jobs/server/serverLock';
 import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { finishRun } from '../../../support/engine/engineRun';
+import { createContext, finishRun } from '../../../support/engine/engineRun';
 
 const api = {
   requiresExclusiveRestore: true,
@@ -25,5 +25,19 @@ describe('the server lock without a usable cache folder', () => {
     const second = await run();
     assert.deepEqual([first.result, first.messages.length, second.result, second.messages], ['done', 1, 'done', []]);
     assert.match(first.messages[0] ?? '', /\. To enable the lock, set XDG_CACHE_HOME to a writable folder\.$/);
+  });
+});
+
+describe('the server lock', () => {
+  const temp = useTempDir();
+
+  it('passes over a task that ended while it was waiting', async () => {
+    const lock = new ServerLock(api, createContext(), temp('turns'));
+    const failed = lock.createHandle('A failed upload', assert.fail);
+    await lock.runExclusive('The first upload', assert.fail, () => {
+      void failed.acquire();
+      return failed.release();
+    });
+    assert.equal(await lock.runExclusive('The next upload', assert.fail, () => Promise.resolve('done')), 'done');
   });
 });

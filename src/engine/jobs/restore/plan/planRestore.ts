@@ -7,9 +7,9 @@ import type { StreamInfo } from '../../../model';
 import { assertOwnAccount } from '../../../nats/api/importedApi';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
 import { toStreamState } from '../../../nats/api/replies';
-import { connectServer } from '../../../nats/connection/connect';
 import { stepsFieldOf } from '../../../nextStep';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
+import { onAbort } from '../../../util/async/abort';
 import { EventLoopYielder, mapYielding } from '../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../util/async/inParallel';
 import {
@@ -19,9 +19,11 @@ import {
 } from '../../configuration/plan/validateOnServer';
 import { findOperationWarnings } from '../../journal/operationWarnings';
 import type { OperationContext } from '../../run/operationContext';
+import { connectForRun } from '../../server/connectForRun';
 import { describeSkippedEmptyStream, isUnusedStream } from '../../server/emptyStreams';
 import { assignedStreamsOf } from '../../server/findAssignedStream';
 import { identifyServer } from '../../server/knownServer';
+import { releaseConnection, takeIdleConnection } from '../../server/reuseConnections';
 import { statisticsOfArchive } from '../../sets/verify/archiveStatistics';
 import { openBackup, type OpenedBackup } from '../../source/openBackup';
 import { checkAgainstServer } from '../checks/checkAgainstServer';
@@ -38,7 +40,8 @@ import { buildInterestRetentionWarnings } from './effects/interest';
 import { isFilledByRun, streamNotEmptyError } from './emptyReplacement';
 import { findArchiveChanges } from './findArchiveChanges';
 import { planRestoreOverMissingStream } from './lostStreams';
-import { planMerges, prepareMergedUpload } from './merge/planMerges';
+import { prepareMergedUpload } from './merge/planMerges';
+import { scheduleMergePlans } from './merge/scheduleMergePlans';
 import { resolveNewNames } from './newNames';
 import { planClosedSwaps, withoutClosedUploads } from './planClosedSwap';
 import { prepareUpload, raiseToOriginLimits, type PreparedStream, type PreparedUpload } from './prepareUpload';
@@ -123,7 +126,8 @@ async function createPlan(
   const { chosen, absent, warnings, nextSteps, context } = await chooseStreams(backup, request.streams, ctx.signal);
   const names = resolveNewNames(request, chosen);
   const restoredNameOf = ({ name }: SourceStream) => names.get(name) ?? name;
-  const connection = await connectServer(request.settings, { purpose: 'shared', signal: ctx.signal });
+  const connection = takeIdleConnection(request.settings) ?? (await connectForRun(request.settings, ctx.signal));
+  const removeAbortListener = onAbort(ctx.signal, () => void connection.cancel());
   try {
     const api = await JetStreamApi.open(connection);
     const isEmptyOnly = request.existing === 'replace-empty';
@@ -133,13 +137,13 @@ async function createPlan(
     );
     const origins = chosen.flatMap(({ config }) => (config === undefined ? [] : originStreamNamesOf(config)));
     const restored = chosen.map(restoredNameOf);
-    const target = await readTarget(api, { restored, origins }, toReplace, ctx.signal);
+    const target = await readTarget(api, { restored, origins }, toReplace, ctx);
     const found = request.followsDeletion === true ? withoutClosedUploads(target, restored) : target;
     const { account, listing } = found;
     await api.detectLeaderVersions(listing.streams);
     if (isEmptyOnly) for (const live of listing.streams) if (!isUnusedStream(live)) toReplace.delete(live.config.name);
     const planning = { request, backup, pool, api, plannedAt: Date.now() };
-    const merges = await planMerges(isMerge ? chosen : [], listing.streams, planning, ctx);
+    const merges = await scheduleMergePlans(isMerge ? chosen : [], listing.streams, planning, ctx);
     for (const { name } of merges.finished) toReplace.delete(name);
     const { going, staying } = partitionReplacedStreams(toReplace, listing.streams);
     const replaced = new Map(going.map((live) => [live.config.name, live]));
@@ -238,7 +242,8 @@ async function createPlan(
       ...(update === undefined ? {} : { configuration: update.configuration }),
     };
   } finally {
-    await connection.close();
+    removeAbortListener();
+    await releaseConnection(connection);
   }
 }
 

@@ -3,6 +3,8 @@ import type { AccountInfo, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import { inParallel } from '../../../util/async/inParallel';
+import type { OperationContext } from '../../run/operationContext';
+import { leaderlessStreamError } from '../../server/findAssignedStream';
 import { listAfterElections, type ListedAccount } from './listAfterElections';
 
 /** The state of the account that a restore plan is checked against. */
@@ -44,8 +46,12 @@ export async function readTarget(
   api: JetStreamApi,
   { restored, origins }: { restored: readonly string[]; origins: readonly string[] },
   toReplace: ReadonlySet<string>,
-  signal: AbortSignal,
+  { signal, wave }: OperationContext,
 ): Promise<RestoreTarget> {
+  // A stream that is missing or has no leader needs the full listing, which also reports any lasting error.
+  const refreshed =
+    wave && toReplace.size > 0 && (await refreshListing(api, wave.listing, restored).catch(() => undefined));
+  if (refreshed) return refreshed;
   const listed = await orDenial(listAfterElections(api, toReplace, signal));
   if (!isBackupError(listed)) return { ...listed, unchecked: [] };
   const [account, listing] = await Promise.all([orDenial(api.accountInfo()), orDenial(api.listStreams())]);
@@ -62,6 +68,18 @@ export async function readTarget(
       ...(isBackupError(listing) ? [describeUncheckedStreams(listing)] : []),
     ],
   };
+}
+
+/** Reads the account and the named streams again. Returns undefined if one of them has no leader. */
+async function refreshListing(
+  api: JetStreamApi,
+  listing: StreamListing,
+  names: readonly string[],
+): Promise<RestoreTarget | undefined> {
+  const [account, ...current] = await Promise.all([api.accountInfo(), ...names.map((name) => api.streamInfo(name))]);
+  if (current.some((info) => leaderlessStreamError(info) !== undefined)) return undefined;
+  const streams = [...current, ...listing.streams.filter(({ config }) => !names.includes(config.name))];
+  return { account, listing: { ...listing, streams }, unreachable: new Map(), unchecked: [] };
 }
 
 async function readNamedStreams(

@@ -39,7 +39,7 @@ export function listRepairStages(streams: readonly PlannedStream[]): RepairStage
 }
 
 /** Returns the subjects of an existing stream that its successor lacks. */
-function listFreedSubjects({ exists, knownConfig, upload }: PlannedStream): string[] {
+export function listFreedSubjects({ exists, knownConfig, upload }: PlannedStream): string[] {
   if (!exists || upload === undefined) return [];
   return knownConfig?.subjects?.filter((subject) => !upload.config.subjects?.includes(subject)) ?? [];
 }

@@ -285,6 +285,14 @@ export function isOnlyMerged({ keptBackups, ...planned }: PlannedStream): boolea
   return planned.action === 'merge' || (keptBackups !== undefined && !needsConfirmation(planned));
 }
 
+/** Returns whether a stream is replaced, merged or restored closed, so that it is no part of a plain upload. */
+export function needsOwnOperation({ action, merge, isClosed, keptBackups }: PlannedStream): boolean {
+  if (keptBackups !== undefined) return true;
+  return (
+    action === 'replace' || (action === 'restore' && isClosed === true) || (merge !== undefined && action !== 'refused')
+  );
+}
+
 /** A source stream with the archive, configuration and state that a restore requires. */
 export type ReadableSource = SourceStream & Required<Pick<SourceStream, 'archivePath' | 'config' | 'state'>>;
 

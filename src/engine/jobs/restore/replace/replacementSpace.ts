@@ -15,7 +15,7 @@ import {
 import { listServers, probeKeyOf, SpaceProbe, storageTypeOf, type ProbeResult } from '../plan/space/spaceProbe';
 
 /** Allowance for the removed messages in the first and last block of a V1 archive. A block holds up to 8 MiB. */
-const blockAllowanceBytes = 16 * 1024 * 1024;
+export const blockAllowanceBytes = 16 * 1024 * 1024;
 
 /** The unreserved storage that one restore needs on each of its servers. */
 interface SpaceNeed {

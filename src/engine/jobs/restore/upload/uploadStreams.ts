@@ -1,5 +1,4 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { withReadLock } from '../../../backupSet/location/locationOf';
 import { BackupError, isBackupError, messageOf, toPlainError } from '../../../errors';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
@@ -17,6 +16,7 @@ import { RunMeter } from '../../run/runMeter';
 import { assertSameServer } from '../../server/knownServer';
 import { ServerLock } from '../../server/serverLock';
 import { ServerWatch } from '../../server/serverWatch';
+import { openBackup } from '../../source/openBackup';
 import {
   createFailedResult,
   createNotRestoredResult,
@@ -48,7 +48,8 @@ export async function uploadStreams(
   plan: RestorePlan,
   ctx: OperationContext,
 ): Promise<RestoreResult> {
-  return await withReadLock(request.source, () => runRestore(request, plan, ctx), ctx.signal);
+  const backup = plan.backups.find(({ path }) => path === request.source) ?? openBackup(request.source);
+  return await backup.read(() => runRestore(request, plan, ctx), ctx.signal);
 }
 
 async function runRestore(request: RestoreRequest, plan: RestorePlan, ctx: OperationContext): Promise<RestoreResult> {
@@ -59,7 +60,9 @@ async function runRestore(request: RestoreRequest, plan: RestorePlan, ctx: Opera
   const recordResult = (result: StreamRestoreResult) => void results.set(result.restoredAs, result);
   if (toRestore.length > 0) {
     const { safetyFolder, settings } = request;
-    const earlier = safetyFolder === undefined ? [] : await findInterruptedUploads(safetyFolder, settings.context);
+    const earlier =
+      ctx.wave?.interruptedUploads ??
+      (safetyFolder === undefined ? [] : await findInterruptedUploads(safetyFolder, settings.context));
     await withWorkers(ctx, 'restore', (pool) => restoreAll(request, plan, toRestore, pool, recordResult, ctx));
     // The stream that an earlier upload left with temporary limits no longer exists.
     for (const { stream, folder } of earlier)
@@ -126,7 +129,7 @@ async function restoreAll(
     await assertSameServer(plan, api);
     // Any server of a cluster may receive the stream, so the oldest server version determines how much data may be in
     // flight.
-    const listing = api.clustered ? await orDenial(api.listStreams()) : undefined;
+    const listing = api.clustered ? (ctx.wave?.listing ?? (await orDenial(api.listStreams()))) : undefined;
     if (listing !== undefined && !isBackupError(listing)) await api.detectLeaderVersions(listing.streams);
     if (await isSpaceTight(api, toRestore)) for (const planned of toRestore) await restoreOne(planned, true);
     else await new RestoreScheduler(request.parallel, api.requiresExclusiveRestore).runAll(toRestore, restoreOne);

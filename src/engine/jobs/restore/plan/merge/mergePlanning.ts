@@ -7,6 +7,7 @@ import type { TransferResult, TransferTask } from '../../../../transfer/threads/
 import type { WorkerPool } from '../../../../transfer/threads/workerPool';
 import { bucketOf, bucketSubjectsOf } from '../../../../util/bucketNames';
 import { fetchBucketArchive } from '../../../entries/bucketRun';
+import { maxSmallStreamBytes } from '../../../run/inFlightLimiter';
 import { reportProgress, type OperationContext } from '../../../run/operationContext';
 import { RunMeter } from '../../../run/runMeter';
 import { chainBytesOf } from '../../../source/fetchArchives';
@@ -22,6 +23,13 @@ export interface MergePlanning {
   api: JetStreamApi;
   /** Time at which the existing streams were listed, in milliseconds since the Unix epoch. */
   plannedAt: number;
+  /** Temporary backups of existing streams, by name. A stream without one is backed up separately. */
+  snapshots?: ReadonlyMap<string, SourceStream>;
+}
+
+/** Returns whether both sides of a merge are small. A small archive can hold a large stream that compresses well. */
+export function isSmallMerge(source: SourceStream, liveBytes: number): boolean {
+  return Math.max(chainBytesOf(source), Number(source.state?.['bytes'] ?? Infinity), liveBytes) <= maxSmallStreamBytes;
 }
 
 /** Runs a task for one stream of a backup, and reports its progress. */

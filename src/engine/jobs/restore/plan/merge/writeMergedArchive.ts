@@ -6,8 +6,9 @@ import { withOverrides } from '../../../../config/fields/overrides';
 import { limitFields, limitOf } from '../../../../config/fields/streamLimits';
 import { createTemporaryFolder, type TemporaryEntry } from '../../../../disk/temporary/temporaryFolder';
 import { fromPlainError, type BackupError, type PlainError } from '../../../../errors';
-import type { StreamConfig, StreamInfo } from '../../../../model';
+import type { ConnectionSettings, StreamConfig, StreamInfo } from '../../../../model';
 import { bigintOf } from '../../../../nats/api/replies';
+import type { BackupResult } from '../../../../results/runResults';
 import type { MergedArchive, MergeTask, MergeTaskResult } from '../../../../transfer/threads/mergeTask';
 import { minBigint } from '../../../../util/bigintBounds';
 import { optionName } from '../../../../util/userTerms';
@@ -15,8 +16,7 @@ import { backup } from '../../../backup/backup';
 import { withoutMessages, type OperationContext } from '../../../run/operationContext';
 import { buildVerifyTask } from '../../../sets/verify/archiveStatistics';
 import { chooseLastSequence } from '../../rewrite/nextSequence';
-import type { RestoreRequest } from '../restorePlan';
-import { findBucket, runMergeTask, type MergePlanning } from './mergePlanning';
+import { findBucket, isSmallMerge, runMergeTask, type MergePlanning } from './mergePlanning';
 
 /**
  * Merges a stream of a backup with a current backup of the live stream. The result belongs to the plan's backup.
@@ -38,8 +38,7 @@ export async function writeMergedArchive(
   const ends = { backup: bigintOf(source.state?.['last_seq']), live: live.state.lastSeq };
   // Renumbered messages may start below the live end, so that end is checked only once the layout is known.
   chooseLastSequence(nextSequence, live.config, { ...ends, live: minBigint(ends.live, nextSeq - 1n) });
-  return await withLiveBackup(name, request, ctx, async (folder) => {
-    const [current] = (await inspectSource(folder, ctx.signal)).streams;
+  return await withLiveBackup(name, planning, ctx, async (current) => {
     if (current?.config === undefined) throw current?.problem ?? noSafetyBackupError(name);
     // A paused stream has a placeholder subject, but its backup has the real ones.
     const config = isDeletedOriginal ? combineConfigs(source.config ?? current.config, current.config) : current.config;
@@ -57,6 +56,7 @@ export async function writeMergedArchive(
       nextSeq: Number(nextSeq),
       configOption: isDeletedOriginal ? 'an update of the stream' : optionName('config'),
       path: file.path,
+      isSmall: isSmallMerge(source, live.state.bytes),
     };
     const result = await runMergeTask(pool, task, source, ctx);
     if (result.written && !result.report.renumbered) chooseLastSequence(nextSequence, config, ends);
@@ -82,32 +82,45 @@ function toMergedArchive(stream: SourceStream): MergedArchive {
   };
 }
 
-/** Runs `body` with the folder of the request's safety backup, or else with that of a temporary backup. */
+/** Runs `body` with the stream in the request's safety backup, or else in a temporary backup. */
 async function withLiveBackup<T>(
   stream: string,
-  { settings, liveBackup }: RestoreRequest,
+  { request: { settings, liveBackup }, snapshots }: MergePlanning,
   ctx: OperationContext,
-  body: (folder: string) => Promise<T>,
+  body: (current: SourceStream | undefined) => Promise<T>,
 ): Promise<T> {
-  if (liveBackup !== undefined) return await body(liveBackup);
+  const useSet = async (folder: string) => await body((await inspectSource(folder, ctx.signal)).streams[0]);
+  if (liveBackup !== undefined) return await useSet(liveBackup);
+  if (snapshots?.has(stream)) return await body(snapshots.get(stream));
   const folder = await createTemporaryFolder('rewritten', `write a temporary backup of stream ${stream}`);
   try {
-    const contents = { streams: [stream], data: true, consumers: true, checkMessages: false, keepPartial: false };
-    const request = { ...contents, settings, backupFolder: folder.path, parallel: 1, toolVersion: 'temporary' };
     const {
       directory,
       streams: [saved],
-    } = await backup({ ...request, safety: 'copy' }, withoutMessages(ctx));
+    } = await takeTemporaryBackup(settings, [stream], folder.path, ctx);
     if (saved?.error?.code === 'cancelled') throw fromPlainError(saved.error);
     // Publishers can make a backup incomplete. That is enough for a plan, because the run pauses them.
     const isUsable =
       saved !== undefined &&
       (saved.error ? isPartial(saved) && saved.error.code === 'changedMeanwhile' : saved.verified);
     if (directory === undefined || !isUsable) throw noSafetyBackupError(stream, saved?.error);
-    return await body(directory);
+    return await useSet(directory);
   } finally {
     await folder.remove();
   }
+}
+
+export function takeTemporaryBackup(
+  settings: ConnectionSettings,
+  streams: string[],
+  backupFolder: string,
+  ctx: OperationContext,
+): Promise<BackupResult> {
+  const contents = { streams, data: true, consumers: true, checkMessages: false, keepPartial: false };
+  return backup(
+    { ...contents, settings, backupFolder, parallel: 1, toolVersion: 'temporary', safety: 'copy' },
+    withoutMessages(ctx),
+  );
 }
 
 function noSafetyBackupError(stream: string, cause?: PlainError): BackupError {

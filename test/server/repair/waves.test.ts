@@ -1,0 +1,221 @@
+import assert from 'node:assert/strict';
+import type { ChildProcess } from 'node:child_process';
+import { setTimeout as delay } from 'node:timers/promises';
+import { AckPolicy, RetentionPolicy, type JetStreamManager, type NatsConnection, type StreamConfig } from 'nats';
+import { findOperations } from '../../../src/engine/jobs/journal/findOperations';
+import { describeServers, swapServers } from '../../support/application/useSwapSite';
+import { readPayloads } from '../../support/engine/replaceRun';
+import { numbered } from '../../support/engine/useMergeSite';
+import { useTool } from '../../support/engine/useTool';
+import { eventually } from '../../support/eventually';
+import { startCluster } from '../../support/servers/cluster';
+import { startNatsServer } from '../../support/servers/natsServer';
+import { startRelay, type Relay } from '../../support/servers/network/relay';
+import { connectTestClient } from '../../support/servers/testClient';
+import { useServerVersion } from '../../support/servers/useServerVersion';
+import { deleteStream } from '../../support/streams/sampleStreams';
+
+const names = numbered('S', 4);
+const saved = numbered('old', 3);
+const uploadRequest = /STREAM\.RESTORE\.(S\d) \S+ [1-9]/g;
+
+/** Gives each test its own servers, and the tool behind a relay. */
+function useWaveSite(version: string, replicas: number, config = '') {
+  useServerVersion(version);
+  const tool = useTool();
+  let servers: { url: string; stop(): Promise<void> };
+  let relay: Relay;
+  let nc: NatsConnection;
+  let jsm: JetStreamManager;
+  let hold: ((text: string) => Promise<unknown> | undefined) | undefined;
+  beforeEach(async () => {
+    servers = await (replicas > 1 ? startCluster : startNatsServer)({ version, config });
+    relay = await startRelay({ target: new URL(servers.url).host, hold: (bytes) => hold?.(bytes.toString('latin1')) });
+    nc = await connectTestClient({ servers: servers.url });
+    jsm = await nc.jetstreamManager({ timeout: 30_000 });
+  });
+  afterEach(async () => {
+    await nc.close();
+    await relay.cut();
+    await servers.stop();
+  });
+  const location = () => ['--name', 'test', '--directory', tool.folder('sets')];
+  const publish = (name: string, payload: string) =>
+    nc.jetstream().publish(`${name}.x`, payload, { msgID: payload.slice(0, 20) });
+  const createAll = async (payloads: string[], settings: Partial<StreamConfig> = {}) => {
+    for (const name of names) {
+      await jsm.streams.add({ name, subjects: [`${name}.*`], num_replicas: replicas, ...settings });
+      await jsm.consumers.add(name, { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
+      for (const payload of payloads) await publish(name, payload);
+    }
+  };
+  const site = {
+    publish,
+    dropConnections: () => relay.dropConnections(),
+    list: async () => (await tool.run(0, 'list', ...location())).out,
+    async loseAll(settings?: Partial<StreamConfig>) {
+      await createAll(saved, settings);
+      await tool.run(0, 'backup', '--server', relay.url, ...location());
+      for (const name of names) await deleteStream(servers.url, name);
+    },
+    async recreateAll(settings?: Partial<StreamConfig>) {
+      await site.loseAll(settings);
+      await createAll(['new'], settings);
+    },
+    /** Runs a repair. Returns its output, and the number of fences at the upload of each stream. */
+    async repair(
+      exitCode: number | null,
+      onTraffic?: (text: string, child: ChildProcess) => Promise<unknown> | undefined,
+    ) {
+      const confirmations = names.flatMap((name) => ['--confirm', name]);
+      const { child, ended } = tool.start('repair', '--server', relay.url, ...location(), '--yes', ...confirmations);
+      const fenceCounts = new Map<string, number>();
+      const countFences = async (uploads: string[]) => {
+        const { length } = (await jsm.streams.names().next()).filter((name) => name.includes('_FENCE_'));
+        for (const name of uploads) fenceCounts.set(name, length);
+      };
+      hold = (text) => {
+        const uploads = [...text.matchAll(uploadRequest)].map(([, name = '']) => name);
+        return onTraffic?.(text, child) ?? (uploads.length > 0 ? countFences(uploads) : undefined);
+      };
+      const { code, out, log } = await ended;
+      hold = undefined;
+      relay.dropConnections();
+      assert.equal(code, exitCode, out + log);
+      return { out, fenceCounts };
+    },
+    /** Asserts the messages of each stream, that it is open, and that neither a fence nor a record remains. */
+    async assertStreams(expectedOf: (name: string, actual: string[]) => string[] = () => [...saved, 'new']) {
+      assert.deepEqual((await jsm.streams.names().next()).sort(), names);
+      assert.deepEqual(await findOperations(tool.folder('sets')), { operations: [], problems: [] });
+      for (const name of names) {
+        const { config: live } = await jsm.streams.info(name);
+        assert.deepEqual([live.subjects, live.num_replicas], [[`${name}.*`], replicas]);
+        const actual = await readPayloads(servers.url, name);
+        assert.deepEqual(actual, expectedOf(name, actual), name);
+      }
+    },
+  };
+  return site;
+}
+
+/** Holds the matching request of every stream until all have sent it, which is possible only if they run concurrently. */
+function createBarrier(pattern: RegExp): (text: string) => Promise<void> | undefined {
+  const waiters: (() => void)[] = [];
+  return (text) =>
+    pattern.test(text)
+      ? new Promise((resolve) => {
+          if (waiters.push(resolve) >= names.length) for (const release of waiters) release();
+        })
+      : undefined;
+}
+
+const pauseRequest = /STREAM\.UPDATE\.S\d [^]*"name":"S\d".*_JETSTREAM_BACKUP_PAUSED_/;
+const isUpload = (text: string) => text.search(uploadRequest) >= 0;
+
+for (const { version, replicas } of swapServers) {
+  const tag = version === '2.15.2' || (version === '2.14.9' && replicas === 1) ? '' : ' @matrix';
+  describe(`the repair of several small streams on ${describeServers(version, replicas)}${tag}`, () => {
+    const site = useWaveSite(version, replicas);
+
+    it('pauses them together', async () => {
+      await site.recreateAll();
+      await site.repair(0, createBarrier(pauseRequest));
+      await site.assertStreams();
+    });
+
+    it('restores missing ones together behind their fences', async () => {
+      await site.loseAll({ retention: RetentionPolicy.Interest });
+      await site.repair(0, createBarrier(/STREAM\.UPDATE\.S\d [^]*"name":"S\d".*"S\d\.\*"/));
+      await site.assertStreams(() => saved);
+    });
+
+    it('keeps every message that a running publisher was acknowledged', async () => {
+      await site.recreateAll();
+      let isRunning = true;
+      const counts = new Map<string, number>();
+      const publishers = names.map(async (name) => {
+        for (let count = 1; isRunning; count++) {
+          await eventually(() => site.publish(name, `live${count}`));
+          counts.set(name, count);
+          // This rate keeps the streams small.
+          await delay(20);
+        }
+      });
+      await site.repair(0, createBarrier(pauseRequest)).finally(() => (isRunning = false));
+      await Promise.all(publishers);
+      await site.assertStreams((name) => [...saved, 'new', ...numbered('live', counts.get(name) ?? 0)]);
+    });
+
+    it('is finished by the next repair after a kill', async () => {
+      await site.recreateAll();
+      const barrier = createBarrier(pauseRequest);
+      await site.repair(null, (text, child) =>
+        isUpload(text) ? new Promise(() => child.kill('SIGKILL')) : barrier(text),
+      );
+      await site.repair(0);
+      await site.assertStreams();
+    });
+
+    it('leaves each one open with its own messages after a cancellation', async () => {
+      await site.recreateAll();
+      const barrier = createBarrier(pauseRequest);
+      await site.repair(130, (text, child) => {
+        if (/STREAM\.DELETE\.S\d/.test(text) && !child.killed) child.kill('SIGINT');
+        return barrier(text);
+      });
+      await site.assertStreams((_, { length }) => (length === 1 ? ['new'] : [...saved, 'new']));
+    });
+
+    it('loses no message if all connections break during an upload', async () => {
+      await site.recreateAll();
+      let isBroken = false;
+      await site.repair(3, (text) => {
+        if (isBroken || !isUpload(text)) return undefined;
+        isBroken = true;
+        return new Promise(site.dropConnections);
+      });
+      await site.repair(0);
+      await site.assertStreams();
+    });
+  });
+}
+
+describe('the streams of a repair', () => {
+  const site = useWaveSite('2.15.2', 1);
+  const large = 'x'.repeat(500_000);
+  const withLarge = (name: string) => [...saved, 'new', ...(name === 'S2' ? [large] : [])];
+
+  it('are all open while a large one is uploaded', async () => {
+    await site.recreateAll();
+    await site.publish('S2', large);
+    assert.equal((await site.repair(0)).fenceCounts.get('S2'), 1);
+    await site.assertStreams(withLarge);
+  });
+
+  it('are all open during the upload of one that has grown since the plan', async () => {
+    await site.recreateAll();
+    const { fenceCounts } = await site.repair(0, (text) =>
+      // The plan tests the permission for a restore after it has merged the stream.
+      /STREAM\.RESTORE\.S2 \S+ 0/.test(text) ? site.publish('S2', large) : undefined,
+    );
+    assert.equal(fenceCounts.get('S2'), 1);
+    await site.assertStreams(withLarge);
+  });
+});
+
+for (const limit of ['max_streams: 6', 'max_file: 50MB']) {
+  describe(`a repair in an account with ${limit}`, () => {
+    const site = useWaveSite(
+      '2.15.2',
+      1,
+      `accounts { A { jetstream { ${limit} }, users: [{ user: a, password: a }] } }\nno_auth_user: a`,
+    );
+
+    it('swaps one stream at a time, each behind a fence', async () => {
+      await site.recreateAll({ max_bytes: 10_000_000 });
+      assert.deepEqual([...(await site.repair(0)).fenceCounts.values()], [1, 1, 1, 1]);
+      await site.assertStreams();
+    });
+  });
+}
