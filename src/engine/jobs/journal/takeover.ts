@@ -5,6 +5,9 @@ import type { OperationContext } from '../run/operationContext';
 /** Number of readings, one second apart, for which a heartbeat must stay unchanged before an operation is taken over. */
 const silentReadings = 60;
 
+/** The heartbeat of each stream's operation that has already stayed unchanged for that long. */
+const silentHeartbeats = new Map<string, string>();
+
 /** Another process has taken the operation over, so this one must not change the stream any further. */
 export class TakenOverError extends BackupError {
   constructor(stream: string) {
@@ -31,9 +34,10 @@ export async function awaitSilence(
   readHeartbeat: () => Promise<string>,
   { emit, signal }: OperationContext,
 ): Promise<void> {
+  const first = await readHeartbeat();
+  if (silentHeartbeats.get(stream) === first) return;
   const text = `Checking whether another process is still working on stream ${stream}. This takes up to a minute.`;
   emit({ kind: 'message', level: 'info', text, brief: text });
-  const first = await readHeartbeat();
   let count = 0;
   const last = await poll(readHeartbeat, {
     delayMs: 1000,
@@ -41,4 +45,5 @@ export async function awaitSilence(
     isDone: (heartbeat) => heartbeat !== first || ++count > silentReadings,
   });
   if (last !== first) throw inProgressError(stream);
+  silentHeartbeats.set(stream, first);
 }

@@ -1,10 +1,13 @@
 import { isCancelled, messageOf } from '../../errors';
 import type { Advice } from '../../nextStep';
 import type { StreamRestoreResult } from '../../results/runResults';
+import { withWorkers } from '../../transfer/threads/workerPool';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { findOperations, type UnfinishedOperation } from '../journal/findOperations';
 import { isFinishedByRepair } from '../journal/resolutionsOf';
 import type { OperationContext } from '../run/operationContext';
+import { withApi } from '../server/withApi';
+import { awaitAbandonedOperation } from './interrupted/abandonedOperation';
 import { describeResolution } from './interrupted/describeResolution';
 import { planResolution, type ResolutionPlan, type ResolutionRequest } from './interrupted/planResolution';
 import { reopenStreams } from './interrupted/reopenStreams';
@@ -60,24 +63,35 @@ export async function finishInterrupted(
     if (outcome === 'reopened') work.finished.push(text);
     else work.obstacles.set(stream, { text });
   }
-  for (const operation of (await findOperations(request.safetyFolder)).operations) {
-    const { context, stream } = operation;
-    if (context !== request.settings.context || !isStreamSelected(stream, request)) continue;
-    if (!isFinishedByRepair(operation) || work.obstacles.has(stream)) continue;
-    try {
-      const plan = await planFinish(request, operation, ctx);
-      const confirmed = plan.deletesStream ? [stream] : [];
-      if (!(await approve(describeResolution(plan, request.settings.servers), [stream], confirmed))) continue;
-      const { isResolved, restore, warnings = [] } = await resolveOperation({ ...request, confirmed }, plan, ctx);
-      work.streams.push(...(restore?.streams ?? []));
-      work.seconds += restore?.seconds ?? 0;
-      if (isResolved)
-        work.finished.push([`Resolved the interrupted operation on stream ${stream}.`, ...warnings].join(' '));
-    } catch (error) {
-      if (isCancelled(error)) throw error;
-      work.obstacles.set(stream, { text: `${stream}: ${messageOf(error)}` });
+  const operations = (await findOperations(request.safetyFolder)).operations.filter(
+    (each) =>
+      each.context === request.settings.context && isStreamSelected(each.stream, request) && isFinishedByRepair(each),
+  );
+  const finishAll = async (ctx: OperationContext) => {
+    for (const operation of operations) {
+      const { stream } = operation;
+      if (work.obstacles.has(stream)) continue;
+      try {
+        const plan = await planFinish(request, operation, ctx);
+        const confirmed = plan.deletesStream ? [stream] : [];
+        if (!(await approve(describeResolution(plan, request.settings.servers), [stream], confirmed))) continue;
+        const { isResolved, restore, warnings = [] } = await resolveOperation({ ...request, confirmed }, plan, ctx);
+        work.streams.push(...(restore?.streams ?? []));
+        work.seconds += restore?.seconds ?? 0;
+        if (isResolved)
+          work.finished.push([`Resolved the interrupted operation on stream ${stream}.`, ...warnings].join(' '));
+      } catch (error) {
+        if (isCancelled(error)) throw error;
+        work.obstacles.set(stream, { text: `${stream}: ${messageOf(error)}` });
+      }
     }
-  }
+  };
+  if (operations.length < 2) return await finishAll(ctx);
+  // The streams of an interrupted wave are all closed. Watch their heartbeats together, and leave any error to each one's plan.
+  await withApi(request, ctx.signal, (api) =>
+    Promise.allSettled(operations.map((each) => awaitAbandonedOperation(api, each, ctx))),
+  );
+  await withWorkers(ctx, 'restore', (pool) => pool.share(ctx, finishAll));
 }
 
 /** A stream that an interrupted repair has not deleted only needs its subjects, because the new plan covers it. */

@@ -46,10 +46,14 @@ export async function reopenStreams(request: ReopenRequest, ctx: OperationContex
   const results: ReopenedStream[] = [];
   const plans: Reopening[] = [];
   const server = await withApi(request, ctx.signal, async (api) => {
-    for (const fence of await findUnrecordedFences(api, request, results)) {
+    const fences = await findUnrecordedFences(api, request, results);
+    // Watch the heartbeats together, because each takes a minute.
+    const watches = fences.map((fence) => Fence.awaitAbandoned(api, fence, ctx));
+    await Promise.allSettled(watches);
+    for (const [index, fence] of fences.entries()) {
       const { stream } = fence.state;
       try {
-        await Fence.awaitAbandoned(api, fence, ctx);
+        await watches[index];
         const action = await chooseAction(api, fence, ctx.signal);
         if (action === undefined) results.push({ stream, outcome: 'closed', text: describeMissingBackup(fence) });
         else plans.push({ fence, action });
