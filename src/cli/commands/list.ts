@@ -10,7 +10,7 @@ import {
   type OperationContext,
   type SafetyReason,
 } from '../../engine';
-import { asOfTimeOf, countOf, formatBytes, groupDigits, joinPath } from '../../engine/helpers';
+import { asOfTimeOf, countOf, formatBytes, groupBy, groupDigits, joinPath } from '../../engine/helpers';
 import { formatTable, type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
@@ -49,8 +49,10 @@ function listAdvice({ sets, unreadableSets, contextFolder }: BackupListing): str
 }
 
 function formatSets({ sets, unreadableSets }: BackupListing): string[] {
+  // A set with a problem keeps its own row.
+  const entries = groupBy(sets, (set) => (set.condition === 'good' && set.repairStarted) || set.directory);
   const rows = [
-    ...sets.map(toSetRow),
+    ...[...entries.values()].flatMap((group) => (group.length > 1 ? [toRepairRow(group)] : group.map(toSetRow))),
     ...unreadableSets.map(({ directory, exceedsLimit, isArchived }) => [
       basename(directory),
       '-',
@@ -79,6 +81,20 @@ function toSetRow(set: ListedSet): string[] {
     .filter(Boolean)
     .join(', ');
   return [basename(directory), groupDigits(streams), groupDigits(messages), formatBytes(bytes), condition, notes];
+}
+
+/** Returns one row for the safety backups of a repair, under the name of the first. */
+function toRepairRow(sets: readonly ListedSet[]): string[] {
+  const sum = (field: 'streams' | 'messages' | 'bytes') => sets.reduce((total, set) => total + set[field], 0);
+  const encrypted = sets.some(({ isEncrypted }) => isEncrypted) ? 'encrypted, ' : '';
+  return [
+    `${basename(sets[0]?.directory ?? '')} +${sets.length - 1}`,
+    groupDigits(sum('streams')),
+    groupDigits(sum('messages')),
+    formatBytes(sum('bytes')),
+    'good',
+    `${encrypted}safety backups of one repair (--stream lists each)`,
+  ];
 }
 
 function toRestorePointRow(point: ListedRestorePoint): string[] {

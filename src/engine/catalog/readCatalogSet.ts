@@ -39,6 +39,7 @@ export async function readCatalogSet(directory: string, manifest: Manifest): Pro
     failures: new Map(manifest.streams.flatMap(({ name, error }) => (error === undefined ? [] : [[name, error]]))),
     ...(manifest.chain && { chainDepth: manifest.chain.depth }),
     ...(manifest.verdict && { verdict: decodeSetVerdict(manifest.verdict) }),
+    ...(manifest.repairStarted && { repairStarted: manifest.repairStarted }),
     ...(isAfterLoss(manifest) && { isAfterLoss: true }),
     points: [],
   };

@@ -20,6 +20,8 @@ export interface CatalogSet {
   bytes: number;
   /** Destructive operation before which the set was taken automatically, or `salvage`. Undefined for an ordinary backup. */
   safety: SafetyReason | undefined;
+  /** See `Manifest.repairStarted`. */
+  repairStarted?: string;
   /**
    * Content of a full account backup. Undefined unless the set has every stream of its account with consumers, as
    * completely as the server allows.

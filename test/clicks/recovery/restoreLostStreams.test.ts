@@ -109,7 +109,8 @@ describe('Restore Lost Streams in the workbench', () => {
         await vscode.typeInput(name);
       }
       await assertRepaired();
-      await vscode.expandTreeRow('Backups', /^Safety backups3/);
+      await vscode.expandTreeRow('Backups', /^Safety backups1/);
+      await vscode.expandTreeRow('Backups', /^3 streams/);
       assert.match(await vscode.readRowTooltip('Backups', /^ORDERS/), /safety backup before a replacement/);
       await screenshot('repaired');
     });

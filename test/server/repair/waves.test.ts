@@ -186,6 +186,18 @@ describe('the streams of a repair', () => {
   const large = 'x'.repeat(500_000);
   const withLarge = (name: string) => [...saved, 'new', ...(name === 'S2' ? [large] : [])];
 
+  it('have one entry for their safety backups in the result and in the list', async () => {
+    await site.recreateAll();
+    await site.publish('S2', large);
+    const { out } = await site.repair(0);
+    assert.deepEqual(out.match(/was backed up to|safety backups of \d+ streams/g), ['safety backups of 4 streams']);
+    const rows = (await site.list()).split('\n').filter((line) => line.includes('safety'));
+    assert.deepEqual(
+      rows.map((row) => row.split(/ +/).slice(1, 4)),
+      [['+3', '4', '5']],
+    );
+  });
+
   it('are all open while a large one is uploaded', async () => {
     await site.recreateAll();
     await site.publish('S2', large);

@@ -53,6 +53,7 @@ export async function checkManifest(value: JsonObject, path: string): Promise<Ma
     // Accept any string as the safety backup reason, so that a value added by a later release does not make the set
     // unreadable.
     ...optionalProperty('safety', root.find('safety')?.text() as Manifest['safety']),
+    ...optionalProperty('repairStarted', root.find('repairStarted')?.time()),
     ...optionalProperty('encryption', encryption && parseEncryption(encryption)),
     ...optionalProperty('chain', chain && { depth: chain.get('depth').count() }),
     ...optionalProperty('verdict', root.find('verdict')?.object()),

@@ -120,6 +120,8 @@ export interface Manifest {
   mayLackStreams?: string;
   /** For a safety backup, the operation that triggered it automatically. Undefined for an ordinary backup. */
   safety?: SafetyReason;
+  /** Start time of the repair that took this safety backup (RFC 3339, UTC). Sets with the same value are shown as one entry. */
+  repairStarted?: string;
   /** Absent if the archives are not encrypted. */
   encryption?: SetEncryption;
   /**

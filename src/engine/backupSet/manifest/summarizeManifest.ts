@@ -11,6 +11,8 @@ export interface SetSummary {
   safety?: Manifest['safety'];
   /** Name of the stream of a safety backup, if it has exactly one. */
   safetyStream?: string;
+  /** See `Manifest.repairStarted`. */
+  repairStarted?: string;
   /** Present if the backup was taken without consumers. */
   withoutConsumers?: true;
   /** Present if the backup was taken after a data loss, so that it lacks the lost messages. */
@@ -54,6 +56,7 @@ export function summarizeManifest(manifest: Manifest): SetSummary {
     ...(parents.length > 0 && { increments: { count: parents.length, parents: [...new Set(parents)] } }),
     ...(safety && { safety }),
     ...(safety && streams.length === 1 && streams[0] && { safetyStream: streams[0].name }),
+    ...(manifest.repairStarted && { repairStarted: manifest.repairStarted }),
     ...(isAfterLoss(manifest) && { isAfterLoss: true }),
     ...(encryption && { encryption }),
     ...(options['consumers'] === false && { withoutConsumers: true }),

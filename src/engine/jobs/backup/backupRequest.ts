@@ -52,6 +52,8 @@ export interface BackupRequest {
   toolVersion: string;
   /** The operation that this backup protects against. If present, the set is labeled as a safety backup. */
   safety?: SafetyReason;
+  /** See `Manifest.repairStarted`. */
+  repairStarted?: string | undefined;
   /**
    * The real configuration of the only stream, if the caller has paused its intake. The backup saves it instead of the
    * server's, and does not wait for another client's snapshot.

@@ -72,6 +72,7 @@ export function buildBackupManifest(
       ...(request.settings.overridesContext && { overridesContext: true }),
     },
     ...(safety && { safety }),
+    ...(request.repairStarted && { repairStarted: request.repairStarted }),
     ...(encryption && hasArchives && { encryption: { format: 'age', recipients: [...encryption.recipients] } }),
     ...(isChain && { chain: { depth: backups.reduce((max, { link }) => Math.max(max, link?.depth ?? 0), 0) } }),
     ...(judgement && { verdict: judgement.verdict }),

@@ -47,7 +47,7 @@ export interface RepairProposal extends Proposal {
 
 type RepairRun = RepairRequest &
   ComparisonRequest &
-  Pick<FinishedWork, 'obstacles'> & { recordedChanges: StreamObservation[] };
+  Pick<FinishedWork, 'obstacles'> & { recordedChanges: StreamObservation[]; repairStarted: string };
 
 type Comparison = Pick<RepairResult, 'plan' | 'gaps'>;
 
@@ -62,7 +62,12 @@ const escalation: readonly RepairAction[] = ['restore', 'replaceEmpty', 'merge',
  */
 export async function repair(options: RepairRequest, ctx: OperationContext): Promise<RepairResult> {
   const work: FinishedWork = { streams: [], seconds: 0, finished: [], obstacles: new Map(), preview: [] };
-  const request: RepairRun = { ...options, obstacles: work.obstacles, recordedChanges: [] };
+  const request: RepairRun = {
+    ...options,
+    obstacles: work.obstacles,
+    recordedChanges: [],
+    repairStarted: new Date().toISOString(),
+  };
   let result: RepairResult;
   try {
     await finishInterrupted(request, work, ctx);
@@ -170,7 +175,13 @@ async function approveAndRestore(comparison: Comparison, request: RepairRun, ctx
   }
   const target = { settings, overrides, parallel, safetyFolder, otherLocations, toolVersion, recordedChanges };
   return await restore(
-    { ...target, source: restorePlan.source, existing: 'fail', confirmedDeletions: toConfirm },
+    {
+      ...target,
+      repairStarted: request.repairStarted,
+      source: restorePlan.source,
+      existing: 'fail',
+      confirmedDeletions: toConfirm,
+    },
     restorePlan,
     ctx,
   );

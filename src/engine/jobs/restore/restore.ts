@@ -46,9 +46,10 @@ export async function restore(
   plan: RestorePlan,
   ctx: OperationContext,
 ): Promise<RestoreResult> {
+  const repairStarted = request.repairStarted ?? (plan.isRepair && new Date().toISOString());
   try {
     // Hold the read locks throughout, because a backup may be the only copy of a stream that this run deletes.
-    const run = async () => await executePlan(request, await withCurrentCopies(plan, ctx), ctx);
+    const run = async () => await executePlan({ ...request, repairStarted }, await withCurrentCopies(plan, ctx), ctx);
     return await whileReading(plan.backups, run, ctx.signal);
   } finally {
     for (const backup of plan.backups) await backup.close();

@@ -23,7 +23,10 @@ import {
 
 /** Options for the safety backup that precedes a deletion. */
 export interface SafetyBackupRequest
-  extends ServerTarget, Pick<BackupRequest, 'parallel' | 'configBeforePause'>, Pick<OperationRecord, 'resolves'> {
+  extends
+    ServerTarget,
+    Pick<BackupRequest, 'parallel' | 'configBeforePause' | 'repairStarted'>,
+    Pick<OperationRecord, 'resolves'> {
   /** Absolute path of the folder that receives the safety backup. */
   safetyFolder: string;
   /**
@@ -79,6 +82,7 @@ export async function createSafetyBackup(
     parallel,
     toolVersion,
     safety,
+    repairStarted: request.repairStarted,
     configBeforePause,
     ...fullBackupOptions,
   };

@@ -14,7 +14,7 @@ import { ErrorRow, InfoRow } from '../noteRows';
 import type { Row } from '../row';
 import { createRowView, RowTree } from '../rowTree';
 import { StreamWithDataRow } from './backupStreamRows';
-import { buildLocationRows, ContextGroupRow, SafetyBackupsRow } from './contextGroupRow';
+import { buildLocationRows, ContextGroupRow, RepairBackupsRow, SafetyBackupsRow } from './contextGroupRow';
 import { FolderRow, LocationRow } from './locationRows';
 
 const kindsWithoutData: ReadonlySet<ListedBackup['kind']> = new Set(['configurationFolder', 'undoFolder', 'partial']);
@@ -82,7 +82,8 @@ async function findRow(rows: readonly Row[], path: string): Promise<Row | undefi
 }
 
 function mayContain(row: Row, path: string): boolean {
-  if (row instanceof SafetyBackupsRow) return row.backups.some((backup) => backup.path === path);
+  if (row instanceof SafetyBackupsRow || row instanceof RepairBackupsRow)
+    return row.backups.some((backup) => backup.path === path);
   return isAlwaysListed(row) || (row instanceof LocationRow && isWithin(path, row.path));
 }
 

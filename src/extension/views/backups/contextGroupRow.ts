@@ -1,9 +1,9 @@
 import { basename, dirname } from 'node:path';
 import type { MarkdownString, TreeItem } from 'vscode';
-import { groupDigits } from '../../../engine/helpers';
+import { groupBy, groupDigits } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { isSafetyBackup, type ListedBackup } from '../../services/backups/listedBackup';
-import { countOf } from '../../ui/format';
+import { countOf, describeAge, describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { nameOfContextFolder } from '../../ui/texts/describeAccount';
 import { buildTooltip } from '../buildTooltip';
@@ -98,7 +98,10 @@ export class SafetyBackupsRow extends Row {
     return createTreeItem(this, {
       id: `safety:${this.parent.context}`,
       label: t('Safety backups'),
-      description: damagedCount === 0 ? groupDigits(this.backups.length) : t('{0} damaged', groupDigits(damagedCount)),
+      description:
+        damagedCount === 0
+          ? groupDigits(groupByRepair(this.backups).length)
+          : t('{0} damaged', groupDigits(damagedCount)),
       icon: damagedCount === 0 ? icons.safety : icons.damaged,
       contextValue: 'safetyBackups',
       open: 'collapsed',
@@ -110,9 +113,64 @@ export class SafetyBackupsRow extends Row {
     return buildTooltip(t('Safety backups'), [], { text, icon: 'info' });
   }
 
+  protected override async load(): Promise<Row[]> {
+    const groups = groupByRepair(this.backups);
+    const single = await buildBackupRows(this.sets, groups.filter(({ length }) => length === 1).flat(), this);
+    return groups.flatMap((group) =>
+      group.length > 1 ? new RepairBackupsRow(this, this.sets, group) : (single.shift() ?? []),
+    );
+  }
+}
+
+/** The safety backups that one repair took. */
+export class RepairBackupsRow extends Row {
+  override readonly isGroup = true;
+  override readonly path: string;
+  private readonly label: string;
+  private readonly time: number;
+
+  constructor(
+    parent: SafetyBackupsRow,
+    private readonly sets: BackupSets,
+    readonly backups: readonly ListedBackup[],
+  ) {
+    super(parent);
+    this.path = parent.path;
+    this.label = countOf(
+      new Set(backups.map((each) => each.kind === 'set' && each.summary.safetyStream)).size,
+      'stream',
+    );
+    this.time = Math.min(...backups.map(({ time }) => time));
+  }
+
+  override item(): TreeItem {
+    return createTreeItem(this, {
+      id: `repair:${this.time}`,
+      label: this.label,
+      description: describeAge(this.time, Date.now()),
+      icon: icons.safety,
+      contextValue: 'safetyBackups',
+      open: 'collapsed',
+    });
+  }
+
+  override tooltip(): MarkdownString {
+    return buildTooltip(t('Safety backups'), [
+      [t('Taken'), describeTime(this.time)],
+      [t('Contents'), this.label],
+    ]);
+  }
+
   protected override load(): Promise<Row[]> {
     return buildBackupRows(this.sets, this.backups, this);
   }
+}
+
+/** Groups the safety backups of each repair, in order. Any other backup, and a damaged one, is a group of its own. */
+function groupByRepair(backups: readonly ListedBackup[]): ListedBackup[][] {
+  const keyOf = (backup: ListedBackup) =>
+    (backup.kind === 'set' && backup.condition.state !== 'damaged' && backup.summary.repairStarted) || backup.path;
+  return [...groupBy(backups, keyOf).values()];
 }
 
 /** The entries of one location that belong to one context. */

@@ -30,6 +30,8 @@ export interface ListedSet {
   /** Original folder name of a set that its increments need, if one is missing. */
   missingAncestor?: string;
   safety?: SafetyReason;
+  /** Start time of the repair that took this safety backup (RFC 3339, UTC). */
+  repairStarted?: string;
 }
 
 export interface ListedRestorePoint {
@@ -113,6 +115,7 @@ export function toListedSet(catalog: Catalog, set: CatalogSet): ListedSet {
     bytes,
     selection: formatScope(scope),
     ...(safety && { safety }),
+    ...(set.repairStarted && { repairStarted: set.repairStarted }),
   };
 }
 
