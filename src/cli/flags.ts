@@ -57,7 +57,7 @@ export const storageFlags = {
 export const outputFlags = {
   json: toggle('Print the result as one JSON object'),
   quiet: { ...toggle('Print only the plan, the result and its warnings'), short: 'q' },
-  verbose: { ...toggle('Print the full log on a terminal too'), short: 'v' },
+  verbose: { ...toggle('Print the full log, plan and result on a terminal too'), short: 'v' },
   'no-progress': toggle('Print the full log, but no progress'),
 } satisfies Record<string, Flag>;
 

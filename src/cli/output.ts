@@ -92,6 +92,11 @@ function formatWarning(text: string): string {
   return `Warning: ${text}`;
 }
 
+/** Returns whether plans and results have their short form. Other programs and log files always get the full text. */
+export function isBrief({ flags }: Invocation): boolean {
+  return process.stdout.isTTY && !flags.verbose && !flags.json;
+}
+
 function isLogBrief({ flags }: Invocation): boolean {
   return progress.hasBar && !flags.verbose && !flags['no-progress'];
 }
