@@ -42,8 +42,10 @@ describe('a stream whose application is running', () => {
       await vscode.review.waitFor(/2 streams will be merged/);
       await vscode.screenshot('wipe-review');
       await vscode.review.press('Merge');
-      await vscode.waitForInputPrompt(/^ORDERS will be paused/);
-      await vscode.typeInput('ORDERS');
+      for (const name of ['KV_STATE', 'ORDERS']) {
+        await vscode.waitForInputPrompt(new RegExp(`^${name} will be paused`));
+        await vscode.typeInput(name);
+      }
       await vscode.waitForNotification(/Merged 2 streams in shop/);
       await vscode.waitForTreeRowRemoval('Contexts', /lost data|data loss/);
       await vscode.screenshot('wipe-merged');

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { rmSync } from 'node:fs';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createBackup } from '../../support/disk/backupSetFixtures';
 import { useCleanUp } from '../../support/disk/cleanUp';
@@ -184,6 +184,25 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.screenshot('lost-remaining');
     await vscode.clickNotification(/Another data loss/, 'Restore Lost Messages of ORDERS…');
     await vscode.review.waitFor(/200 to bring back/);
+  });
+
+  it('reports an incomplete repair if the newest manifest is unreadable', async () => {
+    const { url, vscode, create, wipe } = await startScenario(false);
+    await create('ORDERS', 30);
+    await createBackup(url, 'shop', temp('workspace', 'jetstream-backups'));
+    const sets = temp('workspace', 'jetstream-backups', 'shop');
+    const newest = readdirSync(sets)
+      .filter((name) => /^\d[^.]*$/.test(name))
+      .sort()
+      .at(-1);
+    writeFileSync(join(sets, newest ?? '', 'manifest.json'), '{');
+    await wipe();
+    await vscode.clickNotification(headline, 'Restore Lost Streams…');
+    await vscode.review.waitFor(/was not used, and may have other or later data/);
+    await vscode.review.press('Restore');
+    await vscode.waitForNotification(/The restore is incomplete/);
+    await vscode.screenshot('lost-unreadable');
+    assert.doesNotMatch((await vscode.notifications()).join(), /matches the backup/);
   });
 
   it('plans a merge for a stream that receives a message during the review', async () => {
