@@ -55,9 +55,13 @@ export function pinPosition(
   const { name, config: saved, state } = consumer;
   if (state.delivered.consumer > 0n || lastSeq === 0n) return consumer;
   const config = configs.find((each) => each.durable_name === name);
-  const startOf = (each: ConsumerConfig) =>
-    stringifyJson([each['deliver_policy'] ?? 'all', each['opt_start_seq'] ?? 0, each['opt_start_time'] ?? null]);
-  if (config === undefined || startOf(config) === startOf(saved)) return consumer;
+  if (config === undefined || hasSameStart(config, saved)) return consumer;
   const delivered = { ...state.delivered, consumer: 1n };
   return { ...consumer, state: { ...state, delivered, ackFloor: delivered } };
+}
+
+export function hasSameStart(a: ConsumerConfig, b: ConsumerConfig): boolean {
+  const startOf = (each: ConsumerConfig) =>
+    stringifyJson([each['deliver_policy'] ?? 'all', each['opt_start_seq'] ?? 0, each['opt_start_time'] ?? null]);
+  return startOf(a) === startOf(b);
 }

@@ -41,7 +41,10 @@ export async function recreateStream(
     ...(pausedSeconds !== undefined && { pausedSeconds }),
   };
   if (status === 'ok')
-    return { ...facts, warnings: findings.flatMap(({ severity, text }) => (severity === 'urgent' ? text : [])) };
+    return {
+      ...facts,
+      warnings: findings.flatMap(({ kind, text }) => (kind === 'replaced' || kind === 'clients' ? [] : text)),
+    };
   const error = {
     code: result.error?.code ?? 'restoredDiffers',
     message: details.join(' '),

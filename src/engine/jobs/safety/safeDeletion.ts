@@ -56,6 +56,11 @@ export class SafeDeletion {
     this.guard = new SwapGuard(request, stream, ctx);
   }
 
+  /** The name of the operation, if its successor must have every message of the deleted stream. */
+  get losslessOperation(): 'merge' | 'recreation' | undefined {
+    return this.kind === 'merge' ? 'merge' : this.successor.isRecreation && 'recreation';
+  }
+
   /**
    * Blocks publishers and deletes a stream that has never held a message, without a safety backup. Fails if the stream
    * no longer matches `planned`, because the plan is the only record of what the deletion loses.

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
-import { AckPolicy, DeliverPolicy, headers } from 'nats';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { AckPolicy, DeliverPolicy, headers, StorageType } from 'nats';
 import { useRecreationSite } from '../../../support/application/useRecreationSite';
 import { backlog, history } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
@@ -59,15 +61,27 @@ describe('the recreation of a stream', () => {
     assert.equal((await site.readWorker()).num_pending, 30);
   });
 
-  it('does not make a sourcing stream copy everything again', async () => {
-    const readCopy = () => connect(async (_, jsm) => (await jsm.streams.info('COPY')).state);
-    await connect((_, jsm) => jsm.streams.add({ name: 'COPY', sources: [{ name: 'ORDERS' }] }));
-    await eventually(async () => assert.equal((await readCopy()).messages, 30));
-    await site.edit({ consumer: { max_waiting: 7 } });
+  for (const isKilled of [false, true]) {
+    it(`does not make a sourcing stream copy everything again${isKilled ? ' after a kill' : ''}`, async () => {
+      const readCopy = () => connect(async (_, jsm) => (await jsm.streams.info('COPY')).state);
+      await connect((_, jsm) => jsm.streams.add({ name: 'COPY', sources: [{ name: 'ORDERS' }] }));
+      await eventually(async () => assert.equal((await readCopy()).messages, 30));
+      await site.edit({ consumer: { max_waiting: 7 } });
+      if (isKilled) await site.kill(site.command(), 'in the middle of the upload');
+      const { out } = await site.run(0, ...(isKilled ? ['restore', '--resolve', 'finish'] : site.command()));
+      assert.doesNotMatch(out, /max_payload|COPY/);
+      await connect((nc) => nc.jetstream().publish('ORDERS.last'));
+      await eventually(async () => assert.equal((await readCopy()).num_subjects, 3));
+      assert.equal((await readCopy()).messages, 31);
+    });
+  }
+
+  it('opens an interest stream with its new consumer', async () => {
+    await site.edit({ stream: { retention: 'interest' }, consumer: { max_waiting: 7 } });
+    const audit = { durable_name: 'audit', ack_policy: 'explicit', deliver_policy: 'all' };
+    writeFileSync(join(site.files(), 'stream_ORDERS_consumer_audit.json'), JSON.stringify(audit));
     await site.run(0, ...site.command());
-    await connect((nc) => nc.jetstream().publish('ORDERS.last'));
-    await eventually(async () => assert.equal((await readCopy()).num_subjects, 3));
-    assert.equal((await readCopy()).messages, 31);
+    assert.equal((await connect((_, jsm) => jsm.consumers.info('ORDERS', 'audit'))).num_pending, 30);
   });
 
   it('is rolled back if a consumer does not keep its position', async () => {
@@ -113,6 +127,21 @@ describe('the recreation of a stream', () => {
       },
       /1 unacknowledged message/,
     ],
+    'a sourcing stream that would copy everything again': [
+      async () => {
+        await connect((_, jsm) => jsm.streams.add({ name: 'COPY', sources: [{ name: 'ORDERS' }] }));
+        await site.edit({ consumer: { mem_storage: true, max_waiting: 7 } });
+      },
+      /COPY would copy all its messages again/,
+    ],
+    'a full memory stream whose messages would not fit in file storage': [
+      async () => {
+        await connect((_, jsm) => jsm.streams.delete('ORDERS'));
+        await site.createBacklog({ storage: StorageType.Memory, max_bytes: 400 }, {});
+        await site.edit({ stream: { storage: 'file' } });
+      },
+      /Raise max_bytes/,
+    ],
     'a message schedule': [
       async () => {
         const schedule = headers();
@@ -131,4 +160,15 @@ describe('the recreation of a stream', () => {
       assert.match((await site.run(3, ...site.command(), '--dry-run')).out, reason);
     });
   }
+});
+
+describe('the recreation of a consumer that snapshots omit', () => {
+  const site = useRecreationSite('2.14.9', 1);
+
+  it('is refused if its start changes', async () => {
+    await site.createBacklog({}, { deliver_policy: DeliverPolicy.All, mem_storage: true });
+    await site.edit({ consumer: { deliver_policy: 'by_start_sequence', opt_start_seq: 28 } });
+    assert.match((await site.run(3, ...site.command())).out, /a new start would move it/);
+    assert.equal((await site.readWorker()).num_pending, 10);
+  });
 });

@@ -24,7 +24,8 @@ import type { ServerValidations } from './validateOnServer';
 /** The server state that a planner uses. `apiPrefix` comes from the context. */
 export type PlannedServer = RuleContext & {
   streams: AccountStreams;
-  apiPrefix: string /** Whether recreations are offered or planned. Default: neither. */;
+  apiPrefix: string;
+  /** Whether recreations are offered or planned. Default: neither. */
   recreation?: PlannedChange['recreation'];
 };
 

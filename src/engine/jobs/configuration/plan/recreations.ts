@@ -8,7 +8,7 @@ export interface Recreation {
   live: StreamConfig;
   /** The new configuration, with the current subjects. An ordinary update changes those afterward, in its turn. */
   config: StreamConfig;
-  /** The new configurations of existing consumers. */
+  /** The configurations of the consumers that are changed or added in the archive. */
   consumers: ConsumerConfig[];
   /** All items that the plan sends for the stream. They were planned on the assumption that the recreation succeeds. */
   items: PlannedConfiguration[];
@@ -30,8 +30,17 @@ export function listRecreations(planned: PlannedConfiguration[]): Recreation[] {
     const consumers = items.flatMap(({ wanted, live: current }) =>
       current?.['durable_name'] ? { ...(wanted as ConsumerConfig), pause_until: current['pause_until'] } : [],
     );
-    return { live, config, consumers, items };
+    const added = config.retention === 'interest' ? items.filter(isNewSubscriber) : [];
+    return { live, config, consumers: [...consumers, ...added.map(({ wanted }) => wanted)], items };
   });
+}
+
+/** Returns whether an item creates a consumer that an archive can hold. An interest stream drops its messages until it exists. */
+function isNewSubscriber({ live, wanted }: PlannedConfiguration): boolean {
+  const policy = wanted['deliver_policy'] ?? 'all';
+  return (
+    live === undefined && 'durable_name' in wanted && !wanted['mem_storage'] && (policy === 'all' || policy === 'new')
+  );
 }
 
 /** Returns the items with the warnings of their recreations, and refuses those whose recreation is impossible. */

@@ -280,6 +280,7 @@ function buildResolutionRestoreRequest(
     renameBuckets: replacement.renameBuckets === true,
     consumers: replacement.consumers,
     isRecreation: operation.isRecreation === true,
+    deletedCreated: original?.created,
     repairs: new Map([[stream, replacement]]),
     confirmedDeletions: [stream],
     nextSequence,

@@ -25,6 +25,7 @@ export function findArchiveChanges(
     overrides,
     nextSequence,
     deletedLastSeq = 0n,
+    deletedCreated,
     consumers: requested,
     isRecreation,
   }: RestoreRequest,
@@ -53,10 +54,11 @@ export function findArchiveChanges(
     requested !== undefined || (summary && declared?.differFrom([...summary.consumers, ...source.missingConsumers]));
   if (filter === undefined && rename === undefined && isReadable && !isContinued && !isRedefined) return undefined;
   const consumers = requested ?? declared?.consumers;
+  const continues = isRecreation && (deletedCreated ?? live?.created);
   return {
     ...(filter && { filter }),
     ...(rename && { rename }),
-    ...(isRecreation && live && { continues: live.created }),
+    ...(continues && { continues }),
     ...(consumers && { consumers }),
     ...(isContinued && { lastSeq }),
     ...(needsV1 && { format: 'v1' }),

@@ -201,7 +201,10 @@ async function createPlan(
     const kept = new Map(staying.map((live) => [live.config.name, live]));
     const accepted = await planStreams(preparedStreams, request, { ...server, validations }, { kept, replaced });
     const checked = await planServerSpace(api, accepted, request, listing.streams, ctx.signal);
-    const streamsWithWarnings = await addDependentWarnings(api, checked, request.plannedEarlier ?? [], staying);
+    // A recreated stream ends where the original does, so its readers are ahead only of the backup that tests the plan.
+    const streamsWithWarnings = request.isRecreation
+      ? checked
+      : await addDependentWarnings(api, checked, request.plannedEarlier ?? [], staying);
     const run = [...(request.plannedEarlier ?? []), ...checked];
     const planned = await inParallel(streamsWithWarnings, maxConcurrentApiRequests, async (stream) => {
       const live = replaced.get(stream.name);

@@ -156,9 +156,9 @@ function describeOriginalArchive({ original, originalState }: RewrittenUpload): 
   return [...describeOmittedBlock(original), ...buildStateMismatchWarnings({ ...original, lastSeq }, announced, [])];
 }
 
-/** Explains a conversion to V1 for a server that reads V2, which only a message above `max_payload` causes. */
-function describeLargeMessage({ original, copy }: RewrittenUpload, { rules }: TargetServer): string[] {
-  if (!rules.readsArchiveV2 || original.format === copy.summary.format) return [];
+/** Explains a conversion to V1 for a server that reads V2, if a message above `max_payload` causes it. */
+function describeLargeMessage({ original, copy, changes }: RewrittenUpload, { rules }: TargetServer): string[] {
+  if (!rules.readsArchiveV2 || original.format === copy.summary.format || changes.continues) return [];
   return [
     "The backup has a message that exceeds the server's max_payload, so it is uploaded as a V1 archive, whose messages " +
       'the server does not check. Delivering such a message closes a leaf node connection.',

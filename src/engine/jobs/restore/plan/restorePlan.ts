@@ -64,6 +64,8 @@ export interface RestoreRequest {
   nextSequence?: NextSequence | undefined;
   /** The last sequence of the stream that an interrupted operation deleted. It counts like that of an existing stream. */
   deletedLastSeq?: bigint;
+  /** The creation time of that stream, which a recreation keeps. */
+  deletedCreated?: string | undefined;
   /**
    * Streams for which the user confirmed deletions: cleaning up after a failed restore, and configuration updates that
    * delete messages.

@@ -113,7 +113,7 @@ async function readStreamToDelete({ request, stream, ctx }: SafeDeletion): Promi
 class DeletionAttempts {
   /** `confirmed` if a safety backup has failed even without publishers, and `accepted` once the user has agreed. */
   private damage: 'unknown' | 'confirmed' | 'accepted' = 'unknown';
-  /** The previous safety backup of a merge. Some applications delete a stream that they cannot update. */
+  /** The previous safety backup of a lossless operation. Some applications delete a stream that they cannot update. */
   private outdated: string | undefined;
   /** The stream as it was saved last. */
   private saved: StreamInfo | undefined;
@@ -146,10 +146,10 @@ class DeletionAttempts {
     });
   }
 
-  /** Discards the safety backup of a failed attempt. A merge keeps it until it has a newer one. */
+  /** Discards the safety backup of a failed attempt. A lossless operation keeps it until it has a newer one. */
   async discardBackup(): Promise<void> {
-    const { kind, report } = this.deletion;
-    if (kind === 'merge' && report.savedIn !== undefined) {
+    const { losslessOperation, report } = this.deletion;
+    if (losslessOperation && report.savedIn !== undefined) {
       await this.removeOutdatedBackup();
       this.outdated = report.savedIn;
       delete report.savedIn;
@@ -158,12 +158,12 @@ class DeletionAttempts {
   }
 
   /**
-   * Ends a failed merge that has only an outdated backup. Removes that backup if its stream still exists.
+   * Ends a failed operation that has only an outdated backup. Removes that backup if its stream still exists.
    *
    * @throws BackupError `streamNotFound` if another client has deleted the stream.
    */
   async reportOutdatedBackup(): Promise<void> {
-    const { guard, stream, report } = this.deletion;
+    const { guard, stream, report, losslessOperation } = this.deletion;
     if (this.outdated === undefined) return;
     // The record of an unfinished operation refers to the outdated backup.
     if (report.unfinished) return void (report.savedIn ??= this.outdated);
@@ -174,7 +174,7 @@ class DeletionAttempts {
     if (live !== 'unknown' && live !== undefined && !this.isRecreated(live)) return await this.removeOutdatedBackup();
     report.savedIn = this.outdated;
     if (live === 'unknown') return;
-    const text = `Another client deleted stream ${stream} during the merge, so the messages that arrived after its safety backup are lost.`;
+    const text = `Another client deleted stream ${stream} during the ${losslessOperation}, so the messages that arrived after its safety backup are lost.`;
     throw new BackupError('streamNotFound', `${text} ${stopCreatorAdvice}`);
   }
 
@@ -191,9 +191,15 @@ class DeletionAttempts {
   }
 
   private createPause({ config }: StreamInfo, coversBackup: boolean): IntakePause {
+    const { losslessOperation } = this.deletion;
     const refuse = (risks: string) =>
-      mergeRefusedError(config.name, 'it cannot be paused', `${risks} Restore the backup under a new name.`);
-    return new IntakePause(config, { coversBackup, ...(this.deletion.kind === 'merge' && { refuse }) });
+      losslessOperation === 'merge'
+        ? mergeRefusedError(config.name, 'it cannot be paused', `${risks} Restore the backup under a new name.`)
+        : new BackupError(
+            'notSupported',
+            `Stream ${config.name} cannot be recreated, because it cannot be paused. ${risks}`,
+          );
+    return new IntakePause(config, { coversBackup, ...(losslessOperation && { refuse }) });
   }
 
   /** Returns the state that the safety backup has, or undefined if the stream has changed. */

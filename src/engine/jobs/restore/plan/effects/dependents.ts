@@ -187,7 +187,7 @@ function buildSourceWarnings(
 }
 
 /** Returns whether sourcing streams treat the origin as a different stream after its restore. */
-function getsNewIdentity(
+export function getsNewIdentity(
   { identifiesSourcesByCreationTime: usesCreationTime }: ServerRules,
   { format }: PlannedUpload['summary'],
 ): boolean {
