@@ -127,6 +127,7 @@ const specs = {
   applyComparison: { group: 'other', effect: 'destroys' },
   applyToOtherContext: { group: 'other', effect: 'destroys', selection: 'required' },
   backupAccountConfiguration: { group: 'other', effect: 'reads', hasTitleCommand: true },
+  matchContext: { group: 'other', effect: 'local' },
   chooseConfigurationFolder: { group: 'other', effect: 'local' },
   connectContext: { group: 'other', effect: 'reads', selection: 'required' },
   planChange: { group: 'other', effect: 'destroys', selection: 'required' },

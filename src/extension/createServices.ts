@@ -162,7 +162,7 @@ export function createServices(context: ExtensionContext): Services {
   const bucketView = new BucketViewState(buckets, requests);
   const entryDocuments = new EntryDocuments(buckets, requests);
 
-  const configurationFolders = new ConfigurationFolders(backupSets);
+  const configurationFolders = new ConfigurationFolders(backupSets, context.workspaceState);
   const configurations = new Configurations(
     runner,
     requests,

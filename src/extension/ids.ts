@@ -64,6 +64,8 @@ export interface CommandTarget {
   readonly server?: string;
   /** Absolute path or remote address of a file or folder that contains a backup. */
   readonly source?: string;
+  /** Further folders, if the row stands for the files of several workspace folders. */
+  readonly otherSources?: readonly string[];
   /** Absolute path or remote address of the file or folder that the row represents. */
   readonly path?: string;
   /** The action that the review of a restore preselects for existing streams. */

@@ -37,7 +37,7 @@ describe('the configuration folders of staging and prod', () => {
     await saveStaging('infra/nats/staging');
     assert.deepEqual(readMapping('workspace'), { staging: 'infra/nats/staging' });
 
-    await openFile('stream_ORDERS.json');
+    await vscode.openFile('stream_ORDERS.json');
     await vscode.page.locator('.view-line').filter({ hasText: '"max_msgs"' }).click();
     for (const key of ['End', 'ArrowLeft', 'Backspace', 'Backspace']) await vscode.page.keyboard.press(key);
     await vscode.page.keyboard.type('1000');
@@ -52,14 +52,14 @@ describe('the configuration folders of staging and prod', () => {
     await vscode.page.locator('.line-insert').first().waitFor();
     await vscode.screenshot('folders-diff');
 
-    await openFile('stream_ORDERS.json');
+    await vscode.openFile('stream_ORDERS.json');
     await lens('Apply to staging').click();
     await vscode.page.locator('.monaco-diff-editor').waitFor();
     await locatePageButton(vscode, 'Apply (1)').click();
     await vscode.treeRow('Contexts', /^Configuration filesin sync/);
     assert.deepEqual(await readLimits(), { staging: 1000, prod: -1 });
 
-    await openFile('stream_ORDERS.json');
+    await vscode.openFile('stream_ORDERS.json');
     await lens('Apply to Another Context…').click();
     await vscode.pickQuickPick('prod');
     await vscode.page.locator('.monaco-diff-editor').waitFor();
@@ -82,7 +82,7 @@ describe('the configuration folders of staging and prod', () => {
   it("list the context first that a file's path names", async () => {
     write('workspace/nats/staging/stream_OTHER.json', { name: 'OTHER', subjects: ['other'] });
     await open();
-    await openFile('stream_OTHER.json');
+    await vscode.openFile('stream_OTHER.json');
     await lens('Apply to…').click();
     await vscode.quickPickRow('prod').waitFor();
     assert.match(await vscode.quickInput.locator('.monaco-list-row[data-index="0"]').innerText(), /^\s*staging/);
@@ -95,14 +95,11 @@ describe('the configuration folders of staging and prod', () => {
     write('workspace/live/stream_OTHER.json', { name: 'OTHER', subjects: ['other'] });
     write('both.code-workspace', { folders: [{ path: 'workspace' }, { path: 'ops' }] });
     await open();
-    const url = new URL(vscode.url);
-    url.searchParams.delete('folder');
-    url.searchParams.set('workspace', folder('both.code-workspace'));
-    await vscode.open(url.href);
+    await vscode.openWorkspace(folder('both.code-workspace'));
 
-    await openFile('stream_OTHER.json');
+    await vscode.openFile('stream_OTHER.json');
     await lens('Apply to…').waitFor();
-    await openFile('orders.json');
+    await vscode.openFile('orders.json');
     await lens('Apply to prod').waitFor();
     await vscode.page.locator('.squiggly-warning').first().waitFor();
     await vscode.page
@@ -138,7 +135,7 @@ describe('the configuration folders of staging and prod', () => {
     write('workspace/.vscode/settings.json', { 'jetstream.configurationFolders': { prod: 'planted' } });
     write('workspace/planted/stream_OTHER.json', { name: 'OTHER', subjects: ['other'] });
     await open(false);
-    await openFile('stream_OTHER.json');
+    await vscode.openFile('stream_OTHER.json');
     await lens('Apply to…').waitFor();
     await vscode.openContainer('JetStream');
     await vscode.runContextMenuEntry('Contexts', /^prod/, 'Save Configuration…');
@@ -146,7 +143,7 @@ describe('the configuration folders of staging and prod', () => {
 
     await vscode.runCommand('Workspaces: Manage Workspace Trust');
     await vscode.page.locator('.workspace-trust-editor').getByRole('button', { name: 'Trust', exact: true }).click();
-    await openFile('stream_OTHER.json');
+    await vscode.openFile('stream_OTHER.json');
     await lens('Apply to prod').waitFor();
   });
 
@@ -167,15 +164,6 @@ describe('the configuration folders of staging and prod', () => {
     await vscode.waitForInputPrompt(/Path of the folder/);
     await vscode.typeInput(path);
     await vscode.waitForNotification(/Configuration of staging: 5 files written/);
-  }
-
-  async function openFile(name: string): Promise<void> {
-    await vscode.runCommand('View: Close All Editors');
-    await vscode.runCommand('Go to File...');
-    await vscode.quickInput.locator('input.input').fill(name);
-    // A click can be lost when the search results replace the rows of the recent files.
-    await vscode.quickInput.locator('.monaco-list-row.focused').filter({ hasText: name }).waitFor();
-    await vscode.page.keyboard.press('Enter');
   }
 
   function write(path: string, content: object | string): void {

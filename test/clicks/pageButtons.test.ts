@@ -73,7 +73,7 @@ describe('the buttons and colors of text pages', () => {
     // Neither Enter outside a button nor a click next to one has an effect.
     await vscode.page.keyboard.press('Enter');
     const box = (await apply.boundingBox()) ?? assert.fail('the button is not visible');
-    await vscode.page.mouse.click(box.x + 300, box.y + box.height / 2);
+    await vscode.page.mouse.click(box.x + 420, box.y + box.height / 2);
     await expectInEditor(/Nothing has been\s+sent/);
     assert.equal(await readMaxMessages(), -1);
 
@@ -83,8 +83,6 @@ describe('the buttons and colors of text pages', () => {
 
     await locatePageButton(vscode, 'Undo').click();
     await vscode.page.getByRole('tab', { name: /^Plan 2 for shop/ }).waitFor();
-    // The diff of the saved file replaces the previous diff, and then the plan regains the focus.
-    await vscode.page.locator('.monaco-breadcrumb-item').filter({ hasText: 'undo' }).first().waitFor();
     await expectInEditor(/^Plan for context shop[^]*Apply \(1\)/);
     await vscode.page.keyboard.press('Tab');
     await vscode.page.keyboard.press('Enter');

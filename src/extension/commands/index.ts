@@ -14,6 +14,7 @@ import { createBackupRowCommands } from './backup/rowCommands';
 import { createBucketCommands } from './buckets/bucketCommands';
 import { createCompareBackupsCommand, createCompareWithLiveCommand } from './compare/compareCommands';
 import { ComparisonPrompts } from './compare/comparisonPrompts';
+import { ContextMatchPrompts } from './configurationFiles/contextMatchPrompts';
 import { FolderPrompts } from './configurationFiles/folderPrompts';
 import { TargetPrompts } from './configurationFiles/targetPrompts';
 import { createRestoreConsumersCommand } from './consumers/restoreConsumers';
@@ -41,7 +42,7 @@ import { createShowMessagesCommand } from './messages/showMessages';
 import type { CommandTable, RowCommand } from './options/command';
 import { createChangeStreamsCommand, createPlanChangeCommand, createStreamChangePlanner } from './plan/changeStreams';
 import { ConfigurationPrompts } from './plan/configurationPrompts';
-import { ConfigurationSources } from './plan/configurationSources';
+import { FileRequests } from './plan/fileRequests';
 import { createPlanCommands } from './plan/planCommands';
 import { createRestoreConfigurationCommand } from './plan/restoreConfiguration';
 import { createAcceptResetCommand } from './recovery/acceptReset';
@@ -88,17 +89,18 @@ export function createCommands(
   const editor = new ContextEditor(services.contexts);
   const contextCommandServices = { contexts: services.contexts, editor, prompts: contextPrompts, connection, notifier };
   const backupPrompts = new BackupPrompts(transfers, contextPrompts, notifier, services.backupSets);
-  const folderPrompts = new FolderPrompts(services, contextPrompts);
+  const matchPrompts = new ContextMatchPrompts(services, contextPrompts);
+  const folderPrompts = new FolderPrompts(services, contextPrompts, matchPrompts);
   const targetPrompts = new TargetPrompts(services, contextPrompts, folderPrompts);
-  const sources = new ConfigurationSources(services.configurationFolders, services.backupSets);
-  const configurationPrompts = new ConfigurationPrompts(services, targetPrompts, sources, writePrompts);
+  const fileRequests = new FileRequests(services, targetPrompts, matchPrompts);
+  const configurationPrompts = new ConfigurationPrompts(services, fileRequests, writePrompts);
   const configurationBackups = new ConfigurationBackupPrompts(
     services,
     backupPrompts,
     folderPrompts,
     configurationPrompts,
   );
-  const comparisonPrompts = new ComparisonPrompts(services, { folders: folderPrompts, targets: targetPrompts });
+  const comparisonPrompts = new ComparisonPrompts(services, fileRequests);
   const { backupSets, keys } = services;
   const review = new ReviewScreen(transfers, backupSets, contextPrompts, keys, notifier);
   const restorePrompts = new RestorePrompts(services, contextPrompts, review, configurationPrompts, writePrompts);
@@ -192,8 +194,14 @@ export function createCommands(
     restoreLostStreams: createRestoreLostStreamsCommand(services, contextPrompts, restorePrompts),
     showBackupHistory: createShowBackupHistoryCommand(services),
     showRecoveryMap: createShowRecoveryMapCommand(services, contextPrompts),
-    applyComparison: () => configurationPrompts.applyActiveDiff(),
-    applyToOtherContext: (selection) => configurationPrompts.applyToOtherContext(selection),
+    applyComparison: async () => {
+      const { activeDiff } = services.comparisons;
+      if (activeDiff !== undefined) await configurationPrompts.review(activeDiff);
+    },
+    applyToOtherContext: async (selection) => {
+      await configurationPrompts.review(selection, 'promote');
+    },
+    matchContext: () => matchPrompts.change(),
     chooseConfigurationFolder: (selection) => folderPrompts.changeFolder(selection),
     backupAccountConfiguration: createBackupAccountConfigurationCommand(backupPrompts),
     planChange: createPlanChangeCommand(drafts, createStreamChangePlanner(configurationPrompts)),

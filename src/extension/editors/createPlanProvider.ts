@@ -1,15 +1,9 @@
 import { workspace } from 'vscode';
-import {
-  collectSteps,
-  withUpdateStreams,
-  type ConfigurationPlan,
-  type PlanAction,
-  type PlannedChange,
-} from '../../engine';
+import { collectSteps, type ConfigurationPlan, type PlanAction, type PlannedChange } from '../../engine';
 import { escapeInvisible } from '../../engine/helpers';
 import type { CommandNameIn } from '../commandSpecs';
 import { commandId } from '../ids';
-import { renderPlannedConfiguration, hasDiffs } from '../services/documents/planDiffs';
+import { renderPlannedConfiguration, hasChanges } from '../services/documents/planDiffs';
 import type { PlanPage, PlanPages } from '../services/documents/planPages';
 import { createCommandTarget } from '../ui/commandTarget';
 import { countOf } from '../ui/format';
@@ -22,7 +16,7 @@ import { renderPlan } from './planText';
 
 const maxAdviceButtons = 5;
 
-/** Creates the provider that shows plans, and the planned configurations that have no file. */
+/** Creates the provider that shows plans, and the planned configurations in their diffs. */
 export function createPlanProvider(pages: PlanPages): PageProvider {
   return {
     onDidChange: pages.onDidChange,
@@ -30,10 +24,10 @@ export function createPlanProvider(pages: PlanPages): PageProvider {
       const page = pages.find(uri);
       if (page === undefined)
         return [t('This plan is no longer available. Only recent plans from the current window are kept.')];
-      const buttonGroups = [buildDecisionButtons(page), buildReviewButtons(page), buildAdviceButtons(page)];
+      const buttons = [...buildDecisionButtons(page), ...buildReviewButtons(page)];
       return (
         renderPlannedConfiguration(page, uri) ??
-        renderPlan(page, (path) => workspace.asRelativePath(path), buttonGroups)
+        renderPlan(page, (path) => workspace.asRelativePath(path), buttons, buildAdviceButtons(page))
       );
     },
   };
@@ -49,22 +43,13 @@ function buildDecisionButtons(page: PlanPage): PageButton[] {
   if (state !== 'open') return [];
   const updates = listChanges(plan, 'update');
   const changes = [...listChanges(plan, 'create'), ...updates];
-  const creations = listChanges(withUpdateStreams(plan, false), 'create');
   const apply: PageButton = {
     ...createButton(page, t('Apply ({0})', changes.length), 'applyPlan'),
     isPrimary: true,
     // A plan that deletes messages has its own, stricter confirmation.
     ...(sumLossesByStream(updates).length > 0 ? {} : buildClickConfirmation(page, changes)),
   };
-  const createOnly: PageButton = {
-    ...createButton(page, t('Create Only ({0})', creations.length), 'applyPlanCreations'),
-    ...buildClickConfirmation(page, creations),
-  };
-  return [
-    ...(changes.length > 0 ? [apply] : []),
-    ...(creations.length > 0 && updates.length > 0 ? [createOnly] : []),
-    createButton(page, t('Cancel'), 'cancelPlan'),
-  ];
+  return [...(changes.length > 0 ? [apply] : []), createButton(page, t('Cancel'), 'cancelPlan')];
 }
 
 /** Builds the dialog for changes that have warnings. For harmless changes, the click is the confirmation. */
@@ -90,12 +75,10 @@ function buildClickConfirmation(
 function buildReviewButtons(page: PlanPage): PageButton[] {
   const { plan, state } = page;
   const canToggle = state === 'open' && listChanges(plan, 'update', 'differs').length > 0;
-  const toggleTitle = plan.updateStreams
-    ? t('Update Existing Streams: On (Turn Off)')
-    : t('Update Existing Streams: Off (Turn On)');
+  const toggleTitle = plan.updateStreams ? t('Skip Updates') : t('Include Updates');
   return [
     ...(canToggle ? [createButton(page, toggleTitle, 'togglePlanUpdates')] : []),
-    ...(hasDiffs(page) ? [createButton(page, t('Show Differences'), 'showPlanDifferences')] : []),
+    ...(hasChanges(page) ? [createButton(page, t('Diff'), 'showPlanDifferences')] : []),
   ];
 }
 

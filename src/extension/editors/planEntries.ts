@@ -11,7 +11,7 @@ import {
   type StreamChoice,
 } from '../../engine';
 import { groupBy, groupDigits } from '../../engine/helpers';
-import { countOf, withLocalTimes } from '../ui/format';
+import { countOf, formatItemName, withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
 import { styled, type PageLine } from './page/pageLine';
 
@@ -70,7 +70,7 @@ function renderGroupNames(group: readonly PlanEntry[]): string[] {
   const lines: string[] = [];
   let line = '';
   for (const { change } of group) {
-    const name = formatShortName(change);
+    const name = formatItemName(change);
     if (line !== '' && line.length + name.length + 2 > maxNameLineWidth) {
       lines.push(`${line},`);
       line = '';
@@ -151,13 +151,7 @@ function renderFieldChanges(kind: PlannedChange['kind'], changes: readonly Field
 }
 
 function formatKindAndName(change: PlannedChange): string {
-  return change.kind === 'stream'
-    ? t('stream {0}', formatShortName(change))
-    : t('consumer {0}', formatShortName(change));
-}
-
-function formatShortName({ stream, consumer }: PlannedChange): string {
-  return consumer === undefined ? stream : t('{0} of {1}', consumer, stream);
+  return change.kind === 'stream' ? t('stream {0}', formatItemName(change)) : t('consumer {0}', formatItemName(change));
 }
 
 /** Maximum number of characters shown of one value. Two values and a field name fit on two lines of a narrow editor. */

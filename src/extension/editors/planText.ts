@@ -8,7 +8,7 @@ import { groupDigits } from '../../engine/helpers';
 import type { PlanPage } from '../services/documents/planPages';
 import { describeOnlyOnServer } from '../ui/texts/describeOnlyOnServer';
 import { describeSources } from '../ui/texts/describeSource';
-import { countOf, joinWithAnd } from '../ui/format';
+import { countOf, formatFirstNames, formatItemName, joinWithAnd } from '../ui/format';
 import { t } from '../ui/l10n';
 import { sumLossesByStream } from '../ui/texts/sumLossesByStream';
 import { arrangeButtons, escapeLine, styled, type LineStyle, type PageButton, type PageLine } from './page/pageLine';
@@ -31,10 +31,10 @@ const sectionLabels: Readonly<Record<PlanSection, SectionLabels>> = {
   created: { title: t('Created'), countLabel: t('created') },
   notSent: { title: t('Not sent'), countLabel: t('not sent') },
   differs: {
-    title: t('Exists and differs: skipped because updates to existing streams are off'),
+    title: t('Skipped because updates are off'),
     countLabel: t('different but skipped'),
   },
-  unchanged: { title: t('Unchanged'), countLabel: t('unchanged') },
+  unchanged: { title: t('Unchanged, with remarks'), countLabel: t('unchanged') },
 };
 
 const sectionOrder = Object.keys(sectionLabels) as PlanSection[];
@@ -48,19 +48,31 @@ const summaryOrder: readonly PlanSection[] = [
  * Renders a plan document.
  *
  * @param toRelativePath Converts an absolute path to a workspace-relative path.
- * @param buttonGroups The plan's buttons, which follow the summary and its warnings. Each group starts a new line.
+ * @param buttons The plan's buttons, which follow the summary and its warnings.
+ * @param adviceButtons The alternatives that warnings advise, which follow the changes.
  */
 export function renderPlan(
   shown: PlanPage,
   toRelativePath: (path: string) => string,
-  buttonGroups: readonly (readonly PageButton[])[],
+  buttons: readonly PageButton[],
+  adviceButtons: readonly PageButton[] = [],
 ): PageLine[] {
   const page = withoutEarlierAttempt(shown);
   const { plan, result } = page;
   const entries = buildPlanEntries(page);
-  const server = describeKnownServer(plan.server);
+  const unchanged = entries.filter(needsNoRemark).map(({ change }) => formatItemName(change));
+  const notes = [
+    ...(unchanged.length === 0 ? [] : [t('Unchanged: {0}.', formatFirstNames(unchanged, 3))]),
+    ...describeOnlyOnServer(plan),
+    ...(plan.keptPlacement
+      ? [t('Replicas and placement are kept: {0}.', formatFirstNames(plan.keptPlacement, 3))]
+      : []),
+    ...renderEmptyStreamsNote(page),
+    ...renderValidationStatus(page),
+    t('Target: {0} (nats-server {1})', describeKnownServer(plan.server), plan.serverVersion),
+  ];
   return [
-    styled('heading', t('Plan for context {0}: {1} (nats-server {2})', plan.context, server, plan.serverVersion)),
+    styled('heading', t('Plan for context {0}', plan.context)),
     plan.changed === undefined
       ? t('From {0}', describeSources(plan.sources, toRelativePath))
       : t('From an edit of {0}', plan.changed.join(', ')),
@@ -68,18 +80,26 @@ export function renderPlan(
     styled(selectSummaryStyle(page, entries), describePlanState(page, entries)),
     ...renderDeletionWarning(page, entries).map((text) => styled('error', text)),
     ...renderPlanWarning(page),
-    ...renderEmptyStreamsNote(page),
-    ...renderValidationStatus(page).map((text) => styled('detail', text)),
     ...(result?.saved === undefined
       ? []
       : [t('The previous configuration is saved in {0}.', toRelativePath(result.saved))]),
     ...renderSafetyBackups(page, entries, toRelativePath),
     '',
-    ...buttonGroups.flatMap((buttons) => (buttons.length === 0 ? [] : [...arrangeButtons(buttons), ''])),
+    ...renderButtons(buttons),
     ...renderFileProblems(page),
     ...sectionOrder.flatMap((part) => renderSection(part, entries)),
-    ...describeOnlyOnServer(plan).map((text) => styled('detail', text)),
+    ...renderButtons(adviceButtons),
+    ...notes.map((text) => styled('detail', text)),
   ].map(escapeLine);
+}
+
+function renderButtons(buttons: readonly PageButton[]): PageLine[] {
+  return buttons.length === 0 ? [] : [...arrangeButtons(buttons), ''];
+}
+
+/** Returns whether an entry is unchanged, and has neither a warning nor a value without effect. */
+function needsNoRemark({ part, change }: PlanEntry): boolean {
+  return part === 'unchanged' && change.warnings.length + change.changes.length === 0;
 }
 
 /** Returns the style of the summary, which is a success only if the server stored every change as it was sent. */
@@ -217,7 +237,7 @@ function renderValidationStatus({ state, plan }: PlanPage): string[] {
 }
 
 function renderSection(part: PlanSection, entries: readonly PlanEntry[]): PageLine[] {
-  const sectionEntries = entries.filter((entry) => entry.part === part);
+  const sectionEntries = entries.filter((entry) => entry.part === part && !needsNoRemark(entry));
   if (sectionEntries.length === 0) return [];
   // List changes that delete messages first, so that they are not buried among hundreds of others.
   const sorted = [...sectionEntries].sort((a, b) => Number(isDeleting(b)) - Number(isDeleting(a)));

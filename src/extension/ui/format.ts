@@ -110,3 +110,8 @@ export function describeTimestamp(timestamp: string): string {
   const time = Date.parse(timestamp);
   return Number.isNaN(time) ? timestamp : describeTime(time);
 }
+
+/** Formats the name of a stream or consumer, such as `ORDERS` or `NEW of ORDERS`. */
+export function formatItemName({ stream, consumer }: { stream: string; consumer?: string }): string {
+  return consumer === undefined ? stream : t('{0} of {1}', consumer, stream);
+}

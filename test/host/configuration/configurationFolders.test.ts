@@ -101,6 +101,33 @@ describe('configuration folders', () => {
       assert.deepEqual(readMapping(), { green: relative('shared') }, 'a canceled save must not map the folder');
     });
 
+    it("uses the workspace's name for a context that the user has matched, until the user changes the match", async () => {
+      await setMapping({ team: relative('team') });
+      const saving = prompts.run('backupConfiguration', { context: 'blue' });
+      await prompts.pick('blue');
+      await saving;
+      const file = Uri.file(path('team/stream_ORDERS.json'));
+      await findLens('Apply to blue', file);
+      const matching = prompts.run('matchContext');
+      for (const answer of ['team', 'green']) await prompts.pick(answer);
+      await matching;
+      await findLens('Apply to green', file);
+      const moving = prompts.run('chooseConfigurationFolder', { context: 'green' });
+      await prompts.pick('Enter a Path…');
+      await prompts.type(/^Path/, relative('moved'));
+      await moving;
+      assert.deepEqual(readMapping(), { team: relative('moved') });
+    });
+
+    it('adds only the chosen streams to a folder that has files', async () => {
+      await setMapping({ blue: relative('blue') });
+      write('blue/events.json', (await withClient(blue.url(), (_, jsm) => jsm.streams.info('EVENTS'))).config);
+      const running = prompts.run('backupConfiguration', { context: 'blue' });
+      await prompts.pick('KV_settings');
+      await running;
+      assert.deepEqual(readdirSync(path('blue')), ['events.json', 'stream_KV_settings.json']);
+    });
+
     it('keeps undo copies in the backup folder, even if the mapped folder resembles one', async () => {
       await setMapping({ blue: relative('blue/config') });
       const file = await writeOrders('blue/config/orders.json');
@@ -158,6 +185,7 @@ describe('configuration folders', () => {
     it('is requested in a shared folder, even if only one of its contexts exists', async () => {
       await setMapping({ green: relative('shared'), absent: relative('shared') });
       const running = clickLens('Apply to…', await writeOrders('shared/orders.json'));
+      await prompts.pick('None of These');
       const [first] = await prompts.readQuickPickItems(/The files belong to green and absent\./);
       assert.equal(first?.label, 'green');
       await prompts.pick('green');
@@ -323,6 +351,23 @@ describe('configuration folders', () => {
       assert.match(text, /\*\*24&nbsp;h\*\*/);
       const { items } = await query<CompletionList>('vscode.executeCompletionItemProvider', '"forever"');
       assert.ok(items.some(({ label }) => label === '"workqueue"'));
+    });
+
+    it('has completions while it is new, unless it belongs to another tool', async () => {
+      const complete = async (name: string, text: string) => {
+        writeFileSync(write(name, {}).fsPath, text);
+        const document = await workspace.openTextDocument(path(name));
+        const { items } = await commands.executeCommand<CompletionList>(
+          'vscode.executeCompletionItemProvider',
+          document.uri,
+          document.positionAt(text.length - 1),
+        );
+        return ['NATS stream', 'subjects', 'durable_name'].filter((each) => items.some(({ label }) => label === each));
+      };
+      assert.deepEqual(await complete('blue/mail.json', ''), ['NATS stream']);
+      assert.deepEqual(await complete('blue/named.json', '{ "name": "MAIL", }'), ['subjects', 'durable_name']);
+      assert.deepEqual(await complete('blue/tool.json', '{ "version": 1, }'), []);
+      assert.deepEqual(await complete('unmapped.json', ''), []);
     });
 
     it('has no links if it belongs to another tool', async () => {

@@ -104,7 +104,7 @@ describe('the CodeLenses of configuration files', () => {
     }
   });
 
-  it('require a modified file to be saved first, because the commands read it from disk', async () => {
+  it('stay while a file has unsaved edits', async () => {
     // In a browser, VS Code saves automatically after one second.
     const setting = workspace.getConfiguration('files');
     await setting.update('autoSave', 'off', ConfigurationTarget.Global);
@@ -113,12 +113,8 @@ describe('the CodeLenses of configuration files', () => {
     const edit = new WorkspaceEdit();
     edit.insert(document.uri, new Position(1, 0), '\n');
     await workspace.applyEdit(edit);
-    const saveLens = ['Save to Diff or Apply', 'workbench.action.files.save', undefined, undefined];
-    assert.deepEqual(await readLensSummaries(document.uri), [saveLens]);
+    assert.deepEqual(await readLensSummaries(document.uri), expectedLenses(document.fileName, 'lens one'));
     await commands.executeCommand('workbench.action.files.save');
-    await eventually(async () =>
-      assert.deepEqual(await readLensSummaries(document.uri), expectedLenses(document.fileName, 'lens one')),
-    );
     await setting.update('autoSave', undefined, ConfigurationTarget.Global);
   });
 

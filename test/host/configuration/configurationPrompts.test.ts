@@ -124,7 +124,6 @@ describe('interactive configuration commands', () => {
       sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100000');
       const running = prompts.run('restoreConfiguration', { context });
       await prompts.pick('Configuration files of prompted');
-      await pressPageButton('Update Existing Streams: Off (Turn On)');
       await pressPageButton('Apply (2)');
       await prompts.notification(/Configuration of prompted: 1 created, 1 updated/);
       await running;

@@ -42,14 +42,15 @@ describe('the buttons of a plan', () => {
     return await findDocument(uriSchemes.plan);
   };
 
-  it('apply and undo a stream update after "Update Existing Streams" is turned on', async () => {
+  it('apply and undo a stream update after updates are turned off and on again', async () => {
     await deleteStream(sample.url(), 'EVENTS');
     sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100000');
     sample.editFile('stream_KV_settings.json', '"storage": "file"', '"storage": "memory"');
     void prompts.run('restoreConfiguration', { context, source: sample.path('config') });
     const plan = await findDocument(uriSchemes.plan);
-    await pressPageButton('Update Existing Streams: Off (Turn On)', plan);
-    await findPageButton('Update Existing Streams: On (Turn Off)', plan);
+    await waitForDiff(plan);
+    await pressPageButton('Skip Updates', plan);
+    await pressPageButton('Include Updates', plan);
     await waitForText(plan, /max_msgs\s+-1 → 100000\s+\(unlimited → 100,000 messages\)/);
     await pressPageButton('Apply (2)', plan);
     await waitForText(plan, /Applied: 1 created, 1 updated, 1 rejected, 2 unchanged/);
@@ -62,11 +63,11 @@ describe('the buttons of a plan', () => {
     assert.equal((await sample.readOrders()).config.max_msgs, -1);
   });
 
-  it('show "Update Existing Streams: On" initially if the plan has nothing to create', async () => {
+  it('are in one row', async () => {
     sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100');
     const plan = await openPlanOfOrders();
     assert.equal(plan.path, '/Plan for planned');
-    await findPageButton('Update Existing Streams: On (Turn Off)', plan);
+    await waitForText(plan, /^ Apply \(1\) +Cancel +Skip Updates +Diff $/m);
     await findPageButton('Apply (1)', plan);
     await waitForText(plan, /DELETES 400 messages from ORDERS/);
     await waitForDiff(plan);

@@ -43,7 +43,9 @@ export function createBucketTrees(disposables: Disposables, storage: string) {
   const buckets = disposables.add(new Buckets(services));
   const entryLists = disposables.add(new EntryLists(buckets, requests));
   const bucketView = disposables.add(new BucketViewState(buckets, requests));
-  const drift = disposables.add(new DriftTracker(disposables.add(new ConfigurationFolders(backupSets)), requests, log));
+  const drift = disposables.add(
+    new DriftTracker(disposables.add(new ConfigurationFolders(backupSets, createInMemoryMemento())), requests, log),
+  );
   const lastBackups = disposables.add(new LastBackups(backupSets, settings, log));
   return {
     connections,

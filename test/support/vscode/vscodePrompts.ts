@@ -25,6 +25,16 @@ export class VscodePrompts extends VscodeWindow {
     await this.choose(row);
   }
 
+  /** Closes all editors, and opens the file of the workspace that has this name. */
+  async openFile(name: string): Promise<void> {
+    await this.runCommand('View: Close All Editors');
+    await this.runCommand('Go to File...');
+    await this.quickInput.locator('input.input').fill(name);
+    // A click can be lost when the search results replace the rows of the recent files.
+    await this.quickInput.locator('.monaco-list-row.focused').filter({ hasText: name }).waitFor();
+    await this.page.keyboard.press('Enter');
+  }
+
   /** Clicks a row of the open quick pick, and waits until the prompt closes or its rows or title change. */
   private async choose(row: Locator): Promise<void> {
     await row.waitFor();

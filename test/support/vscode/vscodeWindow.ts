@@ -70,6 +70,14 @@ export class VscodeWindow {
     await this.open(this.parts.emptyUrl);
   }
 
+  /** Opens a `.code-workspace` file instead of the folder. */
+  async openWorkspace(file: string): Promise<void> {
+    const url = new URL(this.url);
+    url.searchParams.delete('folder');
+    url.searchParams.set('workspace', file);
+    await this.open(url.href);
+  }
+
   /** Stops VS Code and deletes its folders. */
   close(): Promise<void> {
     return this.parts.close();

@@ -11,6 +11,7 @@ import {
 } from '../../backupSet/configuration/orphanedConfigurations';
 import { renameConfigurationFiles } from '../../backupSet/configuration/renameConfigurationFiles';
 import { undoFolderName } from '../../backupSet/layout/layout';
+import { entityKey, type EntityName } from '../../config/names/entityKey';
 import { relatedStreamName } from '../../config/names/origins';
 import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../config/names/pausedSubject';
 import { isServerOwnedConsumer } from '../../config/names/serverOwned';
@@ -47,6 +48,8 @@ export interface BackupConfigurationRequest extends ConsumerStreamChoices {
   undoFolder?: string | undefined;
   /** Streams to back up. Default: all streams in the account. */
   streams?: string[];
+  /** Streams and consumers that get no new file. If such a stream has no file, its consumers get no new file either. */
+  omitted?: readonly EntityName[];
   /**
    * Files to remove, from `gone` of an earlier result. A file is kept if it has changed or if its stream or consumer exists
    * again. `true` removes every file whose stream or consumer does not exist, once the server has confirmed that.
@@ -62,6 +65,7 @@ interface SaveRun {
   server: ServerDefaults;
   /** Configurations of the saved streams, by name. */
   streams: ReadonlyMap<string, StreamConfig>;
+  isOmitted: (entity: EntityName) => boolean;
   result: BackupConfigurationResult;
 }
 
@@ -113,7 +117,10 @@ export async function backupConfiguration(
     const account = await api.accountInfo().catch(() => undefined);
     const server = { version: api.rules.version, clustered: api.clustered, ...(account && { account }) };
     const configs = new Map(streams.map(({ config }) => [config.name, config]));
-    const run: SaveRun = { files, existing, replaced, server, streams: configs, result };
+    const omitted = new Set(request.omitted?.filter((each) => !existing.has(each)).map(entityKey));
+    const isOmitted = (entity: EntityName) =>
+      omitted.has(entityKey(entity)) || (omitted.has(entity.stream) && !existing.has(entity));
+    const run: SaveRun = { files, existing, replaced, server, streams: configs, isOmitted, result };
     const named = await recordInferredStreams(run, consumers);
     await inParallel(live, maxConcurrentWrites, async (stream) => {
       throwIfAborted(ctx.signal, 'The configuration backup');
@@ -208,10 +215,10 @@ async function handleOrphanedFiles(
  * @returns The names of the changed files.
  */
 async function recordInferredStreams(
-  { existing, replaced, streams, result }: SaveRun,
+  { existing, replaced, streams, isOmitted, result }: SaveRun,
   consumers: LiveNames['consumers'],
 ): Promise<string[]> {
-  const added = [...streams.keys()].filter((stream) => !existing.hasStream(stream));
+  const added = [...streams.keys()].filter((stream) => !existing.has({ stream }) && !isOmitted({ stream }));
   const find = (stream: string) => streams.get(stream);
   const changed: string[] = [];
   for (const [name, each] of existing.inferred) {
@@ -244,7 +251,7 @@ async function recordInferredStreams(
 }
 
 async function writeStreamFiles(
-  { files, existing, replaced, server, streams, result }: SaveRun,
+  { files, existing, replaced, server, streams, isOmitted, result }: SaveRun,
   { info, consumers, missing, error }: LiveStream,
 ): Promise<void> {
   const stream = info.config.name;
@@ -261,6 +268,7 @@ async function writeStreamFiles(
   const origin = streams.get(relatedStreamName({ kind: 'stream', config: info.config }) ?? '');
   for (const generated of files.generateFiles(info.config, configs)) {
     const { name: defaultName, consumer } = generated;
+    if (isOmitted({ stream, ...(consumer !== undefined && { consumer }) })) continue;
     const related = consumer === undefined ? origin : info.config;
     try {
       if (consumer === undefined) streamFile = await existing.chooseStreamFile(stream, defaultName);

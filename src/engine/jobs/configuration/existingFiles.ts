@@ -1,6 +1,6 @@
 import { lstat } from 'node:fs/promises';
 import { basename, dirname, join, posix, relative, sep } from 'node:path';
-import { entityKey } from '../../config/names/entityKey';
+import { entityKey, type EntityName } from '../../config/names/entityKey';
 import { BackupError } from '../../errors';
 import { backupJsonName, isConfigurationFileName, isSetFolderName } from '../../backupSet/layout/layout';
 import { listFolder, listFolderIfExists } from '../../backupSet/layout/listFolder';
@@ -18,11 +18,6 @@ import { foldCase } from '../../util/text/foldCase';
 import type { ConfigurationProblem, SourceConfiguration } from '../../backupSet/configuration/configurationSource';
 import { inferConsumerStreams, type StreamHints } from '../../backupSet/configuration/inferConsumerStreams';
 
-interface Entity {
-  stream: string;
-  consumer?: string;
-}
-
 const maxFileNameBytes = 255;
 
 /**
@@ -37,7 +32,7 @@ export class ExistingFiles {
   /** The problems of the consumer files whose stream is unknown, by consumer name. */
   private readonly unassigned = new Map<string, ConfigurationProblem>();
   private readonly namesByEntity = new Map<string, string[]>();
-  private readonly entitiesByName = new Map<string, Entity>();
+  private readonly entitiesByName = new Map<string, EntityName>();
   private readonly archiveFiles = new Set<string>();
   private readonly foldedNames = new Set<string>();
 
@@ -85,9 +80,9 @@ export class ExistingFiles {
     return existing;
   }
 
-  /** Returns whether a file defines the stream. */
-  hasStream(stream: string): boolean {
-    return this.namesByEntity.has(entityKey({ stream }));
+  /** Returns whether a file defines the stream or consumer. */
+  has(entity: EntityName): boolean {
+    return this.namesByEntity.has(entityKey(entity));
   }
 
   /**
@@ -112,7 +107,7 @@ export class ExistingFiles {
    *
    * @throws BackupError `notABackup` if the choice is ambiguous, or if the name is taken by a consumer of another stream.
    */
-  async chooseConsumerFile(consumer: Required<Entity>, defaultName: string, streamFile: string): Promise<string> {
+  async chooseConsumerFile(consumer: Required<EntityName>, defaultName: string, streamFile: string): Promise<string> {
     const newName = placeNextTo(streamFile, defaultName);
     const found = this.findFile(consumer, newName);
     if (found !== undefined) return found;
@@ -137,7 +132,7 @@ export class ExistingFiles {
     return names.find((each) => posix.dirname(each) === posix.dirname(name)) ?? names[0];
   }
 
-  private add(file: string, entity: Entity): void {
+  private add(file: string, entity: EntityName): void {
     const name = this.nameOf(file);
     const key = entityKey(entity);
     this.entitiesByName.set(name, entity);
@@ -162,7 +157,7 @@ export class ExistingFiles {
     return (await withFileErrors('read the file', path, () => ifExists(lstat(path)))) !== undefined;
   }
 
-  private findFile(entity: Entity, preferredName: string): string | undefined {
+  private findFile(entity: EntityName, preferredName: string): string | undefined {
     const names = this.namesByEntity.get(entityKey(entity)) ?? [];
     if (names.includes(preferredName)) return preferredName;
     if (names.length <= 1) return names[0];

@@ -15,7 +15,7 @@ import type { Comparisons } from '../../services/configuration/comparisons';
 import type { Configurations } from '../../services/configuration/configurations';
 import { runSequentially } from '../../services/runs/cancellation';
 import type { Settings } from '../../services/settings';
-import { confirm } from '../../ui/questions/ask';
+import { confirm, runPromptSteps } from '../../ui/questions/ask';
 import { countOf, formatFirstNames, joinNames } from '../../ui/format';
 import { summarizeJudgement, type Summary } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';
@@ -25,7 +25,7 @@ import { formatFieldValue } from '../../ui/texts/formatFieldValue';
 import type { BackupPrompts } from './backupPrompts';
 import type { FolderPrompts, FolderServices } from '../configurationFiles/folderPrompts';
 import { withConsumerStreams, type ConsumerStreams } from '../configurationFiles/withConsumerStreams';
-import type { Selection } from '../options/selection';
+import type { SelectedContext, Selection } from '../options/selection';
 
 /**
  * Maximum number of editors that the "Open Changed Files" action opens, so that it does not crowd out the editors that
@@ -48,7 +48,9 @@ export class ConfigurationBackupPrompts {
     },
     private readonly backups: BackupPrompts,
     private readonly folders: FolderPrompts,
-    private readonly plans: { review(request: Parameters<Configurations['plan']>[0]): Promise<unknown> },
+    private readonly plans: {
+      review(request: Omit<Parameters<Configurations['plan']>[0], 'updateStreams'>): Promise<unknown>;
+    },
   ) {}
 
   /** Backs up the selected contexts sequentially, each into its own folder. */
@@ -57,6 +59,9 @@ export class ConfigurationBackupPrompts {
     let backupFolder: string | undefined;
     const title = t('Save the configuration of which context?');
     for (const each of (await this.backups.resolveSelectedContexts(selection, title)) ?? []) {
+      const { placed, remaining } = await this.placeInDefiningFolders(each);
+      requests.push(...placed);
+      if (remaining === undefined) continue;
       let directory: string | undefined;
       if (this.hasKnownFolder(each.context)) directory = await this.folders.chooseForSave(each.context);
       else {
@@ -64,16 +69,90 @@ export class ConfigurationBackupPrompts {
         directory = backupFolder && configurationFolderOf(backupFolder, each.context);
       }
       if (directory === undefined) return;
-      requests.push({ ...each, directory });
+      requests.push({ ...remaining, directory });
     }
     await runSequentially(requests, async (request, token) => {
-      const consumerStreams = await this.confirmOverwrite(request, token);
-      if (consumerStreams === undefined) return;
+      const confirmed = await this.confirmOverwrite(request, token);
+      const omitted = confirmed && (await this.chooseOmitted(request, confirmed.pairs, token));
+      if (confirmed === undefined || omitted === undefined) return;
       // The choice is stored only now, because the differences can reveal that the folder is another server's.
       if (this.hasKnownFolder(request.context))
         await this.services.configurationFolders.map(request.context, request.directory);
-      await this.write({ ...request, consumerStreams }, [], token);
+      await this.write({ ...request, consumerStreams: confirmed.consumerStreams, omitted }, [], token);
     });
+  }
+
+  /** Assigns selected streams to the folders that have their files, if the context has several folders. */
+  private async placeInDefiningFolders(
+    selected: SelectedContext,
+  ): Promise<{ placed: FolderBackupRequest[]; remaining?: SelectedContext }> {
+    const { context, streams } = selected;
+    const folders = this.services.configurationFolders.listExisting(context);
+    if (streams === undefined || folders.length <= 1) return { placed: [], remaining: selected };
+    const placed: FolderBackupRequest[] = [];
+    const unplaced = new Set(streams);
+    for (const directory of folders) {
+      const defined = new Set((await this.listDefined({ ...selected, directory })).map(({ stream }) => stream));
+      const own = streams.filter((stream) => defined.has(stream));
+      if (own.length > 0) placed.push({ context, directory, streams: own });
+      for (const stream of own) unplaced.delete(stream);
+    }
+    return { placed, ...(unplaced.size > 0 && { remaining: { context, streams: [...unplaced] } }) };
+  }
+
+  /**
+   * Returns the items that get no new file: those that another folder of the context defines, and the streams that the
+   * user does not add to a folder with files. Returns undefined if the user cancels.
+   */
+  private async chooseOmitted(
+    request: FolderBackupRequest,
+    pairs: LiveComparison['pairs'],
+    token?: CancellationToken,
+  ): Promise<FolderBackupRequest['omitted']> {
+    const { context, directory, streams } = request;
+    const others = this.services.configurationFolders.listExisting(context).filter((folder) => folder !== directory);
+    const elsewhere = (
+      await Promise.all(others.map((other) => this.listDefined({ ...request, directory: other }, token)))
+    ).flat();
+    const taken = new Set(elsewhere.flatMap(({ stream, consumer }) => (consumer === undefined ? stream : [])));
+    const unsaved = pairs.flatMap(({ compared: { kind, state, stream } }) =>
+      kind === 'stream' && state === 'onlyLive' && !taken.has(stream) ? stream : [],
+    );
+    if (streams !== undefined || unsaved.length === 0) return elsewhere;
+    let added = new Set<string>();
+    const isAnswered = await runPromptSteps(
+      t('Save the configuration in {0}', workspace.asRelativePath(directory)),
+      () => [
+        {
+          kind: 'tick',
+          prompt: t('Select the streams to add to this folder, if any.'),
+          choices: unsaved.map((stream) => ({ label: escapeInvisible(stream), value: stream })),
+          ticked: [],
+          apply: (chosen: string[]) => (added = new Set(chosen)),
+        },
+      ],
+    );
+    return isAnswered
+      ? [...elsewhere, ...unsaved.flatMap((stream) => (added.has(stream) ? [] : { stream }))]
+      : undefined;
+  }
+
+  /** Returns the streams and consumers that a folder has files for, including invalid files. */
+  private async listDefined(
+    { directory, ...scope }: FolderBackupRequest,
+    token?: CancellationToken,
+  ): Promise<{ stream: string; consumer?: string }[]> {
+    const comparison = await this.services.comparisons
+      .compareWithLive({ ...scope, source: directory }, token, false)
+      .catch(tolerateNoFiles);
+    if (comparison === 'noFiles') return [];
+    const { configurations, problems } = comparison.source;
+    return [
+      ...configurations,
+      ...problems.flatMap(({ defines }) =>
+        defines?.stream === undefined ? [] : { ...defines, stream: defines.stream },
+      ),
+    ];
   }
 
   /** Returns false if the context needs a backup folder first, because no folder is open or that setting is unusable. */
@@ -91,34 +170,40 @@ export class ConfigurationBackupPrompts {
     token?: CancellationToken,
   ): Promise<void> {
     const result = await this.services.configurations.backUp({ ...request, removeGone }, token);
+    const isEmpty = [result.written, result.unchanged, result.failed, result.gone, result.removed].every(
+      ({ length }) => length === 0,
+    );
+    if (isEmpty && request.omitted?.length)
+      return this.services.notifier.info(
+        t('No file was written, because each stream of {0} is in another folder or was not selected.', request.context),
+      );
     this.reportResult(request.context, result, () => this.removeObsoleteFiles(request, result.gone));
   }
 
   /**
    * Shows the diffs of the files that differ from the server, because they may have edits that were not applied.
    *
-   * @returns The streams that the user chose for consumer files, or undefined if the files must not be written.
+   * @returns The streams that the user chose for consumer files and the compared items, or undefined if the files must
+   * not be written.
    */
   private async confirmOverwrite(
     { context, directory, streams }: FolderBackupRequest,
     token?: CancellationToken,
-  ): Promise<ConsumerStreams | undefined> {
+  ): Promise<{ consumerStreams: ConsumerStreams; pairs: LiveComparison['pairs'] } | undefined> {
     const { comparisons } = this.services;
-    if (!existsSync(directory)) return {};
+    if (!existsSync(directory)) return { consumerStreams: {}, pairs: [] };
     const scope = { context, source: directory, ...(streams && { streams }) };
     const compare = (consumerStreams: ConsumerStreams) =>
       comparisons.compareWithLive({ ...scope, consumerStreams }, token, false);
-    const answered = await withConsumerStreams(compare).catch((error: unknown) => {
-      if (isBackupError(error) && error.code === 'notABackup') return 'noFiles' as const;
-      throw error;
-    });
-    if (answered === 'noFiles') return {};
+    const answered = await withConsumerStreams(compare).catch(tolerateNoFiles);
+    if (answered === 'noFiles') return { consumerStreams: {}, pairs: [] };
     if (answered === undefined) return undefined;
     const { result: comparison, consumerStreams } = answered;
     const request = { ...scope, consumerStreams };
     const pairs = comparison.pairs.filter(({ compared }) => compared.state === 'differs');
     const fileProblems = comparison.problems.filter(mayBeOverwritten);
-    if (pairs.length + fileProblems.length === 0) return consumerStreams;
+    const confirmed = { consumerStreams, pairs: comparison.pairs };
+    if (pairs.length + fileProblems.length === 0) return confirmed;
     await comparisons.openLiveDiffs(request, { ...comparison, pairs });
     const { question, detail } = buildOverwriteQuestion(context, pairs, fileProblems);
     const overwrite = t('Overwrite');
@@ -131,8 +216,8 @@ export class ConfigurationBackupPrompts {
       overwrite,
       ...(pairs.length > 0 ? [apply] : []),
     );
-    if (answer === apply) await this.plans.review({ ...request, updateStreams: true, confirmed: [] });
-    return answer === overwrite ? consumerStreams : undefined;
+    if (answer === apply) await this.plans.review(request);
+    return answer === overwrite ? confirmed : undefined;
   }
 
   /** Returns the opening paragraph of a dialog about files that other contexts use too, or an empty string. */
@@ -155,7 +240,7 @@ export class ConfigurationBackupPrompts {
     const sharing = await this.describeSharing(request.context, request.directory);
     const detail = `${sharing}${names}\n\n${t('Folder: {0}', request.directory)}`;
     if (!(await confirm(question, detail, t('Remove')))) return;
-    const consumerStreams = await this.confirmOverwrite(request);
+    const { consumerStreams } = (await this.confirmOverwrite(request)) ?? {};
     if (consumerStreams !== undefined) await this.write({ ...request, consumerStreams }, staleFiles);
   }
 
@@ -172,6 +257,11 @@ export class ConfigurationBackupPrompts {
     ];
     this.services.notifier.report(summarizeConfigurationBackup(context, result), ...actions);
   }
+}
+
+function tolerateNoFiles(error: unknown): 'noFiles' {
+  if (isBackupError(error) && error.code === 'notABackup') return 'noFiles';
+  throw error;
 }
 
 /** Returns false for a file in another format and for a consumer file without a stream, which a save never writes. */

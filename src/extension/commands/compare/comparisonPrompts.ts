@@ -1,69 +1,43 @@
-import { existsSync } from 'node:fs';
-import { basename, dirname } from 'node:path';
-import { window, workspace } from 'vscode';
+import { dirname } from 'node:path';
 import {
-  configurationFolderOf,
   identifySource,
   type BackupState,
   type ComparedConfiguration,
   type ComparisonProblem,
   type CompareBackupsRequest,
-  type CompareConfigurationRequest,
 } from '../../../engine';
 import type { Services } from '../../createServices';
 import {
   hasNoDifference,
   parseFolderTimestamp,
+  describeComparedFiles,
   describeComparisonSide,
 } from '../../services/configuration/comparisons';
 import type { ConfigurationFolders } from '../../services/configuration/configurationFolders';
-import { resemblesConfiguration } from '../../services/configuration/isConfigurationDocument';
 import { countOf, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { pickOne } from '../../ui/questions/ask';
 import { chooseBackup } from '../backup/chooseBackup';
-import type { FolderPrompts } from '../configurationFiles/folderPrompts';
-import type { TargetPrompts } from '../configurationFiles/targetPrompts';
 import { offerToRecordStreams, withConsumerStreams } from '../configurationFiles/withConsumerStreams';
-import { getSingleContext, type SelectedSource, type Selection } from '../options/selection';
+import type { SelectedSource, Selection } from '../options/selection';
 import { readSourceDisplayName, createTooManySourcesError } from '../options/sourceNames';
-import type { ContextRequest } from '../../services/runs/runner';
+import type { FileRequests } from '../plan/fileRequests';
 import { isWithin } from '../../../engine/helpers';
 
 /** Prompts the user for the inputs of a comparison and reports its result. */
 export class ComparisonPrompts {
   constructor(
-    private readonly services: Pick<
-      Services,
-      'comparisons' | 'backupSets' | 'configurationFolders' | 'fileContexts' | 'notifier'
-    >,
-    private readonly prompts: { folders: FolderPrompts; targets: TargetPrompts },
+    private readonly services: Pick<Services, 'comparisons' | 'backupSets' | 'configurationFolders' | 'notifier'>,
+    private readonly requests: FileRequests,
   ) {}
 
   async compareWithLive(selection: Selection): Promise<void> {
-    const selected = getSingleContext(selection);
-    const [first, ...additionalSources] = selection.sources;
-    if (additionalSources.length > 0 && !areFilesInSameFolder(selection, this.services.configurationFolders)) {
+    if (selection.sources.length > 1 && !canBeCombined(selection, this.services.configurationFolders)) {
       const advice = t('Diff one backup at a time with the server, or diff two backups with each other.');
       throw await createTooManySourcesError(pathsOf(selection), advice);
     }
-    const source = first?.source ?? (await this.chooseSource(selected));
-    if (source === undefined) return;
-    const knownContext = selected ?? (await this.services.fileContexts.findContextByFolder(source));
-    const context = await this.prompts.targets.choose(
-      knownContext,
-      [source],
-      t('Diff {0} with which context?', await readSourceDisplayName(source)),
-    );
-    if (context === undefined) return;
-    const streams = streamNamesOf(first) ?? selection.contexts[0]?.streams;
-    const request: ContextRequest<CompareConfigurationRequest> = {
-      context,
-      source,
-      ...(streams === undefined ? {} : { streams }),
-      ...(selection.consumer === undefined ? {} : { consumer: selection.consumer }),
-      ...(additionalSources.length === 0 ? {} : { also: additionalSources.map(toComparisonSide) }),
-    };
+    const files = await this.requests.resolve(selection, 'diff');
+    if (files === undefined) return;
+    const request = { ...files, ...(selection.consumer !== undefined && { consumer: selection.consumer }) };
     const answered = await withConsumerStreams((consumerStreams) =>
       this.services.comparisons.compareWithLive({ ...request, consumerStreams }, undefined, false),
     );
@@ -71,11 +45,10 @@ export class ComparisonPrompts {
     const { result: comparison, consumerStreams } = answered;
     await this.services.comparisons.openLiveDiffs({ ...request, consumerStreams }, comparison);
     const compared = comparison.pairs.map((pair) => pair.compared);
-    const left = await describeComparisonSide(additionalSources.length === 0 ? source : comparison.source.path);
-    this.reportResult(compared, comparison.problems, left, t('the server of {0}', context));
+    const left = await describeComparedFiles(request);
+    this.reportResult(compared, comparison.problems, left, t('the server of {0}', request.context));
     for (const { text } of comparison.source.warnings?.slice(0, 1) ?? []) this.services.notifier.warn(text);
     offerToRecordStreams(consumerStreams, this.services.notifier);
-    await this.prompts.targets.offerToRemember(context, source);
   }
 
   async compareBackups(selection: Selection): Promise<void> {
@@ -119,38 +92,6 @@ export class ComparisonPrompts {
     };
     const datedSides = await Promise.all(sides.map(async (side) => ({ side, time: await readBackupTime(side) })));
     return datedSides.toSorted((a, b) => a.time - b.time).map(({ side }) => side);
-  }
-
-  /**
-   * Returns the source to compare: the configuration folder of `context`, or without a context the open configuration
-   * file or one of the configuration folders. If there is none, prompts the user for a backup.
-   */
-  private async chooseSource(context: string | undefined): Promise<string | undefined> {
-    if (context === undefined) return findActiveConfigurationFile() ?? (await this.chooseAnySource());
-    const own = this.services.configurationFolders.listExisting(context);
-    if (own.length > 0) return await this.prompts.folders.chooseAmong(context, own);
-    const opened = this.services.backupSets
-      .folders()
-      .flatMap(({ path, opened }) => (opened ? configurationFolderOf(path, context) : []));
-    return (
-      opened.find((folder) => existsSync(folder)) ??
-      (await chooseBackup(this.services.backupSets, t('Diff which backup with {0}?', context), 'configuration'))
-    );
-  }
-
-  private async chooseAnySource(): Promise<string | undefined> {
-    const mapped = this.services.configurationFolders.listMapped().filter(({ path }) => existsSync(path));
-    const listed = (await this.services.backupSets.listAll()).filter(({ kind }) => kind === 'configurationFolder');
-    const folders = [...new Set([...mapped, ...listed].map(({ path }) => path))];
-    if (folders.length === 1) return folders[0];
-    const chooseListed = () =>
-      chooseBackup(this.services.backupSets, t('Diff which backup with a server?'), 'configuration');
-    if (mapped.length === 0) return await chooseListed();
-    const chosen = await pickOne<string | null>(t('Configuration'), t('Diff which files with a server?'), [
-      ...folders.map((path) => ({ label: workspace.asRelativePath(path), value: path })),
-      { label: t('Choose a Backup…'), value: null },
-    ]);
-    return chosen === null ? await chooseListed() : chosen;
   }
 
   private reportResult(
@@ -223,23 +164,11 @@ function pathsOf({ sources }: Selection): string[] {
   return sources.map(({ source }) => source);
 }
 
-/** Returns whether all selected files are in one folder or configuration folder, and so form a single source. */
-function areFilesInSameFolder(selection: Selection, known: ConfigurationFolders): boolean {
-  const folders = pathsOf(selection).map(
-    (path) => known.findRoot(path) ?? (path.endsWith('.json') ? dirname(path) : path),
-  );
-  return new Set(folders).size === 1;
-}
-
-/**
- * Returns the path of the configuration file in the active editor, if any. It is the default source when the
- * command runs from the Command Palette.
- */
-function findActiveConfigurationFile(): string | undefined {
-  const document = window.activeTextEditor?.document;
-  if (document?.uri.scheme !== 'file') return undefined;
-  const { fileName } = document;
-  return /^stream_.*\.json$/.test(basename(fileName)) || resemblesConfiguration(document) ? fileName : undefined;
+/** Returns whether the selected files are all in configuration folders or all in one folder, and so form one source. */
+function canBeCombined(selection: Selection, known: ConfigurationFolders): boolean {
+  const paths = pathsOf(selection);
+  const folders = new Set(paths.map((path) => (path.endsWith('.json') ? dirname(path) : path)));
+  return folders.size === 1 || paths.every((path) => known.findRoot(path) !== undefined);
 }
 
 /** Formats the number of compared items, such as `2 streams and 1 consumer`. */

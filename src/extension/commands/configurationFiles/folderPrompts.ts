@@ -13,6 +13,7 @@ import { chooseFolder, showWorkspaceFolderPick } from '../../ui/questions/dialog
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { resolveWorkspacePath } from '../options/pathOptions';
 import { getSingleContext, type Selection } from '../options/selection';
+import type { ContextMatchPrompts } from './contextMatchPrompts';
 
 export type FolderServices = Pick<Services, 'configurationFolders' | 'fileContexts' | 'notifier'>;
 
@@ -21,6 +22,7 @@ export class FolderPrompts {
   constructor(
     private readonly services: FolderServices,
     private readonly contexts: ContextPrompts,
+    private readonly matches: ContextMatchPrompts,
   ) {}
 
   /** Runs _Choose Configuration Folder…_, which neither moves nor writes any configuration file. */
@@ -30,7 +32,7 @@ export class FolderPrompts {
       throw new BackupError('invalidOption', text);
     }
     const context = await this.contexts.context(getSingleContext(selection), t('Choose Configuration Folder'));
-    if (context === undefined) return;
+    if (context === undefined || !(await this.matches.matchUnmapped(context))) return;
     const folder = await this.promptForFolder(context);
     if (folder !== undefined) await this.assignAndReport(context, folder);
   }
@@ -38,6 +40,7 @@ export class FolderPrompts {
   /** Returns the folder to save a context's configuration in. The first save offers a choice, which is not stored yet. */
   async chooseForSave(context: string): Promise<string | undefined> {
     const folders = this.services.configurationFolders;
+    if (!(await this.matches.matchUnmapped(context))) return undefined;
     const existing = folders.listExisting(context);
     if (existing.length > 0) return await this.chooseAmong(context, existing);
     if (folders.isMapped(context) || !folders.canMap) return await this.chooseAmong(context, folders.of(context));
@@ -46,7 +49,7 @@ export class FolderPrompts {
   }
 
   /** Returns the only folder, or prompts for one if the context has a folder in several workspace folders. */
-  async chooseAmong(context: string, folders: readonly string[]): Promise<string | undefined> {
+  private async chooseAmong(context: string, folders: readonly string[]): Promise<string | undefined> {
     if (folders.length <= 1) return folders[0];
     const choices = folders.map((folder) => ({ label: workspace.asRelativePath(folder), value: folder }));
     return await pickOne(t('Configuration files of {0}', context), t('Which folder?'), choices);

@@ -37,7 +37,7 @@ export class ContextPrompts {
     preselected?: string,
   ): Promise<string | undefined> {
     if (selectedContext !== undefined) return selectedContext;
-    const choices = buildContextChoices(await this.access.listKnownContexts());
+    const choices = await this.listChoices();
     return choices.length === 1 ? choices[0]?.value : await pickOne(title, prompt, choices, preselected);
   }
 
@@ -51,10 +51,15 @@ export class ContextPrompts {
     prompt: string,
     isLikely: (context: string) => boolean,
   ): Promise<string | undefined> {
-    const choices = buildContextChoices(await this.access.listKnownContexts());
+    const choices = await this.listChoices();
     choices.sort((a, b) => Number(isLikely(b.value)) - Number(isLikely(a.value)));
     const context = await pickOne(title, prompt, choices);
     return context === undefined ? undefined : await this.chooseContextToConnect(context, title);
+  }
+
+  /** Returns a quick pick item for each context. */
+  async listChoices(): Promise<Choice<string>[]> {
+    return buildContextChoices(await this.access.listKnownContexts());
   }
 
   /** Returns a context other than `context` that appears usable, preferring the default context. */
@@ -65,7 +70,7 @@ export class ContextPrompts {
 
   /** Prompts for one or more contexts. Returns undefined if the user cancels. */
   async chooseContexts(title: string): Promise<string[] | undefined> {
-    const choices = buildContextChoices(await this.access.listKnownContexts());
+    const choices = await this.listChoices();
     if (choices.length === 1) return choices.map(({ value }) => value);
     const multipleContextsChoice = { label: t('Several contexts…'), value: '' };
     const picked = await pickOne(title, t('Which context?'), [...choices, multipleContextsChoice]);

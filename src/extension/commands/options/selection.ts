@@ -92,7 +92,9 @@ export function parseSelection(args: readonly unknown[]): Selection {
   const consumer = targets.length === 1 ? target.consumer : undefined;
   const entries = targets.flatMap((each) => each.entries ?? []);
   return {
-    sources: groupTargetsBySource(targets),
+    sources: groupTargetsBySource(
+      targets.flatMap((each) => [each, ...(each.otherSources ?? []).map((source) => ({ source }))]),
+    ),
     contexts: groupTargetsByContext(targets),
     paths: [...new Set(targets.flatMap(({ path }) => path ?? []))],
     ...(consumer === undefined ? {} : { consumer }),

@@ -1,105 +1,82 @@
+import { existsSync } from 'node:fs';
 import { workspace } from 'vscode';
 import {
   assessApply,
   BackupError,
+  isSent,
   withUpdateStreams,
   type ConfigurationPlan,
   type RestoreConfigurationResult,
-  type ApplyRequest,
-  type ConfigurationRequest,
   type StreamChangeRequest,
 } from '../../../engine';
+import { isWithin } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import type { Configurations } from '../../services/configuration/configurations';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { PlanPage } from '../../services/documents/planPages';
 import type { ContextRequest } from '../../services/runs/runner';
 import { summarizeJudgement, type Summary } from '../../ui/describeFindings';
-import { countOf } from '../../ui/format';
+import { countOf, formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { NotificationAction } from '../../ui/notify';
+import { createStepActions, type NotificationAction } from '../../ui/notify';
+import { pickOne } from '../../ui/questions/ask';
 import { chooseFolder } from '../../ui/questions/dialogs';
 import { describeOnlyOnServer } from '../../ui/texts/describeOnlyOnServer';
 import { describeSources } from '../../ui/texts/describeSource';
-import type { TargetPrompts } from '../configurationFiles/targetPrompts';
-import { offerToRecordStreams, withConsumerStreams } from '../configurationFiles/withConsumerStreams';
+import {
+  offerToRecordStreams,
+  withConsumerStreams,
+  type ConsumerStreams,
+} from '../configurationFiles/withConsumerStreams';
 import type { WritePrompts } from '../contexts/writePrompts';
-import { emptySelection, getSingleContext, type SelectedSource, type Selection } from '../options/selection';
-import type { ConfigurationSources } from './configurationSources';
+import { emptySelection, type Selection } from '../options/selection';
 import { confirmMessageLoss } from './confirmMessageLoss';
+import type { FilePurpose, FileRequests, FileScope } from './fileRequests';
 
 /** Prompts the user while configuration files are applied to a server, and reports the result. */
 export class ConfigurationPrompts {
   constructor(
-    private readonly services: Pick<Services, 'configurations' | 'comparisons' | 'fileContexts' | 'plans' | 'notifier'>,
-    private readonly targets: TargetPrompts,
-    private readonly sources: ConfigurationSources,
+    private readonly services: Pick<
+      Services,
+      'configurations' | 'configurationFolders' | 'fileContexts' | 'plans' | 'notifier'
+    >,
+    private readonly requests: FileRequests,
     private readonly writes: WritePrompts,
   ) {}
-
-  /**
-   * Applies the selected configuration, or else the active diff with the server. Selections from several backups are
-   * combined into one plan that names each backup.
-   */
-  async restore(selection: Selection): Promise<void> {
-    if (selection === emptySelection && this.services.comparisons.activeDiff !== undefined)
-      return await this.applyActiveDiff();
-    const title = t('Apply configuration to which context?');
-    const paths = selection.sources.map(({ source }) => source);
-    const context = await this.targets.choose(getSingleContext(selection), paths, title);
-    if (context !== undefined) await this.applySelection(selection, context);
-  }
-
-  /** Applies the selected files to a context that the user chooses, such as those of staging to production. */
-  async applyToOtherContext(selection: Selection): Promise<void> {
-    const paths = selection.sources.map(({ source }) => source);
-    const context = await this.targets.chooseOther(paths, t('Apply configuration to which context?'));
-    if (context !== undefined) await this.applySelection(selection, context);
-  }
-
-  private async applySelection(selection: Selection, context: string): Promise<void> {
-    const [first, ...additionalSources] = selection.sources.map(toSourceRequest);
-    const source =
-      first?.source ?? (await this.sources.choose(context, t('Apply which configuration to {0}?', context)));
-    if (source === undefined) return;
-    await this.targets.offerToRemember(context, source);
-    const request = { context, ...first, source, updateStreams: false, confirmed: [] };
-    await this.review(additionalSources.length === 0 ? request : { ...request, also: additionalSources });
-  }
-
-  /** Opens the plan for the active diff with the server. Saves the edits in that diff first, because a plan reads files. */
-  async applyActiveDiff(): Promise<void> {
-    const { activeDiff } = this.services.comparisons;
-    if (activeDiff === undefined) return;
-    for (const document of workspace.textDocuments) {
-      const isEdited = document.isDirty && activeDiff.files.includes(document.fileName);
-      if (isEdited && !(await document.save())) return;
-    }
-    await this.review({ ...activeDiff.request, confirmed: [] });
-  }
-
-  /** Restores the configuration of the given streams and their consumers from a source that the user chooses. */
-  async restoreForStreams(context: string, streams: string[]): Promise<RestoreConfigurationResult | undefined> {
-    const source = await this.sources.choose(context, t('Apply which configuration of {0}?', streams.join(', ')));
-    if (source === undefined) return undefined;
-    return await this.review({ context, source, streams, updateStreams: true, confirmed: [] });
-  }
 
   /**
    * Creates a plan, shows it, waits for the user's decision and applies it. Returns undefined if nothing was sent to
    * the server.
    */
   async review(
-    request: ContextRequest<ConfigurationRequest & ApplyRequest>,
+    start: Selection | FileScope,
+    purpose: FilePurpose = 'apply',
   ): Promise<RestoreConfigurationResult | undefined> {
-    const planned = await withConsumerStreams((answers) =>
-      this.services.configurations.plan({ ...request, consumerStreams: { ...request.consumerStreams, ...answers } }),
-    );
-    if (planned === undefined) return undefined;
-    const result = await this.showAndApplyPlan(planned.result);
-    // A plan cannot be applied after its files have changed, so the offer comes last.
-    if (result !== undefined) offerToRecordStreams(planned.consumerStreams, this.services.notifier);
+    const request = await this.requests.resolve(start, purpose);
+    if (request === undefined) return undefined;
+    const createPlan = (answers: ConsumerStreams, keepsPlacement = request.keepsPlacement === true) =>
+      this.services.configurations.plan({
+        ...request,
+        keepsPlacement,
+        consumerStreams: { ...request.consumerStreams, ...answers },
+      });
+    const planned = await withConsumerStreams(createPlan);
+    const keepsPlacement = planned && (await confirmKeptPlacement(planned.result));
+    if (planned === undefined || keepsPlacement === undefined) return undefined;
+    const plan = keepsPlacement ? planned.result : await createPlan(planned.consumerStreams, false);
+    // If nothing of a backup is missing, the user can only have meant its differences.
+    const result = await this.showAndApplyPlan(plan.items.some(isSent) ? plan : withUpdateStreams(plan, true));
+    if (result === undefined) return undefined;
+    // A plan cannot be applied after its files have changed, so the offers come last.
+    offerToRecordStreams(planned.consumerStreams, this.services.notifier);
+    if (request.keepsPlacement) this.offerToUpdateFiles(request, result);
     return result;
+  }
+
+  /** Restores the configuration of the given streams and their consumers from a source that the user chooses. */
+  async restoreForStreams(context: string, streams: string[]): Promise<RestoreConfigurationResult | undefined> {
+    const files = await this.requests.resolve({ ...emptySelection, contexts: [{ context, streams }] }, 'apply');
+    return files && (await this.review(files));
   }
 
   /**
@@ -120,12 +97,18 @@ export class ConfigurationPrompts {
     const savedConfigurationPath = page.result?.saved;
     if (savedConfigurationPath === undefined)
       throw new BackupError('internal', t('Cannot undo this plan because the previous configuration was not saved.'));
-    await this.review({
-      context: page.plan.context,
-      source: savedConfigurationPath,
-      updateStreams: true,
-      confirmed: [],
-    });
+    await this.review({ context: page.plan.context, source: savedConfigurationPath });
+  }
+
+  /** Offers to save the changed streams in the target's own files, which would otherwise revert the change. */
+  private offerToUpdateFiles({ context, source }: FileScope, { applied }: RestoreConfigurationResult): void {
+    const folders = this.services.configurationFolders.of(context).filter((folder) => existsSync(folder));
+    if (folders.length === 0 || folders.some((folder) => isWithin(source, folder))) return;
+    const streams = [...new Set(applied.map(({ stream }) => stream))];
+    this.services.notifier.info(
+      t('Update the files of {0} with this change?', context),
+      ...createStepActions([{ steps: [{ kind: 'saveConfiguration', streams }] }], context),
+    );
   }
 
   private async showAndApplyPlan(plan: ConfigurationPlan): Promise<RestoreConfigurationResult | undefined> {
@@ -148,12 +131,11 @@ export class ConfigurationPrompts {
       return undefined;
     }
     const warning = await this.services.fileContexts.findPlanWarning(plan);
-    const { page, decision } = await this.services.plans.open(enableUpdatesIfNoCreations(plan), warning);
+    const { page, decision } = await this.services.plans.open(plan, warning);
     let currentDecision = await decision;
     while (currentDecision !== 'cancel') {
-      const chosenPlan = currentDecision === 'applyCreations' ? filterPlanToCreations(page.plan) : page.plan;
-      const approval = await this.confirmPlan(chosenPlan, source, warning);
-      const result = approval && (await this.apply(approval.permit, approval.request, chosenPlan, page));
+      const approval = await this.confirmPlan(page.plan, source, warning);
+      const result = approval && (await this.apply(approval.permit, approval.request, page.plan, page));
       if (result !== undefined && result.applied.length > 0) return result;
       currentDecision = await this.services.plans.decideAgain(page, result);
     }
@@ -226,11 +208,14 @@ export class ConfigurationPrompts {
   }
 }
 
-function toSourceRequest({
-  source,
-  streams,
-}: SelectedSource): Pick<ContextRequest<ConfigurationRequest & ApplyRequest>, 'source' | 'streams'> {
-  return { source, ...(streams === undefined ? {} : { streams: streams.map(({ name }) => name) }) };
+/** Prompts if the files have other replicas or placement than the target. Returns whether to keep the target's. */
+async function confirmKeptPlacement({ context, keptPlacement }: ConfigurationPlan): Promise<boolean | undefined> {
+  if (keptPlacement === undefined) return true;
+  const prompt = t('The files have other replicas or placement for {0}.', formatFirstNames(keptPlacement, 3));
+  return await pickOne(t('Apply configuration to {0}', context), prompt, [
+    { label: t('Keep the Replicas and Placement of {0}', context), value: true },
+    { label: t('Use the Replicas and Placement of the Files'), value: false },
+  ]);
 }
 
 function describePlanSource({ sources, changed }: ConfigurationPlan): string {
@@ -243,24 +228,17 @@ function formatUndoTitle({ applied }: RestoreConfigurationResult): string {
   return applied.some(({ action }) => action === 'create') ? t('Undo Updates') : t('Undo');
 }
 
-/** Enables updates to existing streams if the plan creates nothing, because the plan would otherwise have no effect. */
-function enableUpdatesIfNoCreations(plan: ConfigurationPlan): ConfigurationPlan {
-  const hasCreations = plan.items.some(({ change }) => change.action === 'create');
-  return hasCreations ? plan : withUpdateStreams(plan, true);
-}
-
-/** Reduces a plan to the items that do not exist yet and can be created without changing anything else. */
-function filterPlanToCreations(plan: ConfigurationPlan): ConfigurationPlan {
-  const planWithoutUpdates = withUpdateStreams(plan, false);
-  return { ...planWithoutUpdates, items: planWithoutUpdates.items.filter(({ change }) => change.action === 'create') };
-}
-
 /** Summarizes what was created and updated, which fields the server stored differently, and the causes of failures. */
 function summarizeAppliedPlan(context: string, result: RestoreConfigurationResult): Summary {
   const { applied } = result;
   const created = applied.filter(({ action }) => action === 'create').length;
   const updated = applied.length - created;
-  const countTexts = [created > 0 ? t('{0} created', created) : '', updated > 0 ? t('{0} updated', updated) : ''];
+  const skipped = result.plan.filter(({ action }) => action === 'differs').length;
+  const countTexts = [
+    created > 0 ? t('{0} created', created) : '',
+    updated > 0 ? t('{0} updated', updated) : '',
+    skipped > 0 ? t('{0} left different because updates are off', skipped) : '',
+  ];
   return summarizeJudgement(
     assessApply(result),
     applied.length === 0

@@ -1,6 +1,5 @@
 import { BackupError } from '../../../engine';
 import type { CommandNameIn } from '../../commandSpecs';
-import { openPlanDiffs } from '../../services/documents/planDiffs';
 import type { PlanPage, PlanPages } from '../../services/documents/planPages';
 import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
@@ -19,9 +18,12 @@ export function createPlanCommands(
     };
   return {
     applyPlan: createPageCommand((page) => pages.decide(page, 'apply')),
-    applyPlanCreations: createPageCommand((page) => pages.decide(page, 'applyCreations')),
+    applyPlanCreations: createPageCommand(async (page) => {
+      await pages.setUpdateStreams(page, false);
+      pages.decide(page, 'apply');
+    }),
     cancelPlan: createPageCommand((page) => pages.decide(page, 'cancel')),
-    showPlanDifferences: createPageCommand((page) => openPlanDiffs(page)),
+    showPlanDifferences: createPageCommand((page) => pages.showWithDiffs(page)),
     togglePlanUpdates: createPageCommand((page) => pages.setUpdateStreams(page, !page.plan.updateStreams)),
     undoPlan: createPageCommand((page) => prompts.undo(page)),
   };

@@ -22,6 +22,8 @@ export function createRestoreConfigurationCommand(
       if (permit !== undefined) return await configurations.apply(permit, request, plan, token);
       return toDryRunResult(plan);
     },
-    prompt: (selection) => prompts.restore(selection),
+    prompt: async (selection) => {
+      await prompts.review(selection);
+    },
   };
 }

@@ -85,7 +85,7 @@ export class RestorePrompts {
         const result = plan && permit ? await this.run(permit, plan, sourceNames, options.gaps) : undefined;
         for (const [source, rows] of groupBy(updates, ({ from }) => from.source)) {
           const streams = rows.map(({ stream }) => stream);
-          await this.configurations.review({ context, source, streams, updateStreams: true, confirmed: [] });
+          await this.configurations.review({ context, source, streams });
         }
         return result;
       },

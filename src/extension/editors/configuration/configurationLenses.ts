@@ -1,4 +1,4 @@
-import { CodeLens, EventEmitter, languages, Range, workspace, type Disposable, type TextDocument } from 'vscode';
+import { CodeLens, EventEmitter, languages, Range, type Disposable, type TextDocument } from 'vscode';
 import { detectConfigurationKind } from '../../../engine';
 import { commandId } from '../../ids';
 import { parseFolderTimestamp } from '../../services/configuration/comparisons';
@@ -17,7 +17,6 @@ export function registerConfigurationLenses(contexts: FileContexts, folders: Con
   const owned = new Disposables();
   const changes = owned.add(new EventEmitter<void>());
   owned.add(contexts.onDidChange(() => changes.fire()));
-  owned.add(workspace.onDidSaveTextDocument(() => changes.fire()));
   const files = ['json', 'jsonc'].map((language) => ({ language, scheme: 'file' }));
   owned.add(
     languages.registerCodeLensProvider(files, {
@@ -32,11 +31,6 @@ export function registerConfigurationLenses(contexts: FileContexts, folders: Con
 }
 
 async function buildLenses(document: TextDocument, contexts: FileContexts): Promise<CodeLens[]> {
-  // The commands read the saved file, not the editor's contents.
-  if (document.isDirty) {
-    const title = t('Save to Diff or Apply');
-    return [new CodeLens(firstLine, { title, command: 'workbench.action.files.save' })];
-  }
   const found = await contexts.of(document.fileName);
   const target = [createCommandTarget({ source: document.fileName, context: found.context })];
   // A file in a backup can be compared and restored, but must not be presented as a working file to edit and apply.

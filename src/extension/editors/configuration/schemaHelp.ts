@@ -1,6 +1,10 @@
 import { Disposable, languages, workspace, type TextDocument } from 'vscode';
 import type { ConfigurationFolders } from '../../services/configuration/configurationFolders';
-import { isUserNamedConfiguration, jsonSelector } from '../../services/configuration/isConfigurationDocument';
+import {
+  isUserNamedConfiguration,
+  jsonSelector,
+  mayBecomeConfiguration,
+} from '../../services/configuration/isConfigurationDocument';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import type { SchemaService } from './schemaService';
@@ -14,8 +18,8 @@ import type { SchemaService } from './schemaService';
 export function registerSchemaHelp(folders: ConfigurationFolders, schemaFolder: string, log: Log): Disposable {
   const diagnostics = languages.createDiagnosticCollection('jetstream');
   let loading: Promise<SchemaService> | undefined;
-  const findService = async (document: TextDocument) => {
-    if (!isUserNamedConfiguration(document, folders)) return undefined;
+  const findService = async (document: TextDocument, isMatch?: (text: string) => boolean) => {
+    if (!isUserNamedConfiguration(document, folders, isMatch)) return undefined;
     loading ??= import('./schemaService.js').then((module) => module.SchemaService.load(schemaFolder));
     return await loading;
   };
@@ -46,7 +50,7 @@ export function registerSchemaHelp(folders: ConfigurationFolders, schemaFolder: 
       jsonSelector,
       {
         provideCompletionItems: async (document, position) =>
-          await (await findService(document))?.complete(document, position),
+          await (await findService(document, mayBecomeConfiguration))?.complete(document, position),
       },
       '"',
       ':',

@@ -13,6 +13,7 @@ import {
 } from 'vscode';
 import * as json from 'vscode-json-languageservice';
 import { detectConfigurationKind } from '../../../engine';
+import { t } from '../../ui/l10n';
 import { SanitizedMarkdownString } from '../../ui/markdown';
 
 /** Applies the stream and consumer schemas to a document, with the library that VS Code's JSON support is built on. */
@@ -47,20 +48,45 @@ export class SchemaService {
     return new Hover(contents, hover.range && toRange(hover.range));
   }
 
-  async complete(document: TextDocument, position: Position): Promise<CompletionItem[] | undefined> {
-    const { text, tree } = this.parse(document);
-    return (await this.service.doComplete(text, position, tree))?.items.map(toCompletionItem);
+  /** Completes an empty file with a template, and offers the fields of both kinds until the file has one of them. */
+  async complete(document: TextDocument, position: Position): Promise<CompletionItem[]> {
+    if (document.getText().trim() === '') return createTemplates();
+    const items = new Map<string, CompletionItem>();
+    for (const defaultKind of ['consumer', 'stream']) {
+      const { text, tree } = this.parse(document, defaultKind);
+      for (const item of (await this.service.doComplete(text, position, tree))?.items ?? [])
+        items.set(item.label, toCompletionItem(item));
+    }
+    return [...items.values()];
   }
 
   /** Parses a document under the name that selects the schema for its contents. */
-  private parse(document: TextDocument): { text: json.TextDocument; tree: json.JSONDocument } {
+  private parse(document: TextDocument, defaultKind = 'stream'): { text: json.TextDocument; tree: json.JSONDocument } {
     const content = document.getText();
     // A file with fields of both kinds has a misplaced field, which the likelier schema reports.
     const kind =
-      detectConfigurationKind(content) ?? (/"(durable_name|ack_policy)"/.test(content) ? 'consumer' : 'stream');
+      detectConfigurationKind(content) ?? (/"(durable_name|ack_policy)"/.test(content) ? 'consumer' : defaultKind);
     const text = json.TextDocument.create(`jetstream:/${kind}.json`, 'json', document.version, content);
     return { text, tree: this.service.parseJSONDocument(text) };
   }
+}
+
+function createTemplates(): CompletionItem[] {
+  const templates = [
+    {
+      label: t('NATS stream'),
+      fields: { name: '${1:${TM_FILENAME_BASE/(.*)/${1:/upcase}/}}', subjects: ['${2:$TM_FILENAME_BASE.>}'] },
+    },
+    {
+      label: t('NATS consumer'),
+      fields: { stream_name: '$1', durable_name: '${2:$TM_FILENAME_BASE}', ack_policy: 'explicit' },
+    },
+  ];
+  return templates.map(({ label, fields }) => {
+    const item = new CompletionItem(label, CompletionItemKind.Snippet);
+    item.insertText = new SnippetString(JSON.stringify(fields, undefined, '\t'));
+    return item;
+  });
 }
 
 /** Returns false for syntax errors and for problems with a file's own `$schema`, which VS Code already reports. */

@@ -30,12 +30,8 @@ import type { ContextRequest, Runner } from '../runs/runner';
 import type { ResolveSettings } from '../runs/transfers';
 import type { ConfigurationFolders } from './configurationFolders';
 
-/** The plan that applies what a diff with the server shows. */
-export interface ApplicableDiff {
-  request: ContextRequest<ConfigurationRequest>;
-  /** Absolute paths of the files in the diff. */
-  files: readonly string[];
-}
+/** The files that a diff with the server shows, and their target. */
+type ApplicableDiff = Omit<ContextRequest<ConfigurationRequest>, 'updateStreams'>;
 
 /** Compares configurations while showing progress, and opens the differences as diffs. */
 export class Comparisons implements Disposable {
@@ -107,7 +103,7 @@ export class Comparisons implements Disposable {
   ): Promise<void> {
     const { context } = compared;
     const differing = pairs.filter(({ compared }) => compared.state !== 'same');
-    const side = await describeComparisonSide(source.path);
+    const side = await describeComparedFiles(compared);
     const diffs = differing.map(({ compared, left: saved, right: live, server }): ConfigurationDiff => {
       const { stream, consumer } = compared;
       const name = fileNameOf(saved ?? compared);
@@ -123,14 +119,10 @@ export class Comparisons implements Disposable {
     const liveSide = names === undefined ? t('live in {0}', context) : t('{0} live in {1}', names, context);
     const key = await openDiffs(diffs, { left: liveSide, right: isWorkingFile ? t('file') : side });
     if (key === undefined) return;
-    const files = differing.flatMap(({ left }) => left?.file ?? []);
     const { consumer, ...request } = compared;
-    const [file] = files;
+    const [file] = differing.flatMap(({ left }) => left?.file ?? []);
     if (file === undefined) this.applicableDiffs.delete(key);
-    else {
-      const scope = consumer !== undefined && { file };
-      this.applicableDiffs.set(key, { request: { ...request, ...scope, updateStreams: true }, files });
-    }
+    else this.applicableDiffs.set(key, { ...request, ...(consumer !== undefined && { file }) });
     this.updateContextKey();
   }
 
@@ -201,6 +193,15 @@ export async function describeComparisonSide(path: string, withSeconds = false):
   const time = set === undefined ? parseFolderTimestamp(path) : Date.parse(set.started);
   if (time === undefined) return workspace.asRelativePath(path);
   return t('backup {0}', withSeconds ? describeTime(time) : describeTime(time).slice(0, 16));
+}
+
+/** Returns the name of the side of a comparison with the server that has the files. */
+export async function describeComparedFiles({
+  source,
+  also = [],
+}: ContextRequest<CompareConfigurationRequest>): Promise<string> {
+  const names = await Promise.all([{ source }, ...also].map((each) => describeComparisonSide(each.source)));
+  return formatFirstNames([...new Set(names)], 3);
 }
 
 /**

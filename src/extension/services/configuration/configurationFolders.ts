@@ -6,6 +6,7 @@ import {
   workspace,
   type Disposable,
   type Event,
+  type Memento,
   type WorkspaceFolder,
 } from 'vscode';
 import { BackupError, configurationFolderOf, toBackupError } from '../../../engine';
@@ -16,9 +17,13 @@ import { Disposables } from '../disposables';
 import { pathBaseOf } from '../settings';
 
 export const folderSettingKey = 'jetstream.configurationFolders';
+const matchesStateKey = 'jetstream.contextMatches';
 
 /** A folder that the setting assigns to a context. */
 export interface MappedFolder {
+  /** The context's name in the setting, which a team shares. */
+  name: string;
+  /** This user's name for the context. */
   context: string;
   /** Absolute path. The folder does not have to exist. */
   path: string;
@@ -38,7 +43,11 @@ export class ConfigurationFolders implements Disposable {
   /** Fires when the folders of any context may have changed. */
   readonly onDidChange: Event<void> = this.changes.event;
 
-  constructor(private readonly sets: Pick<BackupSets, 'folders'>) {
+  /** @param state The workspace state, which is personal and outside the repository. */
+  constructor(
+    private readonly sets: Pick<BackupSets, 'folders'>,
+    private readonly state: Memento,
+  ) {
     this.owned.add(workspace.onDidChangeWorkspaceFolders(() => this.changes.fire()));
     this.owned.add(workspace.onDidGrantWorkspaceTrust(() => this.changes.fire()));
     this.owned.add(
@@ -52,6 +61,16 @@ export class ConfigurationFolders implements Disposable {
   /** Whether a folder can be mapped, which requires a trusted workspace. */
   get canMap(): boolean {
     return workspace.isTrusted && listRoots().length > 0;
+  }
+
+  /** This user's contexts by their names in the setting. Null means that the user has no such context. */
+  get matches(): ReadonlyMap<string, string | null> {
+    return new Map(this.state.get<[string, string | null][]>(matchesStateKey, []));
+  }
+
+  async match(name: string, context: string | null): Promise<void> {
+    await this.state.update(matchesStateKey, [...new Map(this.matches).set(name, context)]);
+    this.changes.fire();
   }
 
   /** Returns the usable entries of the setting, for all contexts. */
@@ -148,7 +167,11 @@ export class ConfigurationFolders implements Disposable {
     const root = findSettingsRoot(path);
     if (root === undefined) throw new BackupError('invalidOption', t('Open a folder first.'));
     const written = relative(root.uri.fsPath, path).replaceAll(sep, '/') || '.';
-    await writeOwnEntries(root, { ...readOwnEntries(root), [context]: written });
+    const own = readOwnEntries(root);
+    const names = [...Object.keys(own), ...this.listMapped().map(({ name }) => name)];
+    const sharedName = names.find((name) => this.contextOf(name) === context) ?? context;
+    await writeOwnEntries(root, { ...own, [sharedName]: written });
+    if (this.contextOf(sharedName) !== context) await this.match(sharedName, context);
   }
 
   /** Returns the entries of a context that other workspace folders would keep if it were mapped to a path. */
@@ -156,12 +179,14 @@ export class ConfigurationFolders implements Disposable {
     const { index } = findSettingsRoot(path) ?? {};
     return this.listMapped()
       .filter((entry) => entry.context === context && entry.path !== path)
-      .filter(({ root }) => root !== undefined && root.index !== index && Object.hasOwn(readOwnEntries(root), context));
+      .filter(
+        ({ name, root }) => root !== undefined && root.index !== index && Object.hasOwn(readOwnEntries(root), name),
+      );
   }
 
-  async unmap({ context, root }: MappedFolder): Promise<void> {
+  async unmap({ name, root }: MappedFolder): Promise<void> {
     if (root === undefined) return;
-    const others = Object.entries(readOwnEntries(root)).filter(([name]) => name !== context);
+    const others = Object.entries(readOwnEntries(root)).filter(([each]) => each !== name);
     await writeOwnEntries(root, others.length === 0 ? undefined : Object.fromEntries(others));
   }
 
@@ -174,9 +199,14 @@ export class ConfigurationFolders implements Disposable {
     for (const entry of this.readEntries()) if (entry.context === context && 'problem' in entry) throw entry.problem;
   }
 
+  private contextOf(name: string): string {
+    return this.matches.get(name) ?? name;
+  }
+
   private readEntries(): SettingEntry[] {
     const roots = listRoots();
-    const entries = roots.length === 0 ? readSetting(undefined) : roots.flatMap(readSetting);
+    const written = roots.length === 0 ? readSetting(undefined) : roots.flatMap(readSetting);
+    const entries = written.map((entry) => ({ ...entry, context: this.contextOf(entry.context) }));
     const folders = entries.filter((entry) => 'path' in entry);
     return entries.map((entry) => {
       const others = folders.filter(({ context }) => context !== entry.context);
@@ -227,7 +257,7 @@ function readSetting(root: WorkspaceFolder | undefined): SettingEntry[] {
       return createUnusableEntry(context, t('its value is not a path. Correct or remove it.'));
     try {
       const path = resolveUserPath(written.trim(), pathBaseOf(root), 'write', folderSettingKey);
-      return path === undefined ? [] : { context, path: resolve(path), root };
+      return path === undefined ? [] : { name: context, context, path: resolve(path), root };
     } catch (error) {
       return { context, problem: toBackupError(error) };
     }

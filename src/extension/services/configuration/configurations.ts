@@ -82,7 +82,7 @@ export class Configurations {
    * @throws BackupError if the plan cannot be created.
    */
   async plan(
-    { context, ...rest }: ContextRequest<ConfigurationRequest & ApplyRequest>,
+    { context, ...rest }: ContextRequest<ConfigurationRequest>,
     token?: CancellationToken,
   ): Promise<ConfigurationPlan> {
     const settings = await this.resolve(context);

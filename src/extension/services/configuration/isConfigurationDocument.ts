@@ -1,5 +1,5 @@
 import { languages, type TextDocument } from 'vscode';
-import { looksLikeConfiguration } from '../../../engine';
+import { detectConfigurationKind, looksLikeConfiguration } from '../../../engine';
 import { uriSchemes } from '../../ids';
 import type { ConfigurationFolders } from './configurationFolders';
 
@@ -10,6 +10,7 @@ export const jsonSelector = [{ language: 'json' }, { language: 'jsonc' }, { sche
 const knownSelector = [
   { pattern: '**/stream_*.json' },
   ...[uriSchemes.live, uriSchemes.backup, uriSchemes.draft].map((scheme) => ({ scheme })),
+  { scheme: uriSchemes.plan, language: 'json' },
 ];
 
 /** Maximum number of characters that are examined, so that a large data file does not block the thread. */
@@ -20,15 +21,29 @@ export function isConfigurationDocument(document: TextDocument, folders: Configu
   return languages.match(knownSelector, document) > 0 || isUserNamedConfiguration(document, folders);
 }
 
-/** Returns whether a document is a configuration with a name such as `orders.json`, in a configuration folder. */
-export function isUserNamedConfiguration(document: TextDocument, folders: ConfigurationFolders): boolean {
+/**
+ * Returns whether a document is a configuration with a name such as `orders.json`, in a configuration folder.
+ *
+ * @param isMatch Judges the text.
+ */
+export function isUserNamedConfiguration(
+  document: TextDocument,
+  folders: ConfigurationFolders,
+  isMatch = looksLikeConfiguration,
+): boolean {
   if (languages.match(jsonSelector, document) === 0 || languages.match(knownSelector, document) > 0) return false;
-  return folders.findRoot(document.fileName) !== undefined && resemblesConfiguration(document);
+  return folders.findRoot(document.fileName) !== undefined && resemblesConfiguration(document, isMatch);
 }
 
 /** Returns whether a document is a JSON file on disk whose text was meant as a configuration. */
-export function resemblesConfiguration(document: TextDocument): boolean {
+export function resemblesConfiguration(document: TextDocument, isMatch = looksLikeConfiguration): boolean {
   if (document.uri.scheme !== 'file' || !/\.json$/i.test(document.fileName)) return false;
   const text = document.getText();
-  return text.length <= maxLength && looksLikeConfiguration(text);
+  return text.length <= maxLength && isMatch(text);
+}
+
+/** Returns whether a text is a configuration, or is so short that it may still become one. */
+export function mayBecomeConfiguration(text: string): boolean {
+  const hasOtherField = /"(?!(name|description|stream_name|stream)")[^"\n]*"\s*:/.test(text);
+  return !hasOtherField || looksLikeConfiguration(text) || detectConfigurationKind(text) !== undefined;
 }

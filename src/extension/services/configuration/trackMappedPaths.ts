@@ -9,7 +9,8 @@ import type { ConfigurationFolders } from './configurationFolders';
 
 /**
  * Maintains the context key that gives mapped folders, and the configuration files and subfolders in them, their menu
- * entries. The key lists every path, because a `when` clause cannot test for a variable prefix.
+ * entries. The key lists every path, because a `when` clause cannot test for a variable prefix. It is false if no
+ * folder is mapped.
  */
 export function trackMappedPaths(folders: ConfigurationFolders): Disposable {
   const owned = new Disposables();
@@ -23,7 +24,7 @@ export function trackMappedPaths(folders: ConfigurationFolders): Disposable {
     watch.watch([...readers.keys()]);
     watch.closeDirectWatchers();
     const paths = await Promise.all([...readers.values()].map((reader) => listPaths(reader, watch)));
-    await commands.executeCommand('setContext', contextKeys.mappedPaths, paths.flat());
+    await commands.executeCommand('setContext', contextKeys.mappedPaths, paths.length > 0 && paths.flat());
   };
   const scheduleUpdate = () => void updates.run(update);
   owned.add(folders.onDidChange(scheduleUpdate));

@@ -3,74 +3,70 @@ import { commands, window, type Uri } from 'vscode';
 import {
   configurationFileName,
   formatConfiguration,
+  isSent,
   type ConfigurationPlan,
   type PlannedConfiguration,
 } from '../../../engine';
 import { uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
-import { openDiffs, type ConfigurationDiff } from './openDiffs';
-import { fileUriOf } from './remoteFiles';
+import { keyOfDiffTab, openDiffs, type ConfigurationDiff } from './openDiffs';
 import { liveUri } from './uris';
 
 /** A plan and the URI of the document that shows it. */
 export interface ShownPlan {
   readonly uri: Uri;
   plan: ConfigurationPlan;
+  /** Key of the editor that shows the plan's diffs. */
+  diffKey?: string | undefined;
 }
 
 /**
- * Opens the diffs of a plan, with the live configuration on the left and the planned one on the right, so that green
- * marks what Apply adds.
+ * Opens the diffs of what a plan sends in the editor group to the right of the active one, and closes its earlier diffs.
+ * The live configuration is on the left, so that green marks what Apply adds.
  */
-export async function openPlanDiffs({ uri, plan }: ShownPlan): Promise<void> {
-  const changed = plan.items.filter(({ change }) => change.action !== 'unchanged' && change.error === undefined);
-  const diffs = changed.map((item) => buildDiff(item, uri, plan));
-  const title = diffs.length > 1 ? t('{0}: live ↔ after Apply', uri.path.slice(1)) : undefined;
-  await openDiffs(diffs, { left: t('live in {0}', plan.context), right: t('after Apply') }, title);
-  if (title === undefined) return;
-  const tabs = window.tabGroups.all.flatMap((group) => group.tabs);
+export async function replacePlanDiffs(page: ShownPlan): Promise<void> {
+  const { uri, plan, diffKey } = page;
   await window.tabGroups.close(
-    tabs.filter(({ label, isActive }) => !isActive && label.startsWith(title)),
+    window.tabGroups.all.flatMap(({ tabs }) => tabs).filter((tab) => keyOfDiffTab(tab) === diffKey),
     true,
   );
-}
-
-/** Opens the diffs of a plan in the editor group to the right of the active one. */
-export async function openPlanDiffsBeside(page: ShownPlan): Promise<void> {
+  const diffs = plan.items.filter(isSent).map((item) => buildDiff(item, page));
+  if (diffs.length === 0) return;
   const { activeTabGroup, all } = window.tabGroups;
   const hasGroupToRight = all.some(({ viewColumn }) => viewColumn > activeTabGroup.viewColumn);
   await commands.executeCommand(
     hasGroupToRight ? 'workbench.action.focusRightGroup' : 'workbench.action.newGroupRight',
   );
-  await openPlanDiffs(page);
+  const title = diffs.length > 1 ? t('{0}: live ↔ after Apply', uri.path.slice(1)) : undefined;
+  page.diffKey = await openDiffs(diffs, { left: t('live in {0}', plan.context), right: t('after Apply') }, title);
 }
 
-/** Returns whether the plan has any diffs to show. */
-export function hasDiffs({ plan }: ShownPlan): boolean {
-  return plan.items.some(({ change }) => change.action !== 'unchanged' && change.error === undefined);
+/** Returns whether the plan sends anything. */
+export function hasChanges({ plan }: ShownPlan): boolean {
+  return plan.items.some(isSent);
 }
 
-function buildDiff(
-  { change: { stream, consumer }, live, source }: PlannedConfiguration,
-  page: Uri,
-  { context, items }: ConfigurationPlan,
-): ConfigurationDiff {
-  const of = { stream, ...(consumer === undefined ? {} : { consumer }) };
+/** The right side is not the file itself, which can be edited after the plan has read it. */
+function buildDiff(item: PlannedConfiguration, { uri, plan: { context } }: ShownPlan): ConfigurationDiff {
+  const {
+    change: { stream, consumer },
+    live,
+    source,
+  } = item;
   const name = source.form === 'plain' ? basename(source.file) : configurationFileName(stream, consumer);
-  const index = items.findIndex((item) => item.source === source);
-  const right =
-    source.form === 'plain'
-      ? fileUriOf(source.file)
-      : page.with({ path: `/${source.form}/${name}`, fragment: String(index) });
-  return { name, right, ...(live === undefined ? {} : { left: liveUri({ context, ...of, form: right }) }) };
+  const right = uri.with({ path: `/${stream}/${name}`, fragment: fragmentOf(item) });
+  const of = { context, stream, ...(consumer !== undefined && { consumer }), form: right };
+  return { name, right, ...(live && { left: liveUri(of, stream, name) }) };
 }
 
-/**
- * Returns the text of a document that {@link openPlanDiffs} created for a configuration that has no file of its own.
- */
+/** Returns the text that identifies an item in a URI. Names cannot contain a dot. */
+function fragmentOf({ change: { stream, consumer = '' } }: PlannedConfiguration): string {
+  return `${stream}.${consumer}`;
+}
+
+/** Returns the text of the right side of a plan's diff, or undefined for any other document. */
 export function renderPlannedConfiguration(page: ShownPlan, { scheme, fragment }: Uri): string | undefined {
   if (scheme !== uriSchemes.plan || fragment === '') return undefined;
-  const source = page.plan.items[Number(fragment)]?.source;
-  if (source === undefined) return '';
-  return formatConfiguration(source.kind, source.config);
+  const source = page.plan.items.find((item) => fragmentOf(item) === fragment)?.source;
+  return source === undefined ? '' : formatConfiguration(source.kind, source.config);
 }

@@ -13,12 +13,12 @@ import {
 import { withUpdateStreams, type ConfigurationPlan, type RestoreConfigurationResult } from '../../../engine';
 import { contextKeys, uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
-import { hasDiffs, openPlanDiffsBeside, type ShownPlan } from './planDiffs';
+import { hasChanges, replacePlanDiffs, type ShownPlan } from './planDiffs';
 import { tabsOf } from './tabs';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 
 /** The user's decision on a plan. */
-type PlanDecision = 'apply' | 'applyCreations' | 'cancel';
+type PlanDecision = 'apply' | 'cancel';
 
 /** A plan document, which first awaits a decision and then shows the outcome. */
 export interface PlanPage extends ShownPlan {
@@ -77,13 +77,18 @@ export class PlanPages implements Disposable {
     page.plan = plan;
     page.warning = warning;
     const decision = this.reopen(page);
-    if (earlier !== undefined) await this.show(page);
-    const column = columnOf(page.uri);
-    // The diffs come first. They open in whichever group is active, so an early click on the plan would put them over it.
-    if (hasDiffs(page)) await openPlanDiffsBeside(page);
-    await this.show(page, column);
+    await this.showWithDiffs(page);
     if (plan.items.some(({ change }) => change.action !== 'unchanged')) completeWalkthroughStep('review');
     return { page, decision };
+  }
+
+  /** Shows a plan, with the diffs of what it currently sends next to it. */
+  async showWithDiffs(page: PlanPage): Promise<void> {
+    if (tabsOf(page.uri).length > 0) await this.show(page);
+    const column = columnOf(page.uri);
+    // The diffs come first. They open in whichever group is active, so an early click on the plan would put them over it.
+    await replacePlanDiffs(page);
+    await this.show(page, column);
   }
 
   async show(page: PlanPage, viewColumn: ViewColumn = columnOf(page.uri)): Promise<void> {
@@ -95,11 +100,12 @@ export class PlanPages implements Disposable {
   }
 
   /** Turns updates to existing streams on or off for this plan only. */
-  setUpdateStreams(page: PlanPage, updateStreams: boolean): void {
+  async setUpdateStreams(page: PlanPage, updateStreams: boolean): Promise<void> {
     if (page.state !== 'open') return;
     page.plan = withUpdateStreams(page.plan, updateStreams);
     delete page.result;
     this.setState(page, 'open');
+    await this.showWithDiffs(page);
   }
 
   /**
@@ -107,7 +113,7 @@ export class PlanPages implements Disposable {
    * that has nothing to apply yet.
    */
   decide(page: PlanPage, decision: PlanDecision): void {
-    if (page.state !== 'open' || (decision !== 'cancel' && !isApplicable(page))) return;
+    if (page.state !== 'open' || (decision !== 'cancel' && !hasChanges(page))) return;
     this.setState(page, decision === 'cancel' ? 'cancelled' : 'decided');
     this.decisionResolvers.get(page.uri.query)?.(decision);
     this.decisionResolvers.delete(page.uri.query);
@@ -180,7 +186,7 @@ export class PlanPages implements Disposable {
     const open = [...this.pages.values()].filter((page) => page.state === 'open');
     const urisOf = (pages: readonly PlanPage[]) => pages.map(({ uri }) => uri.toString());
     void commands.executeCommand('setContext', contextKeys.openPlans, urisOf(open));
-    void commands.executeCommand('setContext', contextKeys.applicablePlans, urisOf(open.filter(isApplicable)));
+    void commands.executeCommand('setContext', contextKeys.applicablePlans, urisOf(open.filter(hasChanges)));
   }
 
   private store(page: PlanPage): void {
@@ -198,10 +204,6 @@ export class PlanPages implements Disposable {
 function columnOf(uri: Uri): ViewColumn {
   const [tab] = tabsOf(uri);
   return (tab?.group ?? window.tabGroups.activeTabGroup).viewColumn;
-}
-
-function isApplicable({ plan }: PlanPage): boolean {
-  return plan.items.some(({ change: { action } }) => action === 'create' || action === 'update');
 }
 
 /**

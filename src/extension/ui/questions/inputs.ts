@@ -46,6 +46,8 @@ export interface PickStep<T> extends BaseStep {
   choices: Choices<T>;
   /** The preselected value. Default: the first item. */
   active?: T;
+  /** Whether to preselect no item, so that Enter alone chooses nothing. */
+  hasNoDefault?: boolean;
   apply(value: T): void;
 }
 
@@ -187,6 +189,7 @@ function fillQuickPick<T>(
   } else {
     const [active = rows.find(({ value }) => value === step.active)] = previousItems;
     if (active !== undefined) picker.activeItems = [active];
+    else if (step.hasNoDefault) picker.activeItems = [];
   }
 }
 

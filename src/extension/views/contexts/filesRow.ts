@@ -32,6 +32,7 @@ type DifferingState = Extract<DriftState, { kind: 'differs' }>;
 export class ConfigurationFilesRow extends Row {
   /** The configuration folder, or the first one if several workspace roots have one. */
   declare source?: string;
+  declare otherSources?: string[];
   declare path?: string;
 
   constructor(
@@ -49,7 +50,8 @@ export class ConfigurationFilesRow extends Row {
 
   override item(): TreeItem {
     const item = new TreeItem(t('Configuration files'), TreeItemCollapsibleState.Collapsed);
-    const folder = this.report?.folders[0];
+    const [folder, ...others] = this.report?.folders ?? [];
+    this.otherSources = others;
     if (folder !== undefined) this.source = this.path = folder;
     item.id = `${this.context}//files`;
     item.description =
@@ -268,7 +270,8 @@ function summarizeDrift(
   const onlyInFilesCount = onlyInFiles.length - lostCount;
   const unusable = report.problems.length;
   const differs = differing === 1 ? t('1 differs') : t('{0} differ', groupDigits(differing));
-  const missing = groupDigits(onlyInFilesCount);
+  const missing = t('{0} not on the server', groupDigits(onlyInFilesCount));
+  const unsaved = t('{0} without a file', groupDigits(without));
   return [
     { count: lostCount, brief: t('data loss'), text: t('{0} with data loss', groupDigits(lostCount)) },
     {
@@ -277,12 +280,8 @@ function summarizeDrift(
       text: t('{0} unusable', countOf(unusable, 'file')),
     },
     { count: differing, brief: differs, text: differs },
-    { count: onlyInFilesCount, brief: t('{0} missing', missing), text: t('{0} not on the server', missing) },
-    {
-      count: without,
-      brief: t('{0} not saved', groupDigits(without)),
-      text: t('{0} without a file', groupDigits(without)),
-    },
+    { count: onlyInFilesCount, brief: missing, text: missing },
+    { count: without, brief: unsaved, text: unsaved },
     { count: report.unlistedStreamCount, brief: t('partly checked'), text: describeUnlistedStreams(report) },
   ].filter(({ count }) => count > 0);
 }

@@ -43,7 +43,9 @@ export function createContextsTree(disposables: Disposables, schedules?: Schedul
   const sets = disposables.add(
     new BackupSets(settings, disposables.add(new OpenedFolders(createInMemoryMemento())), requests),
   );
-  const drift = disposables.add(new DriftTracker(disposables.add(new ConfigurationFolders(sets)), requests, log));
+  const drift = disposables.add(
+    new DriftTracker(disposables.add(new ConfigurationFolders(sets, createInMemoryMemento())), requests, log),
+  );
   const lastBackups = disposables.add(new LastBackups(sets, settings, log));
   const tree = disposables.add(
     new ContextsTree(contexts, { connections, drift, lastBackups, ...(schedules && { schedules }) }, requests),

@@ -44,7 +44,7 @@ describe('renderPlan', () => {
       change('ORDERS', { action: 'update', changes: [maxAgeChange] }),
     ]);
     assert.deepEqual(renderLines(shown), [
-      'Plan for context prod: cluster east at n1:4222 as user app, which has 1 stream (nats-server 2.15.2)',
+      'Plan for context prod',
       'From config',
       '',
       '1 to update, 1 rejected. Nothing has been sent.',
@@ -59,6 +59,7 @@ describe('renderPlan', () => {
       '      max_age  0 → 86400000000000',
       '          (unlimited → 24 h)',
       '',
+      'Target: cluster east at n1:4222 as user app, which has 1 stream (nats-server 2.15.2)',
     ]);
   });
 
@@ -83,7 +84,7 @@ describe('renderPlan', () => {
   it('styles data loss as an error and a warning as a warning, whatever their words are', () => {
     const deletes = { messages: 4, exact: true, reason: 'max_msgs' };
     const shown = createPlanPage([change('⚠ DELETES', { action: 'update', deletes, warnings: ['Failed (1)'] })]);
-    assert.deepEqual(renderShownLines(shown).slice(4, -1), [
+    assert.deepEqual(renderShownLines(shown).slice(4, -2), [
       { text: '⚠ DELETES 4 messages from ⚠ DELETES.', style: 'error' },
       { text: '' },
       { text: 'Update (1)', style: 'heading' },
@@ -108,7 +109,7 @@ describe('renderPlan', () => {
     const validationLines = (requests: number, overrides: Partial<PlannedChange>, reasons: string[] = []) => {
       const shown = createPlanPage([change('A', { action: 'create', ...overrides })]);
       const plan = { ...shown.plan, asked: { questions: requests, unasked: reasons } };
-      return renderLines({ ...shown, plan }).slice(5, -4);
+      return renderLines({ ...shown, plan }).slice(9, -1);
     };
     assert.deepEqual(validationLines(2, { judgedBy: 'server' }), [
       'The server has validated the changes without applying them.',
@@ -122,7 +123,7 @@ describe('renderPlan', () => {
   it('reports that created streams will be empty, unless an origin fills them', () => {
     const shown = createPlanPage(['A', 'B', 'COPY'].map((name) => change(name, { action: 'create' })));
     shown.plan.items[2]!.wanted = { name: 'COPY', mirror: { name: 'A' } };
-    assert.equal(renderLines(shown)[4], 'A and B will be empty, because a configuration has no messages.');
+    assert.equal(renderLines(shown).at(-2), 'A and B will be empty, because a configuration has no messages.');
     assert.doesNotMatch(renderLines({ ...shown, state: 'cancelled' }).join(), /empty/);
   });
 
@@ -166,7 +167,7 @@ describe('renderPlan', () => {
         name,
       );
     const unchangedLines = renderLines(createPlanPage(names.map((name) => change(name))));
-    assert.equal(unchangedLines[6], '  300 streams:');
+    assert.deepEqual(unchangedLines.slice(5, -1), ['Unchanged: S000, S001, S002 and 297 more.']);
   });
 
   it('shows what a retry would do after an attempt that changed nothing, and hides the failure during the retry', () => {
@@ -203,7 +204,7 @@ describe('renderPlan', () => {
     };
     const planned = [change('A', { action: 'create' }), change('B', { action: 'update' })];
     const shown = createPlanPage([...planned, change('C', { action: 'update' })], { state: 'applied', result });
-    assert.deepEqual(renderLines(shown).slice(3), [
+    assert.deepEqual(renderLines(shown).slice(3, -1), [
       'Applied: 1 updated, 1 failed, 1 not sent.',
       'The previous configuration is saved in undo/1.',
       '',
@@ -250,7 +251,7 @@ describe('renderPlan', () => {
     const file = '/w/config/x.json';
     const { code, message } = new ConfigurationError('notABackup', file, 'is not JSON.', 3);
     shown.plan.problems = [{ file, line: 3, code, message }];
-    assert.deepEqual(renderLines(shown).slice(6, 9), [
+    assert.deepEqual(renderLines(shown).slice(5, 8), [
       'Files that could not be used (1)',
       '  /w/config/x.json, line 3, is not JSON.',
       '',

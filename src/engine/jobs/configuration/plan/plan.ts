@@ -21,6 +21,8 @@ export interface ConfigurationRequest extends ConfigurationSourceRequest {
    * the account's statistics. Default: true.
    */
   askServer?: boolean;
+  /** Whether existing streams and consumers keep their replicas and placement instead of getting those of the source. */
+  keepsPlacement?: boolean;
   /** The backups that are searched for missing streams and for the positions of missing consumers. Default: only the source. */
   backups?: KnownBackups;
 }
@@ -84,6 +86,8 @@ export interface ConfigurationPlan extends Pick<RestoreConfigurationResult, 'pro
   sources: PlanSource[];
   /** Names of the changed fields, for a plan that applies one change to several streams. */
   changed?: string[];
+  /** Names of the streams for which `keepsPlacement` has overridden the source. Absent if there are none. */
+  keptPlacement?: string[];
   updateStreams: boolean;
   /** Items in the order in which they are sent. See `sortIntoSendingOrder`. */
   items: PlannedConfiguration[];

@@ -5,19 +5,23 @@ import { identifySource, type IdentifiedSource } from '../../../backupSet/manife
 import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import { selectBackup, type Catalog } from '../../../catalog/catalog';
 import type { KnownBackups } from '../../../catalog/queries/findConsumerBackups';
+import { isSameValue } from '../../../config/fields/differences';
+import { withoutNullFields } from '../../../config/fields/withoutNullFields';
 import { entityNameOf, type EntityName } from '../../../config/names/entityKey';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
+import { toNormalForm } from '../../../config/verdict/server/normalForm';
 import { BackupError, skipUnlessCanceled } from '../../../errors';
 import type { AccountInfo, StreamInfo } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { NextStep } from '../../../nextStep';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { optionName } from '../../../util/userTerms';
 import type { OperationContext } from '../../run/operationContext';
 import { assignedStreamsOf } from '../../server/findAssignedStream';
 import { identifyServer } from '../../server/knownServer';
 import { ServerWatch } from '../../server/serverWatch';
 import { findOnlyOnServer, mayAffectStreams } from '../read/coverage';
-import type { LiveAccount } from '../read/liveAccount';
+import { findLiveConfig, type LiveAccount } from '../read/liveAccount';
 import { readConfigurationSource, requestedStreams, sourceSelectionsOf, toSourceProblems } from '../read/readSource';
 import { ConsumerStarts } from './consumerStarts';
 import {
@@ -59,8 +63,12 @@ export async function planConfiguration(
       ...(await buildPlannedServer(api, assignedStreamsOf(listing), account)),
       recreation: checkRecreation && (request.recreate ? 'planned' : 'offered'),
     });
+    const desired = request.keepsPlacement
+      ? await mapYielding(selected, (each) => withLivePlacement(each, live))
+      : selected;
+    const kept = new Set(desired.flatMap((each, index) => (each === selected[index] ? [] : each.stream)));
     const options = { ...request, checkRecreation, invalidFile: findInvalidStreamFile(source, request) };
-    const planned = await planWithAndWithoutUpdates(api, live, createServer, selected, options, signal);
+    const planned = await planWithAndWithoutUpdates(api, live, createServer, desired, options, signal);
     const absent = planMissingStreams(source.configurations, request);
     const sources = await Promise.all(
       sourceSelectionsOf(request).map(async ({ source, ...requested }) => ({
@@ -79,6 +87,7 @@ export async function planConfiguration(
       server: identifyServer(api, assignedStreamsOf(listing)),
       serverVersion: api.rules.version,
       sources,
+      ...(kept.size > 0 && { keptPlacement: [...kept] }),
       updateStreams: request.updateStreams,
       items: await annotate(planned.items),
       switched: await annotate(planned.switched),
@@ -106,6 +115,18 @@ function listOnlyOnServer(live: LiveAccount, source: ConfigurationSource, reques
   return findOnlyOnServer(live, source)
     .filter(({ stream }) => requested.has(stream))
     .map(entityNameOf);
+}
+
+/** Gives a configuration the replicas and placement that it has on the server. Returns it unchanged if they are equal. */
+function withLivePlacement(source: SourceConfiguration, account: LiveAccount): SourceConfiguration {
+  const live = findLiveConfig(account, source);
+  if (live === undefined) return source;
+  const current = toNormalForm(source.kind, live);
+  const desired = toNormalForm(source.kind, source.config);
+  const fields = ['num_replicas', 'placement'].filter((field) => !isSameValue(field, current[field], desired[field]));
+  if (fields.length === 0) return source;
+  const kept = Object.fromEntries(fields.map((field) => [field, live[field] ?? null]));
+  return { ...source, config: withoutNullFields({ ...source.config, ...kept }) } as SourceConfiguration;
 }
 
 /** Returns an unusable file that may define one of the requested streams. */
@@ -180,10 +201,11 @@ function planMissingStreams(
   all: readonly SourceConfiguration[],
   request: ConfigurationRequest,
 ): PlannedConfiguration[] {
-  const available = new Set(all.map(({ stream }) => stream));
+  const handled = new Set(all.map(({ stream }) => stream));
   return sourceSelectionsOf(request).flatMap(({ source, streams }) => {
-    const absent = [...new Set(streams)].filter((stream) => !available.has(stream));
+    const absent = [...new Set(streams)].filter((stream) => !handled.has(stream));
     return absent.sort().map((stream) => {
+      handled.add(stream);
       const text = `Stream ${stream} is not in ${source}. Correct the name, or choose another source.`;
       return createRejectedItem(stream, new BackupError('streamNotFound', text));
     });

@@ -86,10 +86,12 @@ async function readAllSources(
   const found: FoundConfiguration[] = [];
   const problems: ConfigurationProblem[] = [];
   const warnings: Advice[] = [];
+  let kind: ConfigurationSource['kind'] = 'configurationFolder';
   for (const { source, streams } of choices) {
     const read = await readSingleSource({ source, ...(streams && { streams }) }, hints, ctx);
     found.push(...read.configurations.filter(({ stream }) => streams?.includes(stream) ?? true));
     problems.push(...read.problems);
+    if (read.kind !== 'configurationFolder') kind = 'file';
     warnings.push(...(read.warnings ?? []));
   }
   // One source can define the stream of a consumer file in another. A root has already supplied all streams.
@@ -98,7 +100,7 @@ async function readAllSources(
   const { configurations, problems: duplicates } = await deduplicateConfigurations(merged.found, 'sources');
   const path = commonAncestor(choices.map(({ source }) => source));
   return {
-    kind: 'file',
+    kind,
     path,
     configurations,
     problems: [...merged.problems, ...duplicates],

@@ -1,0 +1,118 @@
+import { basename } from 'node:path';
+import { window, workspace } from 'vscode';
+import { BackupError, ConfigurationReader, type ConfigurationRequest } from '../../../engine';
+import { isWithin } from '../../../engine/helpers';
+import type { Services } from '../../createServices';
+import { resemblesConfiguration } from '../../services/configuration/isConfigurationDocument';
+import type { ContextRequest } from '../../services/runs/runner';
+import { t } from '../../ui/l10n';
+import type { ContextMatchPrompts } from '../configurationFiles/contextMatchPrompts';
+import type { TargetPrompts } from '../configurationFiles/targetPrompts';
+import { emptySelection, getSingleContext, type Selection } from '../options/selection';
+import { chooseConfiguration } from './chooseConfiguration';
+
+/** `promote` applies files to another context than their own. */
+export type FilePurpose = 'diff' | 'apply' | 'promote';
+
+/** The files of a diff or a plan, and their target. */
+export type FileScope = Omit<ContextRequest<ConfigurationRequest>, 'updateStreams'>;
+
+type Source = Pick<FileScope, 'source' | 'streams'>;
+
+/** Turns a click or a command into the request for a diff or a plan, so that every way to start them acts alike. */
+export class FileRequests {
+  constructor(
+    private readonly services: Pick<Services, 'configurationFolders' | 'fileContexts' | 'backupSets' | 'comparisons'>,
+    private readonly targets: TargetPrompts,
+    private readonly matches: ContextMatchPrompts,
+  ) {}
+
+  /**
+   * Decides the files, the target and the update switch, and saves unsaved edits, because the engine reads the disk.
+   * Returns undefined if the user cancels.
+   *
+   * @param start The selected items, or the scope of a diff that the user has seen.
+   * @throws BackupError `fileAccess` if an edit cannot be saved.
+   */
+  async resolve(
+    start: Selection | FileScope,
+    purpose: FilePurpose,
+  ): Promise<ContextRequest<ConfigurationRequest> | undefined> {
+    const { comparisons, fileContexts } = this.services;
+    const origin = (start === emptySelection && purpose === 'apply' ? comparisons.activeDiff : undefined) ?? start;
+    const scope = 'sources' in origin ? await this.chooseScope(origin, purpose) : origin;
+    if (scope === undefined) return undefined;
+    const paths = [scope, ...(scope.also ?? [])].map(({ source }) => source);
+    const places = await Promise.all(paths.map((path) => fileContexts.of(path)));
+    // A backup is usually applied to bring back what is missing, unless a diff or an advice has named its differences.
+    if (places.some(({ isBackup }) => isBackup))
+      return { ...scope, updateStreams: !('sources' in origin) || origin.step !== undefined };
+    await saveEdits(scope.file === undefined ? paths : [scope.file]);
+    const isForeign = places.some(({ owners }) => owners.length > 0 && !owners.includes(scope.context));
+    const isPromotion = purpose === 'promote' && places.some(({ context }) => context !== scope.context);
+    return { ...scope, updateStreams: true, keepsPlacement: isForeign || isPromotion };
+  }
+
+  private async chooseScope(selection: Selection, purpose: FilePurpose): Promise<FileScope | undefined> {
+    const sources = await this.chooseFiles(selection, purpose);
+    const paths = sources.map(({ source }) => source);
+    const [first, ...also] = await this.withoutEmptyFolders(sources);
+    if (first === undefined || !(await this.matches.matchOwners(paths))) return undefined;
+    const title =
+      purpose === 'diff' ? t('Diff configuration with which context?') : t('Apply configuration to which context?');
+    const implied = purpose === 'diff' ? await this.services.fileContexts.findContextByFolder(first.source) : undefined;
+    const context =
+      purpose === 'promote'
+        ? await this.targets.chooseOther(paths, title)
+        : await this.targets.choose(getSingleContext(selection) ?? implied, paths, title);
+    if (context === undefined) return undefined;
+    // The target's own files are updated afterward, and the settings may have them under another name.
+    if (purpose === 'promote' && !(await this.matches.matchUnmapped(context))) return undefined;
+    await this.targets.offerToRemember(context, first.source);
+    return { context, ...first, ...(also.length > 0 && { also }) };
+  }
+
+  /** Returns the selected files, or else the active one, or else prompts. Returns none if the user cancels. */
+  private async chooseFiles(selection: Selection, purpose: FilePurpose): Promise<Source[]> {
+    if (selection.sources.length > 0)
+      return selection.sources.map(({ source, streams }) => ({
+        source,
+        ...(streams && { streams: streams.map(({ name }) => name) }),
+      }));
+    const context = getSingleContext(selection);
+    const active = context === undefined ? findActiveConfigurationFile() : undefined;
+    if (active !== undefined) return [{ source: active }];
+    if (context !== undefined && !(await this.matches.matchUnmapped(context))) return [];
+    const question = purpose === 'diff' ? t('Diff which configuration?') : t('Apply which configuration?');
+    const streams = selection.contexts[0]?.streams;
+    const paths = await chooseConfiguration(this.services, context, question, purpose === 'diff');
+    return paths.map((source) => ({ source, ...(streams && { streams }) }));
+  }
+
+  /** Omits a context's folders that have no files yet, because an empty source is an error. */
+  private async withoutEmptyFolders(sources: Source[]): Promise<Source[]> {
+    if (sources.length <= 1) return sources;
+    const used: Source[] = [];
+    for (const each of sources) {
+      const isRoot = this.services.configurationFolders.findRoot(each.source) === each.source;
+      if (!isRoot || (await new ConfigurationReader(each.source).read())?.files.size !== 0) used.push(each);
+    }
+    return used.length > 0 ? used : sources;
+  }
+}
+
+function findActiveConfigurationFile(): string | undefined {
+  const document = window.activeTextEditor?.document;
+  if (document?.uri.scheme !== 'file') return undefined;
+  const { fileName } = document;
+  return /^stream_.*\.json$/.test(basename(fileName)) || resemblesConfiguration(document) ? fileName : undefined;
+}
+
+async function saveEdits(paths: readonly string[]): Promise<void> {
+  for (const document of workspace.textDocuments) {
+    const { isDirty, uri, fileName } = document;
+    const isRead = uri.scheme === 'file' && /\.json$/i.test(fileName) && paths.some((path) => isWithin(fileName, path));
+    if (isDirty && isRead && !(await document.save()) && document.isDirty)
+      throw new BackupError('fileAccess', t('Could not save {0}. Save or revert it, then try again.', fileName));
+  }
+}
