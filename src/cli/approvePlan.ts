@@ -10,6 +10,8 @@ interface PlanToApprove {
   lines: readonly string[];
   /** The question, such as "Delete 3 sets?" */
   question: string;
+  /** The name that answers the question instead of "yes". Typing it also confirms the streams in `merged`. */
+  context?: string;
   /** Names of the streams that lose messages. Each needs `--confirm`, or is typed on a terminal. */
   destroyed?: readonly string[];
   /** The entries of `destroyed` that are only recreated, and keep their messages. */
@@ -54,7 +56,7 @@ export async function confirmOnTerminal(question: string, signal: AbortSignal): 
 }
 
 async function promptForApproval(
-  { question, merged = [], offersBackup = false }: Omit<PlanToApprove, 'lines'>,
+  { question, context, merged = [], offersBackup = false }: Omit<PlanToApprove, 'lines'>,
   streams: readonly string[],
   signal: AbortSignal,
 ): Promise<Approval> {
@@ -67,14 +69,18 @@ async function promptForApproval(
       await Promise.race([terminal.question(`${toTerminalText(text)} `, { signal }).catch(() => undefined), closed])
     )?.trim();
   const cancellation = (reason = '') => new BackupError('cancelled', `${reason}Nothing was changed.`);
+  const requireName = async (prompt: string, name: string) => {
+    const typed = await ask(prompt);
+    if (typed !== name) throw cancellation(typed === undefined ? '' : `The name does not match ${name}. `);
+  };
   try {
-    if (!/^y(es)?$/i.test((await ask(`${question} [y/N]`)) ?? '')) throw cancellation();
-    for (const name of streams) {
+    if (context !== undefined) await requireName(question, context);
+    else if (!/^y(es)?$/i.test((await ask(`${question} [y/N]`)) ?? '')) throw cancellation();
+    for (const name of streams.filter((each) => context === undefined || !merged.includes(each))) {
       const effect = merged.includes(name)
         ? `${name} will reject publishers while it is recreated`
         : `Messages of ${name} will be deleted`;
-      const typed = await ask(`${effect}. Type its name to confirm:`);
-      if (typed !== name) throw cancellation(typed === undefined ? '' : `The name does not match ${name}. `);
+      await requireName(`${effect}. Type its name to confirm:`, name);
     }
     if (!offersBackup) return { backsUpFirst: false };
     const answer = await ask('Back up the messages first? [Y/n]');

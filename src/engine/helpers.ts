@@ -46,6 +46,16 @@ export { parseUserTime, toUtcTime } from './util/parseUserTime';
 export { isPlainVersion } from './util/serverVersion';
 export { isStreamSelected, onlyNamedStreamOf } from './util/streamSelection';
 export { isSubjectFilter } from './util/subjectFilter';
-export { countOf, formatBytes, formatDuration, groupDigits, joinNames, withFinalPeriod } from './util/text/format';
+export {
+  countOf,
+  formatAge,
+  formatBytes,
+  formatDuration,
+  formatFirstNames,
+  groupDigits,
+  joinFirstNames,
+  joinNames,
+  withFinalPeriod,
+} from './util/text/format';
 export { escapeInvisible, escapeMarkdown } from './util/text/escape';
 export { withOptionNames } from './util/userTerms';

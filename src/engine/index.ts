@@ -189,6 +189,14 @@ export { isOvertaken, listSecondAttempts } from './jobs/repairPlan/isOvertaken';
 export { listRepairOffers } from './jobs/repairPlan/listOffers';
 export { assertCanRollBack } from './jobs/restore/assertCanRollBack';
 export { assessRestore, describeMissingMessages, findOriginal } from './jobs/restore/assessRestore';
+export {
+  adviseStoppingClients,
+  mayRemoveMessages,
+  outlinePlan,
+  type GroupedNote,
+  type OutlineRow,
+} from './jobs/restore/outlinePlan';
+export { noteSummaries, warningsOf, type PlanWarning } from './jobs/run/planNotes';
 export { assessRestorePlan } from './jobs/restore/assessRestorePlan';
 export {
   assessConsumerPlan,
@@ -223,11 +231,12 @@ export {
   type Finding,
   type Judgement,
   type RunReport,
+  createAssessment,
 } from './jobs/run/assessment';
 export { exitCodes, type RunStatus } from './jobs/run/exitCodes';
 export { runOperation, type OperationContext } from './jobs/run/operationContext';
 export { createKeyFile, proveKey, recipientsOf } from './jobs/safety/keys';
-export { describeClientRestart } from './jobs/server/clientRestart';
+export { clientRestartAdvice } from './jobs/server/clientRestart';
 export { describeSkippedEmptyStream, isUnusedStream } from './jobs/server/emptyStreams';
 export { hasNoConsumers } from './jobs/server/hasNoConsumers';
 export { describeKnownServer, identifyDeployment, readLiveAccount } from './jobs/server/knownServer';

@@ -159,7 +159,7 @@ describe('the steps of the README in a new profile', () => {
     await vscode.runContextMenuEntry('Contexts', /^prod/, 'Restore Lost Streams…');
     await vscode.review.waitFor(/3 streams will be restored: 561 messages/);
     await vscode.screenshot('first-walk-review');
-    await vscode.review.press('Restore');
+    await vscode.review.repair('Restore', 'prod');
     await vscode.waitForNotification(/Restored .* into prod/);
     await vscode.screenshot('first-walk-restored');
   }

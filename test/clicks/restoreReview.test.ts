@@ -195,7 +195,7 @@ describe('the restore review screen', () => {
         ['Up to 1', '1 rewound'],
       );
       for (const width of [1280, 1000, 720]) {
-        if (width === 1000) await review.row('ORDERS').getByRole('button', { name: 'Details of ORDERS' }).click();
+        if (width === 1000) await review.toggleDetails('ORDERS');
         await vscode.page.setViewportSize({ width, height: 800 });
         await eventually(async () => {
           const { clientWidth, scrollWidth } = await review.frame.locator('main').evaluate((main: Widths) => ({

@@ -41,12 +41,8 @@ describe('a stream whose application is running', () => {
       await vscode.clickNotification(/2 streams lost data/, 'Restore Lost Streams…');
       await vscode.review.waitFor(/2 streams will be merged/);
       await vscode.screenshot('wipe-review');
-      await vscode.review.press('Merge');
-      for (const name of ['KV_STATE', 'ORDERS']) {
-        await vscode.waitForInputPrompt(new RegExp(`^${name} will be paused`));
-        await vscode.typeInput(name);
-      }
-      await vscode.waitForNotification(/Merged 2 streams in shop/);
+      await vscode.review.repair('Merge', 'shop');
+      await vscode.waitForNotification(/Merged 2 streams in shop.*restart the clients/);
       await vscode.waitForTreeRowRemoval('Contexts', /lost data|data loss/);
       await vscode.screenshot('wipe-merged');
 
@@ -71,7 +67,9 @@ describe('a stream whose application is running', () => {
       await vscode.openContainer('JetStream');
       await vscode.runContextMenuEntry('Backups', /\d1 stream/, 'Restore Streams…');
       await review.choose('ORDERS', 'Replace');
-      await review.waitFor(/restart the clients.*worker on ORDERS.*New messages continue/s);
+      await review.waitFor(/First stop the clients of .*ORDERS/);
+      await review.toggleDetails('ORDERS');
+      await review.waitFor(/restart the clients.*New messages continue/s);
       await review.field('ORDERS', 'Next sequence').fill('5');
       await review.waitFor(/cannot continue at sequence 5/);
       await review.field('ORDERS', 'Next sequence').fill('');

@@ -12,11 +12,12 @@ import { approvePlan } from '../approvePlan';
 import { describeNextSteps } from '../formatNextStep';
 import { readVersion } from '../installation';
 import { findSafetyLocation, readBackups } from '../locations';
-import type { Outcome } from '../output';
+import { isBrief, type Outcome } from '../output';
 import { usageError, type Invocation } from '../readArguments';
 import { readOverrides } from '../readOverrides';
 import { resolveWritableSettings } from '../resolveConnection';
 import { assertCanSaveOriginals } from './runRestorePlan';
+import { RestoreScreen } from '../restoreScreen';
 
 export async function runRepair(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { flags, directory, streams, exclude, parallel } = invocation;
@@ -24,6 +25,8 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
   if (existing !== 'merge' && existing !== 'replace') throw usageError('--existing must be merge or replace.');
   const safetyFolder = findSafetyLocation(invocation);
   const reader = new CatalogReader();
+  // A dry run has no prompt, and is read for its details.
+  const screen = isBrief(invocation) && !flags['dry-run'] ? new RestoreScreen('Repair') : undefined;
   const shown = new Set<string>();
   const approve = async ({
     lines,
@@ -31,16 +34,20 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
     streams: changed,
     toConfirm,
     merged,
+    omissions = [],
     alternatives = [],
   }: RepairProposal): Promise<void> => {
     if (restorePlan) await assertCanSaveOriginals(invocation, safetyFolder, restorePlan);
-    const question = `Repair ${countOf(changed.length, 'stream')} in ${request.settings.context}?`;
+    const { context } = request.settings;
+    const question = `Type ${context} to repair ${countOf(changed.length, 'stream')}:`;
+    const steps = await describeNextSteps(invocation, flags.yes ? [] : alternatives, ctx.signal);
     const destroyed = toConfirm.filter((name) => !confirm.includes('*') || !merged.includes(name));
     await approvePlan(
       invocation,
       {
-        lines: [...lines, ...(await describeNextSteps(invocation, flags.yes ? [] : alternatives, ctx.signal))],
+        lines: screen && restorePlan ? screen.formatPlan(restorePlan, omissions, steps) : [...lines, ...steps],
         question,
+        context,
         destroyed,
         merged,
       },
@@ -66,5 +73,6 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
   };
   const result = await repair(request, ctx);
   const assessment = assessRepair(request.settings.context, result);
+  if (screen && shown.size > 0) return { ...assessment, ...screen.formatResult(assessment.findings, result), result };
   return { ...assessment, details: assessment.details.filter((line) => !shown.has(line)), result };
 }

@@ -19,6 +19,8 @@ import { describeNextSteps } from '../formatNextStep';
 import { readVersion } from '../installation';
 import { assertUsableSafetyLocation } from '../locations';
 import type { Invocation } from '../readArguments';
+import { isBrief } from '../output';
+import { RestoreScreen } from '../restoreScreen';
 
 /** The target and options of a restore, without its source. */
 export type TargetRequest = Omit<RestoreRequest, 'source' | 'streams'> & {
@@ -57,10 +59,14 @@ export async function runRestorePlan(
       result: { plan: summarizedPlan, streams: [], seconds: 0 },
     };
   }
+  // The table has no place for the fields that an update changes.
+  const screen =
+    isBrief(invocation) && changed.length > 0 && !plan.configuration ? new RestoreScreen('Restore') : undefined;
   if (changed.length > 0) {
     const question = `Restore ${countOf(changed.length, 'stream')} into ${plan.context}?`;
-    lines.push(...(await describeNextSteps(invocation, advice, ctx.signal)));
-    await approvePlan(invocation, { lines, question, destroyed, merged: listMergedNames(plan) }, ctx.signal);
+    const commands = await describeNextSteps(invocation, advice, ctx.signal);
+    const shown = screen?.formatPlan(plan, [...notes, ...gaps], commands) ?? [...lines, ...commands];
+    await approvePlan(invocation, { lines: shown, question, destroyed, merged: listMergedNames(plan) }, ctx.signal);
   }
   const approved = {
     ...request,
@@ -70,7 +76,8 @@ export async function runRestorePlan(
     undoFolder: undoFolderOf(request.safetyFolder, plan.context),
   };
   const result = await restore(approved, plan, ctx);
-  const report = assessRestore(plan.context, result, { gaps });
+  const assessment = assessRestore(plan.context, result, { gaps });
+  const report = { ...assessment, ...screen?.formatResult(assessment.findings, result) };
   const hasExistingStreams =
     result.streams.some(({ error }) => error?.code === 'streamExists') && request.existing === 'fail';
   const mayHaveEmptyStreams = plan.streams.some(

@@ -80,7 +80,7 @@ describe('Restore Lost Streams in the workbench', () => {
       await vscode.waitForNotification(/6 streams lost data in shop\. .* have 357 messages\./);
       await screenshot('missing');
       await vscode.clickNotification(headline, 'Restore Lost Streams…');
-      await vscode.review.press('Restore');
+      await vscode.review.repair('Restore', 'shop');
       await assertRepaired();
 
       await wipe();
@@ -89,7 +89,7 @@ describe('Restore Lost Streams in the workbench', () => {
       await (await vscode.treeRow('Contexts', /^Restore Lost Streams/)).click();
       await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
       await screenshot('empty');
-      await vscode.review.press('Delete and Replace');
+      await vscode.review.repair('Restore', 'shop');
       await assertRepaired();
       assert.doesNotMatch((await vscode.treeRows('Backups')).join(), /Safety backups/);
 
@@ -156,7 +156,7 @@ describe('Restore Lost Streams in the workbench', () => {
     await eventually(async () => assert.match(await vscode.editorText(), headline));
     await vscode.screenshot('lost-runbook');
     await locatePageButton(vscode, 'Restore Lost Streams…').first().click();
-    await vscode.review.press('Delete and Replace');
+    await vscode.review.repair('Restore', 'shop');
     await vscode.waitForTreeRowRemoval('Contexts', headline);
     await vscode.expandTreeRow('Contexts', /^shop/);
     await assertRepaired();
@@ -179,7 +179,7 @@ describe('Restore Lost Streams in the workbench', () => {
     await withClient(url, (_, jsm) => jsm.streams.delete('ORDERS'));
     await vscode.review.press('Refresh');
     await vscode.review.waitFor(/6 streams will be restored: 187 messages/);
-    await vscode.review.press('Restore');
+    await vscode.review.repair('Restore', 'shop');
     await vscode.waitForNotification(/Another data loss is still open.*200 messages/);
     await vscode.screenshot('lost-remaining');
     await vscode.clickNotification(/Another data loss/, 'Restore Lost Messages of ORDERS…');
@@ -199,7 +199,7 @@ describe('Restore Lost Streams in the workbench', () => {
     await wipe();
     await vscode.clickNotification(headline, 'Restore Lost Streams…');
     await vscode.review.waitFor(/was not used, and may have other or later data/);
-    await vscode.review.press('Restore');
+    await vscode.review.repair('Restore', 'shop');
     await vscode.waitForNotification(/The restore is incomplete/);
     await vscode.screenshot('lost-unreadable');
     assert.doesNotMatch((await vscode.notifications()).join(), /matches the backup/);
@@ -212,14 +212,17 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.clickNotification(headline, 'Restore Lost Streams…');
     await vscode.review.waitFor(/6 streams will be restored/);
     await withClient(url, (nc) => nc.jetstream().publish('ORDERS.new', 'new'));
-    await vscode.review.press('Delete and Replace');
+    await vscode.review.repair('Restore', 'shop');
     await vscode.waitForNotification(/The restore is incomplete\. Stream ORDERS was not replaced/);
     await vscode.review.waitFor(/ORDERS will be merged/);
     await vscode.screenshot('lost-overtaken');
+    const text = await vscode.review.frame.locator('body').innerText();
+    assert.ok(text.split(/\s+/).length < 140, text);
+    await vscode.review.toggleDetails('ORDERS');
+    await vscode.review.field('ORDERS', 'Point in time').waitFor();
+    assert.equal(await vscode.review.field('ORDERS', 'Cluster').count(), 0);
     await vscode.runCommand('Notifications: Clear All Notifications');
-    await vscode.review.press('Merge');
-    await vscode.waitForInputPrompt(/^ORDERS will be paused/);
-    await vscode.typeInput('ORDERS');
+    await vscode.review.repair('Merge', 'shop');
     await vscode.waitForNotification(/Merged ORDERS in shop/);
     assert.deepEqual((await readPayloads(url, 'ORDERS')).slice(199), ['ORDERS 199', 'new']);
   });
@@ -250,7 +253,7 @@ describe('Restore Lost Streams in the workbench', () => {
       .getByRole('button', { name: /^Use the backup/ })
       .click();
     await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
-    await vscode.review.press('Restore');
+    await vscode.review.repair('Restore', 'shop');
     await assertRepaired();
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
     await new RecoveryMapPage(vscode.page).waitFor('6 streams healthy');

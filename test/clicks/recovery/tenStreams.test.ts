@@ -66,14 +66,14 @@ describe('The screens after a standalone server lost ten streams', () => {
       await assertFits('merge');
       // The shortcut must work before the user has clicked into the page.
       await page.keyboard.press('ControlOrMeta+Enter');
-      await vscode.waitForInputPrompt(/10 streams will be paused/);
+      await vscode.waitForInputPrompt(/Type the name of the context/);
       await page.keyboard.press('Escape');
       await review.choose('All streams', 'Replace existing streams');
       await review.waitFor(
         /newer than the backup will be deleted.*Up to 65 messages will then exist only in a safety backup/,
       );
       await assertFits('replace');
-      await review.row('AUDIT').getByRole('button', { name: 'Details of AUDIT' }).click();
+      await review.toggleDetails('AUDIT');
       await review.waitFor(/worker0 is reset from ack floor 1 to 60/);
       await vscode.screenshot(`ten-details-${theme}`);
       await page.keyboard.press('ControlOrMeta+Enter');

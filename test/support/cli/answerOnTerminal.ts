@@ -1,20 +1,27 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { stripVTControlCharacters } from 'node:util';
 import { toolFile, type useTool } from '../engine/useTool';
 import { eventually } from '../eventually';
+
+const columns = 80;
 
 /** Runs the tool on a pseudoterminal, and types each answer once its prompt has appeared. Requires Linux. */
 export async function answerOnTerminal(
   { folder, env }: Pick<ReturnType<typeof useTool>, 'folder' | 'env'>,
   args: readonly string[],
   answersByPrompt: Record<string, string>,
-): Promise<{ code: number | null; screen: string }> {
+): Promise<{ code: number | null; screen: string; rows: string[] }> {
   const command = [process.execPath, toolFile, ...args].map((word) => `'${word}'`).join(' ');
-  const child = spawn('script', ['--quiet', '--return', '--command', command, '/dev/null'], {
-    cwd: folder(),
-    env: { ...env, NO_COLOR: '1' },
-  });
+  const child = spawn(
+    'script',
+    ['--quiet', '--return', '--command', `stty cols ${columns} rows 24; exec ${command}`, '/dev/null'],
+    {
+      cwd: folder(),
+      env: { ...env, NO_COLOR: '1', TERM: 'xterm' },
+    },
+  );
   const closed = once(child, 'close');
   let screen = '';
   child.stdout.on('data', (chunk: Buffer) => (screen += chunk.toString()));
@@ -23,5 +30,13 @@ export async function answerOnTerminal(
     child.stdin.write(`${answer}\r`);
   }
   await closed;
-  return { code: child.exitCode, screen };
+  return { code: child.exitCode, screen, rows: toRows(screen) };
+}
+
+/** Returns the rows that remain on a terminal: without the progress bars, and with long lines broken. */
+function toRows(screen: string): string[] {
+  const lines = stripVTControlCharacters(screen).trimEnd().split(/\r*\n/);
+  return lines.flatMap(
+    (line) => line.slice(line.lastIndexOf('\r') + 1).match(new RegExp(`.{1,${columns}}`, 'g')) ?? '',
+  );
 }

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { noteSummaries } from '../../../src/engine/jobs/run/planNotes';
 import { setImmediate } from 'node:timers/promises';
 import {
   BackupError,
@@ -309,8 +310,11 @@ describe('the restore review', () => {
 
   it('shows a common risk once, keeps any other warning visible, and has the details in the expanded row', async () => {
     const adjust = (name: string) => {
-      const details = [{ text: `Figure of ${name}.` }, { text: `Risk of ${name}.`, summary: 'Risk.' }];
-      return name === 'C' ? { warnings: ['Data is lost.'] } : { details, warnings: details.map(({ text }) => text) };
+      const notes = [
+        { kind: 'detail' as const, text: `Figure of ${name}.` },
+        { kind: 'pause' as const, text: `Risk of ${name}.` },
+      ];
+      return name === 'C' ? { warnings: ['Data is lost.'] } : { notes, warnings: notes.map(({ text }) => text) };
     };
     const { review, settled } = openReview(['A', 'B', 'C'], { adjust });
     for (const row of review.rows) row.isExpanded = row.stream === 'B';
@@ -318,9 +322,14 @@ describe('the restore review', () => {
       const view = await settled();
       return [view, ...view.rows.slice(1)].map(({ notes }) => notes.map(({ text }) => text).join(' '));
     };
-    assert.deepEqual(await readNotes(), ['A, B: Risk.', '', 'Figure of B. Risk of B.', 'Data is lost.']);
+    assert.deepEqual(await readNotes(), [
+      `A, B: ${noteSummaries.pause}`,
+      '',
+      'Figure of B. Risk of B.',
+      'Data is lost.',
+    ]);
     review.apply({ kind: 'action', row: 1, value: 'skip' });
-    assert.deepEqual(await readNotes(), ['', 'Risk.', '', 'Data is lost.']);
+    assert.deepEqual(await readNotes(), ['', noteSummaries.pause, '', 'Data is lost.']);
   });
 
   it('redacts secrets and escapes invisible characters in every text', async () => {

@@ -86,7 +86,10 @@ export async function applyConfiguration(
             await assertStillAsPlanned(api, item, { confirmed });
           }
           const savedIn = item.change.deletes && backups.get(item.change.stream);
-          applied.set(item, { ...(await applyConfigurationItem(api, item)), ...(savedIn && { savedIn }) });
+          applied.set(item, {
+            ...(await applyConfigurationItem(api, item, outcomes.has(item))),
+            ...(savedIn && { savedIn }),
+          });
         } catch (error) {
           fail(item, toBackupError(error));
         }
@@ -201,7 +204,11 @@ async function applyInDependencyOrder(
   });
 }
 
-async function applyConfigurationItem(api: JetStreamApi, item: PlannedConfiguration): Promise<AppliedChange> {
+async function applyConfigurationItem(
+  api: JetStreamApi,
+  item: PlannedConfiguration,
+  isRecreated: boolean,
+): Promise<AppliedChange> {
   const { change, live, server } = item;
   const { kind, stream, consumer, action } = change;
   const warning = describeFewerReplicas(item);
@@ -212,8 +219,10 @@ async function applyConfigurationItem(api: JetStreamApi, item: PlannedConfigurat
     returned = (live === undefined ? await api.createStream(config) : await api.updateStream(config)).config;
   } else {
     const config = toApply as ConsumerConfig;
+    // A recreation can have added the consumer already.
+    const existing = live ?? (isRecreated ? await api.findConsumer(stream, consumer ?? '') : undefined);
     const info =
-      live === undefined ? await api.createConsumer(stream, config) : await api.updateConsumer(stream, config);
+      existing === undefined ? await api.createConsumer(stream, config) : await api.updateConsumer(stream, config);
     returned = info.config;
     // After a restart or a restore, the server's first reply contains the configuration that the consumer was loaded
     // with, although the update was stored.

@@ -5,6 +5,7 @@ import { describeMqttDeletion } from '../restore/plan/effects/mqttWarnings';
 import { planIntakeWarnings } from '../safety/intakeWarnings';
 import { identifyServer, type KnownServer } from '../server/knownServer';
 import type { RemoveRequest } from './removeFromStreams';
+import { textOfWarning } from '../run/planNotes';
 
 export interface RemovalPlan {
   /**
@@ -32,7 +33,7 @@ export async function planRemoval(
     const intakeWarnings = blocksPublishers ? await planIntakeWarnings(api, config, 'delete') : [];
     const mqttWarnings = removal.kind === 'stream' ? describeMqttDeletion(config.name) : [];
     const unfinished = (operationWarnings.get(config.name) ?? []).map(({ text }) => text);
-    return [config.name, [...unfinished, ...mqttWarnings, ...intakeWarnings]];
+    return [config.name, [...unfinished, ...mqttWarnings, ...intakeWarnings.map(textOfWarning)]];
   });
   return { server: identifyServer(api, live), warnings: new Map(warnings) };
 }

@@ -12,6 +12,7 @@ import { planRestoreFromSources } from '../restore/plan/planRestoreFromSources';
 import {
   createNotRestoredResult,
   discardRestorePlan,
+  isChanged,
   isOnlyMerged,
   needsConfirmation,
   type RestorePlan,
@@ -23,6 +24,7 @@ import type { OperationContext } from '../run/operationContext';
 import { describeLeftOut, offerReplacement } from './assessRepair';
 import { compareWithBackups, type RepairComparison, type ComparisonRequest } from './compareWithBackups';
 import { finishInterrupted, type FinishedWork, type Proposal } from './finishInterrupted';
+import { toDetail, toWarningFields, warningsOf } from '../run/planNotes';
 
 export interface RepairRequest
   extends
@@ -41,6 +43,8 @@ export interface RepairRequest
 export interface RepairProposal extends Proposal {
   /** Absent if the proposal finishes an interrupted operation. */
   restorePlan?: RestorePlan;
+  /** The entries of `lines` about the streams and backups that `restorePlan` leaves out. */
+  omissions?: string[];
   /** The commands that the user can run instead. */
   alternatives?: NextStep[];
 }
@@ -153,14 +157,13 @@ async function approveAndRestore(comparison: Comparison, request: RepairRun, ctx
   const { settings, overrides, parallel, safetyFolder, otherLocations = [], toolVersion, recordedChanges } = request;
   const restorePlan = await planRepairRestore(comparison.plan, request, ctx);
   const toConfirm = restorePlan.streams.filter(needsConfirmation).map(({ name }) => name);
-  const streams = restorePlan.streams.flatMap(({ name, action, keptBackups }) =>
-    action === 'refused' || (action === 'skip' && !keptBackups) ? [] : name,
-  );
+  const streams = restorePlan.streams.filter(isChanged).map(({ name }) => name);
   try {
     if (streams.length > 0)
       await request.approve({
         lines: describeRepairPlan(comparison, restorePlan),
-        restorePlan,
+        restorePlan: withReasons(restorePlan, comparison),
+        omissions: describeOmissions(comparison),
         streams,
         toConfirm,
         merged: restorePlan.streams.filter(isOnlyMerged).map(({ name }) => name),
@@ -243,25 +246,33 @@ function replaceByName<T extends { name: string }>(items: readonly T[], replacem
 }
 
 /** Returns the lines of a repair plan: each action with its reason and effects, then the omissions and the cautions. */
-function describeRepairPlan({ plan, gaps }: Pick<RepairResult, 'plan' | 'gaps'>, restorePlan: RestorePlan): string[] {
-  const acted = plan.filter(({ action }) => action !== 'none');
+function describeRepairPlan(comparison: Comparison, restorePlan: RestorePlan): string[] {
+  const cautions = comparison.plan.flatMap((each) => (isLeftOut(each) ? [] : each.cautions));
+  const copyStore = cautions.find(({ kind }) => kind === 'copyStore');
+  return [
+    ...describeRestorePlan(withReasons(restorePlan, comparison)),
+    ...describeOmissions(comparison),
+    ...(copyStore === undefined ? [] : [copyStore.text]),
+  ];
+}
+
+function describeOmissions({ plan, gaps }: Comparison): string[] {
+  return [...describeLeftOut(plan.filter(isLeftOut)), ...gaps];
+}
+
+/** Adds the reason, the cautions and the offers of each repair to the warnings of its stream. */
+function withReasons(restorePlan: RestorePlan, { plan }: Comparison): RestorePlan {
   const reasons = new Map(
-    acted.map(({ name, why, cautions, offers }) => {
+    plan.map(({ name, why, cautions, offers }) => {
       const own = [...cautions.filter(({ kind }) => kind !== 'copyStore'), ...offers];
-      return [name, [why, ...own.map(({ text }) => text)]];
+      return [name, [toDetail(why), ...own.map(({ text }) => text)]];
     }),
   );
   const streams = restorePlan.streams.map((planned) => ({
     ...planned,
-    warnings: [...(reasons.get(planned.name) ?? []), ...planned.warnings],
+    ...toWarningFields([...(reasons.get(planned.name) ?? []), ...warningsOf(planned)]),
   }));
-  const copyStore = acted.flatMap(({ cautions }) => cautions).find(({ kind }) => kind === 'copyStore');
-  return [
-    ...describeRestorePlan({ ...restorePlan, streams }),
-    ...describeLeftOut(plan.filter(({ action }) => action === 'none')),
-    ...gaps,
-    ...(copyStore === undefined ? [] : [copyStore.text]),
-  ];
+  return { ...restorePlan, streams };
 }
 
 /** The server and the options of a repair. `nextSequence` is `auto` by default. */

@@ -43,7 +43,7 @@ export async function recreateStream(
   if (status === 'ok')
     return {
       ...facts,
-      warnings: findings.flatMap(({ kind, text }) => (kind === 'replaced' || kind === 'clients' ? [] : text)),
+      warnings: findings.flatMap(({ kind, text }) => (kind === undefined ? text : [])),
     };
   const error = {
     code: result.error?.code ?? 'restoredDiffers',

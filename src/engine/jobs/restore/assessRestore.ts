@@ -5,7 +5,7 @@ import { countOf, formatBytes, groupDigits } from '../../util/text/format';
 import { describePlannedChanges } from '../configuration/assessConfiguration';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
 import type { RunStatus } from '../run/exitCodes';
-import { describeClientRestart } from '../server/clientRestart';
+import { clientRestartReminder, describeClientRestart } from '../server/clientRestart';
 import { describeKnownServer } from '../server/knownServer';
 import { keepExpiredAdvice } from './checks/limitRemovals';
 import {
@@ -20,6 +20,7 @@ import { describeMessageFilter } from './rewrite/parseMessageFilter';
 import { describeLeftBehind } from './upload/cleanUpFailedRestore';
 import { consumerActivity } from './upload/compareConsumers';
 import { describeDifference } from './upload/diffValues';
+import { noteSummaries } from '../run/planNotes';
 
 /** Returns the lines of a restore plan: one for each stream, followed by its warnings. */
 export function describeRestorePlan({ context, server, streams, caution, configuration }: RestorePlan): string[] {
@@ -170,7 +171,8 @@ function findClientEffects(streams: readonly StreamRestoreResult[]): Finding[] {
   return [
     ...findPublisherOutage(streams.flatMap(({ replaced }) => replaced ?? [])),
     ...toFindings(hadReaders ? 'warning' : 'note', [describeClientRestart(streams, 'result')], {
-      kind: 'clients',
+      kind: 'restart',
+      brief: clientRestartReminder,
     }),
   ];
 }
@@ -271,6 +273,7 @@ function findExpectedDifferences({ restoredAs: stream, explained, merged }: Stre
     ...toFindings('note', [...new Set(texts)]),
     ...toFindings('note', activity.length === 0 ? [] : [`${stream} is in use: ${activity.join('; ')}.`], {
       kind: 'clients',
+      brief: '',
     }),
   ];
 }
@@ -281,13 +284,21 @@ function findMergeEffects({ restoredAs: stream, outcome, merged, steps }: Stream
   const remainder = unit === 'message' ? `, which kept its own ${groupDigits(kept)}` : '';
   const withName = (texts: string[]) => texts.map((text) => `${stream}: ${text}`);
   return [
-    ...toFindings('note', [
-      outcome === 'skipped'
-        ? `${stream} is unchanged, because the merge had nothing to add.`
-        : `Merged ${countOf(returned, unit)} into ${stream}${remainder}.`,
-      merged.savedIn && `The values that were overwritten in ${stream} are in ${merged.savedIn}`,
-    ]),
-    ...toFindings('warning', withName(describeRenumbering(merged))),
+    ...toFindings(
+      'note',
+      [
+        outcome === 'skipped'
+          ? `${stream} is unchanged, because the merge had nothing to add.`
+          : `Merged ${countOf(returned, unit)} into ${stream}${remainder}.`,
+      ],
+      { brief: '' },
+    ),
+    ...toFindings('note', [merged.savedIn && `The values that were overwritten in ${stream} are in ${merged.savedIn}`]),
+    ...toFindings(
+      'warning',
+      withName(describeRenumbering(merged)),
+      merged.appendedAt === undefined ? { brief: noteSummaries.renumbered } : {},
+    ),
     ...toFindings(
       omitted.filtered + countSuperseded(merged) > 0 || merged.gap !== undefined ? 'warning' : 'note',
       withName(describeMergeOmissions(merged)),
@@ -321,7 +332,12 @@ export function findOriginal(name: string, replaced: ReplacedStream, formatPath 
       return { severity: 'error', text: `${original}, which had never held a message, was deleted.` };
     case 'replaced':
       if (replaced.wasEmpty)
-        return { severity: 'note', kind: 'replacedEmpty', text: `Replaced ${name}, which had never held a message.` };
+        return {
+          severity: 'note',
+          kind: 'replacedEmpty',
+          brief: '',
+          text: `Replaced ${name}, which had never held a message.`,
+        };
       if (savedIn && replaced.setAsideMessages !== undefined) {
         const messages = countOf(replaced.setAsideMessages, 'message');
         const text = `${original}, with up to ${messages} that the restored one lacks, was backed up to ${savedIn}`;

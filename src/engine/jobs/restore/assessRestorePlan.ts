@@ -4,6 +4,7 @@ import type { RunStatus } from '../run/exitCodes';
 import { describeRestorePlan, statusOfRestorePlan, stepsOfRestorePlan } from './assessRestore';
 import { needsConfirmation, type RestorePlan } from './plan/restorePlan';
 import type { AnnotatedPlan } from './planSelectedStreams';
+import { mayOverwriteFiles } from './outlinePlan';
 
 interface PlanAssessment {
   /** The status that the restore would have if every planned change succeeded. */
@@ -20,7 +21,12 @@ export function assessRestorePlan({ plan, notes, gaps }: AnnotatedPlan): PlanAss
   const status = statusOfRestorePlan(plan);
   return {
     status: status === 'ok' && gaps.length > 0 ? 'incomplete' : status,
-    lines: [...describeRestorePlan(plan), ...notes, ...gaps, ...describeOverwriteRisk(plan)],
+    lines: [
+      ...describeRestorePlan(plan),
+      ...notes,
+      ...gaps,
+      ...(plan.streams.some(mayOverwriteFiles) ? [copyStoreAdvice] : []),
+    ],
     advice: stepsOfRestorePlan(plan),
     destroyed: listDestroyedStreams(plan),
   };
@@ -33,13 +39,4 @@ function listDestroyedStreams({ streams, configuration }: RestorePlan): string[]
   );
   const replaced = streams.filter(needsConfirmation);
   return [...new Set([...replaced.map(({ name }) => name), ...(trimming ?? []).map(({ change }) => change.stream)])];
-}
-
-/** Returns the advice for a plan that creates a stream whose files the server may still have. */
-function describeOverwriteRisk({ streams }: RestorePlan): string[] {
-  const createsFiles = streams.some(
-    ({ action, renamedFrom, upload }) =>
-      action === 'restore' && renamedFrom === undefined && upload?.config.storage !== 'memory',
-  );
-  return createsFiles ? [copyStoreAdvice] : [];
 }

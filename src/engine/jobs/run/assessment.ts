@@ -14,8 +14,19 @@ export interface Finding {
   severity: Severity;
   /** One or more sentences. A final path has no period, so that it can be copied from a terminal. */
   text: string;
+  /** The text for a short result that follows its plan. Empty if such a result omits the finding. Default: `text`. */
+  brief?: string;
   /** Present if a front end may group the finding with others, or offer an action for it. */
-  kind?: 'loss' | 'failed' | 'canceled' | 'replaced' | 'replacedEmpty' | 'clients' | 'damage' | 'notDecrypted';
+  kind?:
+    | 'loss'
+    | 'failed'
+    | 'canceled'
+    | 'replaced'
+    | 'replacedEmpty'
+    | 'clients'
+    | 'restart'
+    | 'damage'
+    | 'notDecrypted';
   stream?: string | undefined;
   /** True if the text of a `failed` or `canceled` finding is known to name its stream. */
   namesStream?: boolean;

@@ -86,7 +86,10 @@ export async function createSafetyBackup(
     configBeforePause,
     ...fullBackupOptions,
   };
-  const { directory, streams } = await backup(backupRequest, ctx);
+  // The result names the safety backups, so a short log needs no line for each.
+  const emit: OperationContext['emit'] = (event) =>
+    ctx.emit(event.kind === 'message' && event.level === 'info' && event.brief ? { ...event, brief: '' } : event);
+  const { directory, streams } = await backup(backupRequest, { ...ctx, emit });
   const [saved] = streams;
   if (saved?.error !== undefined) {
     const { code, message } = saved.error;

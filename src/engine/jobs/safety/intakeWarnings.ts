@@ -9,6 +9,7 @@ import { requestExpectingRejection, serverCodes } from '../../nats/api/apiReques
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { generateUnusedName } from '../../nats/connection/readOnly';
 import { storesAdvisories } from './ownAdvisories';
+import type { PlanWarning } from '../run/planNotes';
 
 /**
  * Returns the plan's warnings about messages that arrive while a stream is replaced or deleted. Changes nothing.
@@ -19,7 +20,7 @@ export async function planIntakeWarnings(
   api: JetStreamApi,
   config: StreamConfig,
   operation: 'replace' | 'delete' = 'replace',
-): Promise<string[]> {
+): Promise<PlanWarning[]> {
   if (hasPlaceholderSubject(config)) return [createPlaceholderSubjectError(config.name).message];
   const copyWarnings = buildCopiedMessageWarnings(config);
   if (!acceptsPublishes(config)) return copyWarnings;
@@ -28,7 +29,10 @@ export async function planIntakeWarnings(
     operation === 'replace'
       ? 'while the stream is being replaced and must retry'
       : 'as soon as the safety backup is complete, or earlier if the stream is in use';
-  const publisherWarning = `Publishers get errors ${period}. Messages that are published without JetStream in that time are dropped.`;
+  const publisherWarning: PlanWarning = {
+    kind: 'pause',
+    text: `Publishers get errors ${period}. Messages that are published without JetStream in that time are dropped.`,
+  };
   if (rejection !== undefined)
     return [
       describeSubjectSwapRejection(config.name, rejection),

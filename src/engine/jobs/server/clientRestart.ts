@@ -10,7 +10,7 @@ export const clientRestartAdvice =
   'Consume in nats.go stops permanently, and after a wipe, ordered consumers can miss new messages.';
 
 /** Advice for the result of a restore, whose plan has given the reasons. */
-const clientRestartReminder = 'Now restart the clients that consume or watch the restored streams.';
+export const clientRestartReminder = 'Now restart the clients that consume or watch the restored streams.';
 
 /** Returns the names of the consumers that a client is reading from. */
 export function listConsumersInUse(consumers: readonly ConsumerInfo[]): string[] {

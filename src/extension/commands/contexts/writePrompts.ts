@@ -20,14 +20,20 @@ export class WritePrompts {
    * Obtains a permit to write to a context. For a protected context, the user must type its name.
    *
    * @param operationTitle Description of the operation, such as `Restore 3 streams`.
+   * @param prompt If present, the user must type the name of any context.
    * @returns Undefined if the user cancels.
    * @throws BackupError `readOnlyContext`
    */
-  async requestPermit(context: string, operationTitle: string): Promise<WritePermit | undefined> {
-    if (this.guard.protectionOf(context) !== 'protected') return this.guard.permit(context);
-    const prompt = t('Context {0} is protected. Type its name to confirm.', context);
+  async requestPermit(context: string, operationTitle: string, prompt?: string): Promise<WritePermit | undefined> {
+    const isProtected = this.guard.protectionOf(context) === 'protected';
+    if (!isProtected && prompt === undefined) return this.guard.permit(context);
     const isConfirmed = await runPromptSteps(t('{0} in {1}', operationTitle, context), () => [
-      createTypedConfirmationStep(context, prompt),
+      createTypedConfirmationStep(
+        context,
+        isProtected || prompt === undefined
+          ? t('Context {0} is protected. Type its name to confirm.', context)
+          : prompt,
+      ),
     ]);
     return isConfirmed ? this.guard.permit(context, context) : undefined;
   }

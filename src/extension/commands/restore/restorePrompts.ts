@@ -1,6 +1,7 @@
 import { workspace } from 'vscode';
 import {
   isOnlyMerged,
+  mayRemoveMessages,
   needsConfirmation,
   openBackup,
   type JsonObject,
@@ -80,7 +81,8 @@ export class RestorePrompts {
       context,
       sources,
       // A configuration plan has its own confirmations.
-      confirm: async ({ plan }) => (plan === undefined ? null : await this.confirm(context, plan)),
+      confirm: async ({ plan }) =>
+        plan === undefined ? null : await this.confirm(context, plan, options.repair !== undefined),
       run: async ({ plan, updates, sourceNames }, permit) => {
         const result = plan && permit ? await this.run(permit, plan, sourceNames, options.gaps) : undefined;
         for (const [source, rows] of groupBy(updates, ({ from }) => from.source)) {
@@ -102,11 +104,25 @@ export class RestorePrompts {
   }
 
   /** Prompts for everything that a plan needs confirmed. Returns undefined if the user declines. */
-  private async confirm(context: string, { streams }: RestorePlan): Promise<WritePermit | undefined> {
+  private async confirm(
+    context: string,
+    { streams }: RestorePlan,
+    isRepair: boolean,
+  ): Promise<WritePermit | undefined> {
+    if (isRepair && !streams.some(mayRemoveMessages))
+      return await this.writes.requestPermit(
+        context,
+        t('Repair streams'),
+        t('Type the name of the context to confirm.'),
+      );
     if (!(await confirmAssumedLost(context, listAssumedLostStreams(streams)))) return undefined;
     const permit = await this.writes.requestPermit(context, t('Restore streams'));
     if (permit === undefined) return undefined;
-    return (await confirmStreamReplacement(context, streams, await this.findChangedStreams(context, streams)))
+    return (await confirmStreamReplacement(
+      context,
+      isRepair ? streams.filter(mayRemoveMessages) : streams,
+      await this.findChangedStreams(context, streams),
+    ))
       ? permit
       : undefined;
   }

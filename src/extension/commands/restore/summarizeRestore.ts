@@ -52,7 +52,11 @@ export function summarizeRestore(
   // A restore that succeeded says so first, even if one of its caveats is urgent.
   const toCaveat = (finding: Finding): Finding =>
     conclusion === undefined && finding.severity === 'urgent' ? { ...finding, severity: 'error' } : finding;
-  const problems = { ...assessment, findings: findings.map(toCaveat) };
+  // The request to restart must not displace another problem, so it gets its own sentence only as the sole warning.
+  const appended = findings.find(
+    ({ kind, severity }) => kind === 'restart' && (severity === 'note' || countProblems(assessment) > 1),
+  );
+  const problems = { ...assessment, findings: findings.filter((each) => each !== appended).map(toCaveat) };
   const originals = safetyBackups ? [safetyBackups] : notesOf('replaced');
   const details = [...notesOf(), ...originals, match, ...notesOf('clients')];
   // Another finding takes the second sentence, which would otherwise report the messages that were set aside.
@@ -60,7 +64,8 @@ export function summarizeRestore(
     setAside && countProblems(problems) + notesOf().length > 0
       ? t('{0}, and set aside up to {1}.', withoutFinalPeriod(outcome), setAside)
       : outcome;
-  const headline = buildHeadline(problems, conclusion, opening, ...details);
+  const reported = buildHeadline(problems, conclusion, opening, ...details);
+  const headline = appended ? t('{0}; now restart the clients.', withoutFinalPeriod(reported)) : reported;
   return { text, headline, needsAttention: needsAttention(assessment) };
 }
 

@@ -69,7 +69,7 @@ describe('the recreation of a stream', () => {
       await site.edit({ consumer: { max_waiting: 7 } });
       if (isKilled) await site.kill(site.command(), 'in the middle of the upload');
       const { out } = await site.run(0, ...(isKilled ? ['restore', '--resolve', 'finish'] : site.command()));
-      assert.doesNotMatch(out, /max_payload|COPY/);
+      assert.doesNotMatch(out, /max_payload|opt_start_seq/);
       await connect((nc) => nc.jetstream().publish('ORDERS.last'));
       await eventually(async () => assert.equal((await readCopy()).num_subjects, 3));
       assert.equal((await readCopy()).messages, 31);

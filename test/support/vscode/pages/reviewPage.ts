@@ -36,6 +36,21 @@ export class ReviewPage {
     await this.button(label).click();
   }
 
+  /** Runs a repair that removes no message, and answers its only question. */
+  async repair(label: 'Restore' | 'Merge', context: string): Promise<void> {
+    await this.press(label);
+    const prompt = this.page.locator('.quick-input-widget', { hasText: 'Type the name of the context' });
+    const input = prompt.locator('.quick-input-box input');
+    await input.fill(context);
+    await input.press('Enter');
+  }
+
+  async toggleDetails(stream: string): Promise<void> {
+    await this.row(stream)
+      .getByRole('button', { name: `Details of ${stream}` })
+      .click();
+  }
+
   /** Chooses an action that replaces a stream, waits for a plan that contains `text`, and presses the button. */
   async replace(stream: string, action: 'Replace' | 'Replace without a backup', text: RegExp): Promise<void> {
     await this.choose(stream, action);

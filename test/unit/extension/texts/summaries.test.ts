@@ -159,6 +159,14 @@ describe('the notification after a restore', () => {
     assert.match(headline, /and set aside up to 7 messages\. Now restart the clients/);
   });
 
+  it('asks for a restart of the clients next to a more severe problem', () => {
+    const streams = [
+      stream('A', { outcome: 'restored', compared: 'equal', consumersInUse: [], nextSteps: ['Fix it.'] }),
+    ];
+    const { headline = '' } = summarizeRestore('prod', { streams, seconds: 2 }, displayPath);
+    assert.match(headline, /^Restored A.* Fix it; now restart the clients\.$/);
+  });
+
   it('gives figures for a stream in use only if it has fewer messages than the backup', () => {
     const format = (messages: string, because: string) => {
       const explained = Object.entries({ messages, bytes: '99', lastSeq: '26' }).map(([what, actual]) => ({

@@ -31,6 +31,7 @@ import { readDeletedLastSequence, warnOfDeletedSequences } from './deletedSequen
 import { planLimitReset, type LimitReset } from './limitReset';
 import { listSafetyMerges, type MergeResolution } from './mergeResolution';
 import { describeLeftover } from './uploadLeftover';
+import { textOfWarning } from '../../run/planNotes';
 
 export interface ResolutionRequest extends Omit<SafetyBackupRequest, 'server'>, Pick<RestoreRequest, 'nextSequence'> {
   /** Absolute path of the operation's folder. */
@@ -237,7 +238,7 @@ async function findOriginalStream(api: JetStreamApi, operation: UnfinishedOperat
   return {
     server: identifyServer(api, [live]),
     isPaused,
-    warnings: await planIntakeWarnings(api, config, kind === 'delete' ? kind : 'replace'),
+    warnings: (await planIntakeWarnings(api, config, kind === 'delete' ? kind : 'replace')).map(textOfWarning),
   };
 }
 

@@ -8,7 +8,8 @@ import type { ConfigurationKind } from '../../../results/configurationResults';
 import { countOf } from '../../../util/text/format';
 import { canStopIntake } from '../../safety/intakeWarnings';
 import { toFingerprint } from '../../safety/streamFingerprint';
-import type { PlannedStream, PlannedUpload, PlanWarning } from './restorePlan';
+import type { PlannedStream, PlannedUpload } from './restorePlan';
+import { toDetail, type PlanWarning } from '../../run/planNotes';
 
 /** Returns the error for an existing stream that `replace-empty` does not replace. */
 export function streamNotEmptyError({ config, state }: StreamInfo): BackupError {
@@ -70,7 +71,7 @@ export async function planEmptyReplacement(
       needsConfirmation: !(await canStopIntake(api, live.config)),
     },
     warnings: [
-      { text: 'The existing stream has never held a message. It will be deleted without a safety backup.' },
+      toDetail('The existing stream has never held a message. It will be deleted without a safety backup.'),
       ...(isRecreated
         ? []
         : describeSettings('Settings of the existing stream', 'stream', live.config, config, server)),

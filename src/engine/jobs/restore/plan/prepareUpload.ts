@@ -14,20 +14,14 @@ import { renameBucketConfig, type BucketRename } from '../rewrite/renameBucket';
 import { planOutputs } from './effects/outputs';
 import { buildRenameWarnings, type StreamRenames } from './newNames';
 import type { Declarations } from './recreatedStreams';
-import {
-  toWarningFields,
-  type PlannedStream,
-  type PlannedUpload,
-  type PlanWarning,
-  type RestoreRequest,
-  type RewrittenUpload,
-} from './restorePlan';
+import type { PlannedStream, PlannedUpload, RestoreRequest, RewrittenUpload } from './restorePlan';
 import type { SourceVerification } from './verifySources';
+import { toDetail, toWarningFields, type PlanWarning } from '../../run/planNotes';
 
 /** A stream and the upload that is prepared for it. */
 export interface PreparedUpload extends Pick<
   PlannedStream,
-  'outputs' | 'filtered' | 'nextSequence' | 'consumersInUse' | 'merge' | 'warnings' | 'details'
+  'outputs' | 'filtered' | 'nextSequence' | 'consumersInUse' | 'merge' | 'warnings' | 'notes'
 > {
   name: string;
   renamedFrom?: string;
@@ -122,7 +116,7 @@ function describeNextSequence(
     bucketOf(config.name)?.kind === 'kv'
       ? ' The first may repeat the newest entry, so that the bucket ends with a message.'
       : '';
-  return [{ text: `New messages continue at sequence ${summary.lastSeq + 1n}${caveat}.${repetition}` }];
+  return [toDetail(`New messages continue at sequence ${summary.lastSeq + 1n}${caveat}.${repetition}`)];
 }
 
 /** Warns about consumers that were ahead of the stream. Once they are restored at its end, nothing shows what they skipped. */

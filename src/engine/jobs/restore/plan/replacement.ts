@@ -11,13 +11,8 @@ import { describeReusedSequences, findReusedSequences } from '../rewrite/nextSeq
 import { describeConsumerChanges } from './effects/consumerChanges';
 import { countOlderMessages, describeMessagesLost, findNewerMessages } from './effects/messagesLost';
 import { planEmptyReplacement } from './emptyReplacement';
-import {
-  rejectPlannedStream,
-  toWarningFields,
-  type PlannedStream,
-  type PlannedUpload,
-  type RestoreRequest,
-} from './restorePlan';
+import { rejectPlannedStream, type PlannedStream, type PlannedUpload, type RestoreRequest } from './restorePlan';
+import { toWarningFields, warningsOf } from '../../run/planNotes';
 
 /** Splits the listed streams into those that a backup replaces and those that are kept. */
 export function partitionReplacedStreams(
@@ -90,7 +85,7 @@ export async function planReplacement(
     ...((live.cluster?.replicas.length ?? 0) > 0 && { isReplicated: true }),
   };
   if (planned.merge !== undefined)
-    return { ...replacement, action: 'merge', warnings: [...planned.warnings, ...publisherWarnings] };
+    return { ...replacement, action: 'merge', ...toWarningFields([...warningsOf(planned), ...publisherWarnings]) };
   if (isRecreation) return replacement;
   if (isEmpty) {
     const empty = await planEmptyReplacement(
@@ -100,7 +95,11 @@ export async function planReplacement(
       upload,
       repairs?.get(planned.name)?.isRecreated === true,
     );
-    return { ...replacement, ...empty, ...toWarningFields([...empty.warnings, ...publisherWarnings], planned) };
+    return {
+      ...replacement,
+      ...empty,
+      ...toWarningFields([...empty.warnings, ...publisherWarnings, ...warningsOf(planned)]),
+    };
   }
   const newerMessages = await findNewerMessages(api, live, upload);
   const consumerChanges = describeConsumerChanges(consumers, upload, newerMessages.hasReusedSequences);
@@ -118,10 +117,13 @@ export async function planReplacement(
       changedConsumers: consumerChanges.count,
       rewoundConsumers: consumerChanges.rewoundCount,
     },
-    ...toWarningFields(
-      [...deletionWarnings, ...consumerChanges.warnings, ...sequenceWarnings, ...publisherWarnings],
-      planned,
-    ),
+    ...toWarningFields([
+      ...deletionWarnings,
+      ...consumerChanges.warnings,
+      ...sequenceWarnings,
+      ...publisherWarnings,
+      ...warningsOf(planned),
+    ]),
   };
 }
 

@@ -31,6 +31,7 @@ import type { UploadVariant } from '../checks/listUploadVariants';
 import type { SizedStream } from '../checks/storedBytes';
 import type { NextSequence } from '../rewrite/nextSequence';
 import type { RewrittenArchive } from '../rewrite/rewriteArchive';
+import type { WarningFields } from '../../run/planNotes';
 
 export interface RestoreRequest {
   settings: ConnectionSettings;
@@ -137,7 +138,7 @@ export interface RestoreRequest {
 }
 
 /** One stream of a plan, verified and checked against the server before anything is sent. */
-export interface PlannedStream {
+export interface PlannedStream extends WarningFields {
   /** Name that the stream is restored under. */
   name: string;
   /** Name of the stream in the backup, if it differs from `name`. */
@@ -181,10 +182,6 @@ export interface PlannedStream {
    */
   outputs?: 'active' | 'inactive';
   expected: StreamFigures;
-  /** Warnings that the user should see before the restore. */
-  warnings: string[];
-  /** The entries of `warnings` that a front end need not display in full. */
-  details?: PlanDetail[] | undefined;
   /** The entries of `warnings` that report an unfinished replace or delete. They apply regardless of the action. */
   unfinished?: string[];
   /** The actions that `warnings` advise before the restore, or instead of it. */
@@ -209,27 +206,6 @@ export interface PlannedStream {
   rollbackVariants?: UploadVariant[];
   /** The data to upload. Undefined if the source could not be read. */
   upload?: PlannedUpload;
-}
-
-/**
- * A warning that a front end may display on request, provided that it displays the action, the figures of `replaces` and
- * `merge`, and the summary. Those must state every risk that the text does.
- */
-export interface PlanDetail {
-  text: string;
-  /** The risk that the figures do not show, in words that are the same for every stream. */
-  summary?: string;
-}
-
-export type PlanWarning = string | PlanDetail;
-export type WarningFields = Pick<PlannedStream, 'warnings' | 'details'>;
-
-/** Returns the fields of a planned stream for some warnings, followed by those that it already has. */
-export function toWarningFields(added: readonly PlanWarning[], planned?: WarningFields): WarningFields {
-  return {
-    warnings: [...added.map((each) => (typeof each === 'string' ? each : each.text)), ...(planned?.warnings ?? [])],
-    details: [...added.filter((each) => typeof each !== 'string'), ...(planned?.details ?? [])],
-  };
 }
 
 export function withAdvice(planned: PlannedStream, advice: Advice): PlannedStream {
@@ -280,6 +256,10 @@ export function needsConfirmation({ action, emptyOriginal, merge, keptBackups }:
   if (keptBackups !== undefined) return true;
   if (action === 'merge') return merge?.entries === undefined;
   return action === 'replace' && (emptyOriginal?.needsConfirmation ?? true);
+}
+
+export function isChanged({ action, keptBackups }: PlannedStream): boolean {
+  return action !== 'refused' && (action !== 'skip' || keptBackups !== undefined);
 }
 
 /** Returns whether a stream is deleted only for a merge, so that it keeps its messages. */

@@ -66,7 +66,7 @@ export async function backUpAndDelete(deletion: SafeDeletion, hooks: DeletionHoo
 
 async function repeatUntilDeleted(deletion: SafeDeletion, attempts: DeletionAttempts): Promise<void> {
   const { request, stream, ctx } = deletion;
-  const log = (text: string) => ctx.emit({ kind: 'message', level: 'info', text });
+  const log = (text: string) => ctx.emit({ kind: 'message', level: 'info', text, brief: '' });
   let shouldPauseFirst = false;
   let waitCount = 0;
   for (let changeCount = 0; ;) {

@@ -279,8 +279,7 @@ export class StreamRestorer {
     const text =
       `Sent ${formatBytes(archiveBytes)} of compressed data in ${chunks} ${chunks === 1 ? 'chunk' : 'chunks'} for stream "${stream}" in ` +
       `${uploadSeconds.toFixed(1)} s; the server took ${recoverSeconds.toFixed(1)} s more to recover it`;
-    const brief = `Sent ${stream}: ${formatBytes(archiveBytes)} compressed`;
-    this.ctx.emit({ kind: 'message', level: 'info', text, brief });
+    this.ctx.emit({ kind: 'message', level: 'info', text, brief: '' });
   }
 }
 

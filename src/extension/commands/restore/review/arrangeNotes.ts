@@ -1,4 +1,4 @@
-import { describeSkippedEmptyStream } from '../../../../engine';
+import { describeSkippedEmptyStream, noteSummaries, warningsOf, type PlanWarning } from '../../../../engine';
 import { groupBy, withFinalPeriod } from '../../../../engine/helpers';
 import type { Note } from '../../../../webview/protocol/note';
 import { formatFirstNames } from '../../../ui/format';
@@ -95,10 +95,10 @@ function listNotes(review: RestoreReview, choice: RowChoice): RowNote[] {
     planned?.error?.message,
   ];
   const advice = isUpload(action) ? [...(row.repair?.cautions ?? []), ...(row.offers ?? [])] : [];
-  const warnings = [
-    ...advice.map(({ text }) => withFinalPeriod(text)),
-    ...(isRestorable(planned) || planned?.merge !== undefined
-      ? (planned?.warnings ?? [])
+  const warnings: PlanWarning[] = [
+    ...advice.map(({ kind, text }) => (kind === 'copyStore' ? { kind, text } : withFinalPeriod(text))),
+    ...(planned && (isRestorable(planned) || planned.merge !== undefined)
+      ? warningsOf(planned)
       : (planned?.unfinished ?? review.target.unfinished.get(targetOf(row)) ?? [])),
     ...describeSkip(review, choice),
   ];
@@ -106,10 +106,10 @@ function listNotes(review: RestoreReview, choice: RowChoice): RowNote[] {
     ...failures.map((text): RowNote => ({ severity: 'error', text })),
     { severity: 'info', text: describeAction(review, choice) },
     { severity: 'info', ...describeRepair(choice) },
-    ...warnings.map((text): RowNote => {
-      const detail = planned?.details?.find((each) => each.text === text);
-      if (detail === undefined) return { severity: 'warning', text };
-      return { severity: detail.summary === undefined ? 'info' : 'warning', text: detail.summary, detail: text };
+    ...warnings.map((warning): RowNote => {
+      if (typeof warning === 'string') return { severity: 'warning', text: warning };
+      const text = noteSummaries[warning.kind];
+      return { severity: text === undefined ? 'info' : 'warning', text, detail: warning.text };
     }),
   ];
 }

@@ -1,4 +1,10 @@
-import { describeClientRestart, describeKnownServer, type PlannedStream } from '../../../../engine';
+import {
+  adviseStoppingClients,
+  clientRestartAdvice,
+  describeKnownServer,
+  mayRemoveMessages,
+  type PlannedStream,
+} from '../../../../engine';
 import { formatBytes } from '../../../../engine/helpers';
 import type { Note } from '../../../../webview/protocol/note';
 import type { ReviewView, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
@@ -35,7 +41,12 @@ export function buildReviewView(review: RestoreReview): ReviewView {
     each.hasWarnings && !displayed.includes(each) ? each.choice.row.stream : [],
   );
   const { server, caution } = review.plannedTarget ?? {};
-  const restart = describeClientRestart(rows.flatMap((row) => review.planOf(row)?.planned ?? []).filter(isRestorable));
+  const restorable = rows.flatMap((row) => review.planOf(row)?.planned ?? []).filter(isRestorable);
+  const restart =
+    rows.some(({ isExpanded }) => isExpanded) && restorable.some(({ consumersInUse }) => consumersInUse)
+      ? clientRestartAdvice
+      : undefined;
+  const stop = adviseStoppingClients(restorable);
   return {
     revision: review.revision,
     title: toDisplayText(t('Restore {0} into {1}', formatStreamNameOrCount(rows.map(({ stream }) => stream)), context)),
@@ -45,6 +56,7 @@ export function buildReviewView(review: RestoreReview): ReviewView {
     ].map(toDisplayText),
     notes: [
       ...(refreshError === undefined ? [] : [createNote('error', refreshError.message)]),
+      ...(stop === undefined ? [] : [createNote('warning', stop)]),
       ...review.warnings.map((text) => createNote('warning', text)),
       ...shared.map(({ severity, text }) => createNote(severity, text)),
       ...[restart, caution].flatMap((text) => (text === undefined ? [] : createNote('info', text))),
@@ -120,12 +132,14 @@ function describeAllRow(review: RestoreReview): RowView {
 /** Builds the button and the text next to it. The text covers all rows, including those that are not displayed. */
 function summarizeReview(review: RestoreReview): Pick<ReviewView, 'status' | 'button'> {
   const actions = new Set(review.choices.map(({ action }) => action));
-  const isDestructive = review.choices.some(
-    ({ action, row }) =>
-      (action === 'replace' || action === 'replaceEmpty') && review.planOf(row)?.planned?.action !== 'refused',
-  );
+  const isDestructive = review.choices.some(({ action, row }) => {
+    const planned = review.planOf(row)?.planned;
+    // A repair keeps the consumers and subjects of an empty stream.
+    if (action === 'replaceEmpty' && row.repair) return planned !== undefined && mayRemoveMessages(planned);
+    return (action === 'replace' || action === 'replaceEmpty') && planned?.action !== 'refused';
+  });
   const isUpdateOnly = actions.has('update') && ![...actions].some(isUpload);
-  const isMergeOnly = actions.has('merge') && !actions.has('restore') && !actions.has('rename');
+  const isMergeOnly = actions.has('merge') && [...actions].filter(isUpload).length === 1;
   const harmless = isUpdateOnly ? t('Preview Changes') : isMergeOnly ? t('Merge') : t('Restore');
   const label = isDestructive ? t('Delete and Replace') : harmless;
   return {
@@ -179,7 +193,7 @@ function describePlan(review: RestoreReview): string {
     ),
     aboutDeleted(
       replaced.filter(({ emptyOriginal }) => emptyOriginal !== undefined),
-      (names) => t('This deletes {0} on the server, without a safety backup and only if still empty.', names),
+      (names) => t('This recreates {0} on the server, without a safety backup and only if still empty.', names),
     ),
     aboutDeleted(
       replaced.filter(({ unanswered, emptyOriginal }) => !unanswered && emptyOriginal === undefined),

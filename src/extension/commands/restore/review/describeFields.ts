@@ -12,6 +12,8 @@ import { configOf, defaultSubjectsOf, hasNameField, isRenamedBucket } from './re
 /** Maximum number of clusters or tags that a hint lists. */
 const maxSuggestions = 8;
 
+const standaloneValues: Partial<Record<FieldName, string>> = { replicas: '1', cluster: '', tags: '' };
+
 const labels: Readonly<Record<FieldName, string>> = {
   name: t('Name'),
   subjects: t('Subjects to listen on'),
@@ -67,11 +69,15 @@ export function describeFields(
   names: readonly FieldName[],
 ): FieldView[] {
   const hasOutputs = choices.some(({ row }) => (row.typed.outputs ?? row.plannedOutputs) !== undefined);
+  const isStandalone = review.plannedTarget !== undefined && review.plannedTarget.server.clusterName === undefined;
   return names.flatMap((name) => {
     if (name === 'outputs' && !hasOutputs) return [];
     const values = new Set(choices.flatMap((choice) => readValue(review, choice, name) ?? []));
     const [value = ''] = values.size === 1 ? values : [];
     const error = choices.map((choice) => findError(review, choice, name)).find((each) => each !== undefined);
+    // A standalone server needs these fields only to undo what the backup of a cluster specifies.
+    const isEdited = choices.some(({ row }) => row.typed[name] !== undefined);
+    if (isStandalone && values.size === 1 && value === standaloneValues[name] && !isEdited) return [];
     const field = describeField(review, name, value, choices);
     const mixed = t('Differs between streams');
     return {

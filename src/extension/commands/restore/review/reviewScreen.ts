@@ -221,7 +221,8 @@ async function readRows(request: ReviewOptions & Pick<ReviewRequest<never, never
   const repairs = new Map(request.repair?.plan.map((repair) => [repair.name, repair]));
   const rows: ReviewRow[] = [];
   const encryptions: SetEncryption[] = [];
-  const isExpanded = request.sources.flatMap(({ streams }) => streams).length === 1;
+  // A command that fills in a field shows it.
+  const isExpanded = config !== undefined && request.sources.flatMap(({ streams }) => streams).length === 1;
   for (const from of request.sources) {
     const { encryption, describe } = await backups.read(from);
     if (encryption !== undefined) encryptions.push(encryption);

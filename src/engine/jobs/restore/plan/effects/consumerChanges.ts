@@ -1,7 +1,8 @@
 import type { ConsumerInfo, ConsumerListing, ConsumerPosition, ConsumerSnapshot } from '../../../../model';
 import { minBigint } from '../../../../util/bigintBounds';
 import { countOf, formatFirstNames } from '../../../../util/text/format';
-import type { PlannedUpload, PlanWarning } from '../restorePlan';
+import type { PlannedUpload } from '../restorePlan';
+import type { PlanWarning } from '../../../run/planNotes';
 
 /** Maximum number of consumers that one warning names. */
 const maxListedConsumers = 5;
@@ -75,17 +76,26 @@ function describeAckFloorMove(
     return [{ warning: text, isRewind: false }];
   }
   const repeated = countMessagesBetween(archive, to, highestAckedSequenceOf(position));
-  const summary = 'Rewound consumers deliver acknowledged messages again.';
+  const consumers = [{ name, count: repeated }];
   if (from === to) {
     const isSame = position.delivered.stream === saved.delivered.stream && position.ackPending === saved.ackPending;
     if (isSame || repeated === 0) return [];
     const effect = `up to ${countOf(repeated, 'acknowledged message')} above it will be delivered again`;
-    return [{ warning: { text: `Consumer ${name} keeps ack floor ${to}, but ${effect}.`, summary }, isRewind: true }];
+    return [
+      {
+        warning: { kind: 'rewound', text: `Consumer ${name} keeps ack floor ${to}, but ${effect}.`, consumers },
+        isRewind: true,
+      },
+    ];
   }
   const effect = repeated === 0 ? '' : `: up to ${countOf(repeated, 'acknowledged message')} will be delivered again`;
   return [
     {
-      warning: { text: `Consumer ${name} moves back ${move}${effect}.`, ...(repeated > 0 && { summary }) },
+      warning: {
+        kind: repeated > 0 ? 'rewound' : 'detail',
+        text: `Consumer ${name} moves back ${move}${effect}.`,
+        consumers,
+      },
       isRewind: true,
     },
   ];
@@ -112,8 +122,10 @@ function describeConsumerReset(
   const pending = countMessagesBetween(archive, to, archive.lastSeq);
   const effect = pending === 0 ? '' : `: up to ${countOf(pending, 'message')} of the backup may be delivered again`;
   const text = `Consumer ${name} is reset from ack floor ${position.ackFloor.stream} to ${to}${effect}.`;
-  const summary = 'Consumers return to their positions in the backup, and may deliver messages again.';
-  return [{ warning: { text, ...(pending > 0 && { summary }) }, isRewind: to < position.ackFloor.stream }];
+  const consumers = [{ name, count: pending }];
+  return [
+    { warning: { kind: pending > 0 ? 'reset' : 'detail', text, consumers }, isRewind: to < position.ackFloor.stream },
+  ];
 }
 
 /** Returns an upper bound for the archive's messages with a sequence above `after` and up to `last`. */

@@ -7,7 +7,8 @@ import { readNextMessage } from '../../../../nats/messages/storedMessages';
 import { maxBigint, minBigint } from '../../../../util/bigintBounds';
 import { isServerTime, parseTimeToNanoseconds } from '../../../../util/serverTime';
 import { countOf } from '../../../../util/text/format';
-import type { PlannedUpload, PlanWarning } from '../restorePlan';
+import type { PlannedUpload } from '../restorePlan';
+import { toDetail, type PlanWarning } from '../../../run/planNotes';
 
 /** How an existing stream relates to the backup that replaces it. */
 interface NewerMessages {
@@ -65,22 +66,19 @@ export function describeMessagesLost(
   { count, hasReusedSequences, isEstimate }: NewerMessages,
   olderCount: number,
 ): PlanWarning {
-  if (state.messages === 0) return { text: 'The existing stream will be deleted. It has no messages.' };
+  if (state.messages === 0) return toDetail('The existing stream will be deleted. It has no messages.');
   const deleted = `The existing stream will be deleted with its ${countOf(state.messages, 'message')}`;
   if (count === 0 && hasReusedSequences)
     return `${deleted}. It is a different stream than the one in the backup, so all of them may be lost.`;
   if (olderCount > 0)
     return `${deleted}, including up to ${countOf(count + olderCount, 'message')} that the backup lacks.`;
-  if (count === 0) return { text: `${deleted}. None is newer than the backup.` };
+  if (count === 0) return toDetail(`${deleted}. None is newer than the backup.`);
   const newer = count === 1 ? '1 message that is' : `up to ${countOf(count, 'message')} that are`;
   const rewoundNote = hasReusedSequences ? ' It was recreated or rewound after the backup.' : '';
   const text = `${deleted}, including ${newer} newer than the backup (the latest from ${state.lastTime}).${rewoundNote}`;
-  const caveat =
-    isEstimate === true ? ' More messages may be lost if the stream was rewound, which could not be checked.' : '';
-  return {
-    text: text + caveat,
-    summary: `Messages that are newer than the backup will be deleted from the server.${caveat}`,
-  };
+  return isEstimate === true
+    ? `${text} More messages may be lost if the stream was rewound, which could not be checked.`
+    : { kind: 'newerRemoved', text };
 }
 
 /**

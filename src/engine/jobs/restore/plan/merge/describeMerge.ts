@@ -8,7 +8,8 @@ import type { MergeTaskResult } from '../../../../transfer/threads/mergeTask';
 import { countSequences } from '../../../../util/sequenceRanges';
 import { countOf, groupDigits, joinFirstNames, joinNames } from '../../../../util/text/format';
 import { describeOmittedBlock } from '../../../source/describeOmittedBlock';
-import type { PlannedMerge, PlanWarning } from '../restorePlan';
+import type { PlannedMerge } from '../restorePlan';
+import { toDetail, type PlanNote, type PlanWarning } from '../../../run/planNotes';
 
 const maxListedNames = 10;
 
@@ -85,39 +86,41 @@ export function describeStreamMerge({ report, ranges, effects, backupOnly }: Mer
   const listed = ranges.map(([first, last]) => (first === last ? String(first) : `${first} to ${last}`));
   const unlistedCount = report.returned - countSequences(ranges);
   if (unlistedCount > 0) listed.push(`${groupDigits(unlistedCount)} more`);
-  const changes = [
+  const changes: PlanWarning[] = [
     {
+      kind: 'deletedReturn',
       text: `These sequences of the backup return: ${joinNames(listed)}. That includes ${removedMessages}.`,
-      summary: `A merge also brings back ${removedMessages}.`,
     },
-    ...describeRenumbering(report).map((text) =>
-      report.appendedAt === undefined
-        ? { text, summary: `The merge renumbers the newer messages. ${renumberingEffects}` }
-        : text,
+    ...describeRenumbering(report).map((text): PlanWarning =>
+      report.appendedAt === undefined ? { kind: 'renumbered', text } : text,
     ),
     ...describeConsumerEffects(effects),
   ];
   return [
     ...(report.returned === 0 ? describeRenumbering(report) : changes),
     ...describeMergeOmissions(report),
-    ...listAfter('These consumers return from the backup', backupOnly.restored).map((text) => ({ text })),
+    ...listAfter('These consumers return from the backup', backupOnly.restored).map(toDetail),
     ...listAfter('These consumers are only in the backup, and can be restored separately', backupOnly.absent),
   ];
 }
 
-function describeConsumerEffects(effects: readonly ConsumerEffect[]): PlanWarning[] {
-  const lateAck =
-    'An acknowledgment that arrives after the merge would apply to another message, so first stop any slow clients';
-  const owed = 'receive the returning messages that they had not acknowledged at the time of the backup';
-  const count = (field: 'owed' | 'repeated') =>
-    effects.filter((each) => each[field] > 0).map((each) => `${each.name} (${groupDigits(each[field])})`);
+function describeConsumerEffects(effects: readonly ConsumerEffect[]): PlanNote[] {
+  const count = (kind: 'owed' | 'repeated', opening: string) => {
+    const consumers = effects.flatMap((each) => (each[kind] > 0 ? { name: each.name, count: each[kind] } : []));
+    const labels = consumers.map((each) => `${each.name} (${groupDigits(each.count)})`);
+    return listAfter(opening, labels).map((text) => ({ kind, text, consumers }));
+  };
+  const slow = effects.flatMap(({ name, mayAcknowledgeLate }) => (mayAcknowledgeLate ? name : []));
   return [
-    ...listAfter(`These consumers ${owed}`, count('owed')).map((text) => ({ text, summary: `Consumers ${owed}.` })),
-    ...listAfter('These consumers also receive messages a second time', count('repeated')).map((text) => ({ text })),
+    ...count(
+      'owed',
+      'These consumers receive the returning messages that they had not acknowledged at the time of the backup',
+    ),
+    ...count('repeated', 'These consumers also receive messages a second time'),
     ...listAfter(
-      `${lateAck} of these consumers`,
-      effects.filter(({ mayAcknowledgeLate }) => mayAcknowledgeLate).map(({ name }) => name),
-    ).map((text) => ({ text, summary: `${lateAck}.` })),
+      'An acknowledgment that arrives after the merge would apply to another message, so first stop any slow clients of these consumers',
+      slow,
+    ).map((text): PlanNote => ({ kind: 'lateAck', text, consumers: slow.map((name) => ({ name, count: 0 })) })),
   ];
 }
 
@@ -126,7 +129,7 @@ function listAfter(opening: string, names: readonly string[]): string[] {
 }
 
 /** Returns the plan's warnings for the merge of a bucket. */
-export function describeBucketMerge({ report, entries = [] }: PlannedMerge): string[] {
+export function describeBucketMerge({ report, entries = [] }: PlannedMerge): PlanWarning[] {
   const { unit, returned } = report;
   const effect =
     `The ${unit}s return as new revisions, without their history. That includes any that were removed on purpose and have ` +
@@ -134,7 +137,7 @@ export function describeBucketMerge({ report, entries = [] }: PlannedMerge): str
   const errors = entries.flatMap(({ error }) => error?.message ?? []);
   const rejection = `${countOf(errors.length, unit)} cannot return. ${errors[0]}`;
   return [
-    ...(returned > 0 ? [effect] : []),
+    ...(returned > 0 ? [{ kind: 'newRevisions' as const, text: effect }] : []),
     ...listAfter(
       `These ${unit}s are older or damaged on the server, and are saved and then overwritten`,
       entries.filter(({ action }) => action === 'overwrite').map(({ name }) => JSON.stringify(name)),

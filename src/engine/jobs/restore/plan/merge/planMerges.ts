@@ -13,19 +13,17 @@ import { buildRestoreConfig } from '../../checks/buildRestoreConfig';
 import type { TargetServer } from '../../checks/targetServer';
 import {
   createRejectedStream,
-  toWarningFields,
   withAdvice,
   type PlannedMerge,
   type PlannedStream,
   type PlannedUpload,
-  type PlanWarning,
   type ReadableSource,
-  type WarningFields,
 } from '../restorePlan';
 import { checkSource, verifySources, type VerifiedSource } from '../verifySources';
 import { describeBucketMerge, describeMergeSource, describeStreamMerge, describeUnusedOptions } from './describeMerge';
 import { findBucket, findMissingEntries, type MergePlanning } from './mergePlanning';
 import { writeMergedArchive } from './writeMergedArchive';
+import { toWarningFields, type PlanWarning, type WarningFields } from '../../../run/planNotes';
 
 /** A merged archive that still has to be checked against the server, like that of a replace. */
 interface MergedStream {

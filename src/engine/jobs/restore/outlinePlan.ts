@@ -1,0 +1,113 @@
+import { groupBy } from '../../util/groupBy';
+import { joinFirstNames } from '../../util/text/format';
+import { listNotedConsumers, noteSummaries, warningsOf, type NoteKind } from '../run/planNotes';
+import { isChanged, isOnlyMerged, needsConfirmation, type PlannedStream, type RestorePlan } from './plan/restorePlan';
+
+/** The figures of one stream that a plan changes. */
+export interface OutlineRow {
+  planned: PlannedStream;
+  /** Number of messages or bucket entries that come from the backup. */
+  returning: number;
+  /** Number of existing messages that remain. */
+  kept: number;
+  /** Upper bound for the existing messages that leave the server. Undefined if the stream does not respond. */
+  removed: number | undefined;
+  /** The consumers that receive messages because of the plan. `again` is an upper bound for the repeated deliveries. */
+  deliveries: { name: string; owed: number; again: number }[];
+}
+
+/** A sentence that applies to one or more streams. */
+export interface GroupedNote {
+  kind: NoteKind | 'other';
+  streams: string[];
+  text: string;
+}
+
+/** A plan that states each thing once. */
+export interface PlanOutline {
+  rows: OutlineRow[];
+  notes: GroupedNote[];
+}
+
+const maxNamedConsumers = 3;
+
+export function outlinePlan({ streams }: Pick<RestorePlan, 'streams'>): PlanOutline {
+  const others = streams.flatMap((planned) => listOwnWarnings(planned).map((text) => ({ name: planned.name, text })));
+  const changed = streams.filter(isChanged);
+  const routine = (Object.keys(noteSummaries) as NoteKind[]).flatMap((kind) => {
+    const text = noteSummaries[kind];
+    const names = changed.flatMap((planned) => (listKinds(planned).includes(kind) ? planned.name : []));
+    return text === undefined || names.length === 0 ? [] : { kind, streams: names, text };
+  });
+  return {
+    rows: changed.map(outlineStream),
+    notes: [
+      ...[...groupBy(others, ({ text }) => text)].map(([text, group]): GroupedNote => ({
+        kind: 'other',
+        streams: group.map(({ name }) => name),
+        text,
+      })),
+      ...routine,
+    ],
+  };
+}
+
+/** Returns whether a stream can lose messages that it has now, so that the user confirms it by its own name. */
+export function mayRemoveMessages(planned: PlannedStream): boolean {
+  return needsConfirmation(planned) && !isOnlyMerged(planned);
+}
+
+/** Names the consumers whose clients are connected, or could acknowledge a sequence that then belongs to another message. */
+export function adviseStoppingClients(streams: readonly PlannedStream[]): string | undefined {
+  const names = streams
+    .filter(isChanged)
+    .flatMap((planned) =>
+      [...(planned.consumersInUse ?? []), ...listNotedConsumers(planned, 'lateAck').map(({ name }) => name)].map(
+        (name) => `${name} on ${planned.name}`,
+      ),
+    );
+  return names.length === 0
+    ? undefined
+    : `First stop the clients of ${joinFirstNames([...new Set(names)], maxNamedConsumers)}.`;
+}
+
+function listKinds(planned: PlannedStream): NoteKind[] {
+  const kinds = planned.notes?.map(({ kind }) => kind) ?? [];
+  return mayOverwriteFiles(planned) ? [...kinds, 'copyStore'] : kinds;
+}
+
+/** Returns whether a plan creates a stream whose files the server may still have. */
+export function mayOverwriteFiles({ action, renamedFrom, upload }: PlannedStream): boolean {
+  return action === 'restore' && renamedFrom === undefined && upload?.config.storage !== 'memory';
+}
+
+function listOwnWarnings(planned: PlannedStream): string[] {
+  const { action, merge, error, skipWarning, unfinished = [] } = planned;
+  if (action === 'refused') return [`Not restored. ${error?.message ?? ''}`, ...unfinished];
+  const warnings = warningsOf(planned).filter((each) => typeof each === 'string');
+  if (isChanged(planned)) return warnings;
+  return merge
+    ? ['Skipped, because nothing would return.', ...warnings]
+    : [skipWarning ?? 'Skipped, because it already exists.', ...unfinished];
+}
+
+function outlineStream(planned: PlannedStream): OutlineRow {
+  const { merge, expected, replaces, unanswered } = planned;
+  const countsOf = (...kinds: NoteKind[]) =>
+    new Map(
+      kinds.flatMap((kind) => listNotedConsumers(planned, kind).map(({ name, count }) => [name, count] as const)),
+    );
+  const owed = countsOf('owed');
+  const again = countsOf('repeated', 'rewound', 'reset');
+  return {
+    planned,
+    returning: merge?.report.returned ?? expected.messages,
+    kept: merge?.report.kept ?? 0,
+    removed: unanswered ? undefined : (replaces?.lostMessages ?? 0),
+    deliveries: [...new Set([...again.keys(), ...owed.keys()])].map((name) => ({
+      name,
+      owed: owed.get(name) ?? 0,
+      again: again.get(name) ?? 0,
+    })),
+  };
+}

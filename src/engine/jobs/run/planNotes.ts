@@ -1,0 +1,61 @@
+/** The routine warnings of a plan as data, so that a front end can state each once for all streams. */
+
+/**
+ * The sentence that stands for all notes of a kind, in the order of display. Together with a plan's actions and figures, it
+ * must state every risk that the notes' own texts do. A kind without a sentence adds nothing to those.
+ */
+export const noteSummaries = {
+  detail: undefined,
+  newerRemoved: 'Messages that are newer than the backup will be deleted from the server.',
+  deletedReturn: 'Messages that were deleted on purpose since the backup return too.',
+  renumbered: 'Kept messages get new sequences; ordered consumers and mirrors get them again.',
+  newRevisions: 'Bucket entries return without history, even those removed on purpose.',
+  rewound: 'Rewound consumers deliver acknowledged messages again.',
+  reset: 'Consumers return to their backed-up positions, and may repeat messages.',
+  owed: undefined,
+  repeated: undefined,
+  lateAck: undefined,
+  pause: 'During the pause, publishers get errors and plain NATS messages are dropped.',
+  copyStore: "First copy the server's data directory, which may still hold newer messages.",
+} as const;
+
+export type NoteKind = keyof typeof noteSummaries;
+
+export interface PlanNote {
+  kind: NoteKind;
+  /** The full warning for one stream. */
+  text: string;
+  /** The consumers that the note is about, each with its number of messages. */
+  consumers?: { name: string; count: number }[];
+}
+
+/** A warning without a kind is always displayed in full. */
+export type PlanWarning = string | PlanNote;
+
+export interface WarningFields {
+  /** Warnings that the user should see before the operation. */
+  warnings: string[];
+  /** The entries of `warnings` that have a kind. */
+  notes?: PlanNote[] | undefined;
+}
+
+export function textOfWarning(warning: PlanWarning): string {
+  return typeof warning === 'string' ? warning : warning.text;
+}
+
+export function toDetail(text: string): PlanNote {
+  return { kind: 'detail', text };
+}
+
+export function toWarningFields(all: readonly PlanWarning[]): WarningFields {
+  return { warnings: all.map(textOfWarning), notes: all.filter((each) => typeof each !== 'string') };
+}
+
+export function warningsOf({ warnings, notes = [] }: WarningFields): PlanWarning[] {
+  return warnings.map((text) => notes.find((note) => note.text === text) ?? text);
+}
+
+/** Returns the consumers that the notes of one kind are about. */
+export function listNotedConsumers({ notes = [] }: WarningFields, kind: NoteKind): NonNullable<PlanNote['consumers']> {
+  return notes.flatMap((note) => (note.kind === kind && note.consumers) || []);
+}

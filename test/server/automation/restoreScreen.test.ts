@@ -1,0 +1,113 @@
+import assert from 'node:assert/strict';
+import { AckPolicy, RetentionPolicy } from 'nats';
+import { answerOnTerminal } from '../../support/cli/answerOnTerminal';
+import { useTool } from '../../support/engine/useTool';
+import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { withClient } from '../../support/streams/sampleStreams';
+import { writeContextFiles } from '../../support/vscode/contextFiles';
+
+describe('a repair or restore on a terminal of 80 columns', () => {
+  const tool = useTool();
+  let server: NatsServer;
+  beforeEach(async function () {
+    server = await startNatsServer({ version: '2.14.9' });
+    if (process.platform !== 'linux') this.skip();
+    writeContextFiles(tool.folder(), { prod: { url: server.url } });
+    tool.env['NATS_CONTEXT'] = 'prod';
+  });
+  afterEach(() => server.stop());
+
+  /** Declares six streams and writes to each. `billing` processes two messages. */
+  const runApplication = (run: string, count: number) =>
+    withClient(server.url, async (nc, jsm) => {
+      const js = nc.jetstream();
+      for (const name of ['AUDIT', 'EVENTS', 'JOBS', 'ORDERS']) {
+        await jsm.streams.add({
+          name,
+          retention: name === 'JOBS' ? RetentionPolicy.Workqueue : RetentionPolicy.Limits,
+        });
+        for (let index = 0; index < count; index++) await js.publish(name, `${run} ${index}`);
+      }
+      for (const [name, stream] of Object.entries({ billing: 'ORDERS', shipping: 'ORDERS', workers: 'JOBS' }))
+        await jsm.consumers.add(stream, { durable_name: name, ack_policy: AckPolicy.Explicit });
+      for (let index = 0; index < 2; index++) await (await js.pull('ORDERS', 'billing')).ackAck();
+      await (await js.views.kv('CONFIG')).put(run, 'on');
+      await (await js.views.os('FILES')).putBlob({ name: run }, Buffer.from(run));
+    });
+  const backUpAndWipe = async () => {
+    await tool.run(0, 'backup');
+    await withClient(server.url, async (_, jsm) => {
+      for (const name of await jsm.streams.names().next()) await jsm.streams.delete(name);
+    });
+  };
+  const answer = async (code: number, args: string[], answers: Record<string, string>) => {
+    const result = await answerOnTerminal(tool, args, answers);
+    const text = result.rows.join('\n');
+    assert.equal(result.code, code, text);
+    return { rows: result.rows, text };
+  };
+
+  describe('of six streams', () => {
+    beforeEach(async () => {
+      await runApplication('first', 20);
+      await backUpAndWipe();
+    });
+
+    it('fits one screen and asks one question if the application has started again @quick', async () => {
+      await runApplication('second', 5);
+      const { rows, text } = await answer(0, ['repair'], { 'Type prod': 'prod' });
+      assert.ok(rows.length < 24, text);
+      assert.match(rows[0] ?? '', /^Repair prod \(127.0.0.1:\d+\) from the backup of \d\d:\d\d UTC \(.* ago\):$/);
+      assert.deepEqual(rows.slice(1, 16), [
+        '  STREAM     ACTION  RETURNING  KEPT  TO DELIVER',
+        '  OBJ_FILES  merge   1          2',
+        '  AUDIT      merge   20         5',
+        '  EVENTS     merge   20         5',
+        '  KV_CONFIG  merge   1          1',
+        '  ORDERS     merge   20         5     billing 18 + 2 again, shipping 20',
+        '  JOBS       merge   20         5     workers 20',
+        'No existing message is removed. For details, add --verbose.',
+        'Messages that were deleted on purpose since the backup return too.',
+        'Kept messages get new sequences; ordered consumers and mirrors get them again.',
+        'Bucket entries return without history, even those removed on purpose.',
+        'During the pause, publishers get errors and plain NATS messages are dropped.',
+        'Do not create or delete streams until the end, or the server can crash.',
+        'First stop the clients of billing on ORDERS.',
+        'Type prod to repair 6 streams: prod',
+      ]);
+      assert.match(text, /safety backups are in jetstream-backups.prod\n[^]*\nNow restart the clients.*$/);
+    });
+
+    it('fits one screen if the server is empty', async () => {
+      const { rows, text } = await answer(0, ['restore'], { '[y/N]': 'y' });
+      assert.ok(rows.length < 24, text);
+      assert.doesNotMatch(text, /publishers/i);
+    });
+
+    it('counts the messages that a replace removes, and asks for the name of their stream', async () => {
+      await runApplication('second', 5);
+      const args = ['repair', '--stream', 'ORDERS', '--existing', 'replace'];
+      const { text } = await answer(0, args, { 'Type prod': 'prod', 'Type its name': 'ORDERS' });
+      assert.match(text, /ORDERS +replace +20 +up to 5 +billing 18 again[^]*with up to 5 removed messages/);
+    });
+
+    it('keeps every sentence with --verbose, and changes nothing after a wrong answer', async () => {
+      await runApplication('second', 5);
+      const { text } = await answer(130, ['repair', '--verbose'], { 'Type prod': 'y' });
+      assert.match(text, /These sequences of the backup return: 1 to 20[^]*does not match prod. Nothing was changed/);
+    });
+  });
+
+  it('shows the target, the totals and the cautions of 300 streams next to the prompt', async () => {
+    await withClient(server.url, async (nc, jsm) => {
+      for (let index = 0; index < 300; index++) {
+        await jsm.streams.add({ name: `S${index}` });
+        await nc.jetstream().publish(`S${index}`);
+      }
+    });
+    await backUpAndWipe();
+    const { rows, text } = await answer(0, ['repair'], { 'Type prod': 'prod' });
+    assert.ok(rows.length < 24, text);
+    assert.match(text, /^Repair prod[^]*294 more\n +Total +300\n[^]*First copy the server's data directory/);
+  });
+});
