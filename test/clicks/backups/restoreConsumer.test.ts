@@ -38,7 +38,7 @@ describe('Restore Consumer by clicks', () => {
     await vscode.waitForTreeRowRemoval('Contexts', /^billing/);
     assert.match(await vscode.readRowTooltip('Contexts', /^AUDIT/, 'deleted-stream-file'), /A backup has its messages/);
     await vscode.clickRowButton('Contexts', /^AUDIT/, 'Restore Lost Streams…');
-    await vscode.review.press('Restore');
+    await vscode.review.repair('Restore', 'shop');
     await vscode.waitForNotification(/Restored AUDIT into shop: 60 messages/);
   });
 

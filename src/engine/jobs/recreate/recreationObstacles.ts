@@ -66,13 +66,8 @@ function findLostPosition(
   { summary }: PlannedUpload,
 ): string | undefined {
   const { name, position } = saved ?? live;
-  const acknowledges = (each: ConsumerConfig) => (each['ack_policy'] ?? 'none') !== 'none';
-  if (acknowledges(live.config) && !acknowledges(config)) {
-    if (position.ackPending > 0)
-      return `Consumer ${name} has ${countOf(position.ackPending, 'unacknowledged message')}, which ack_policy "none" would drop. Let its clients finish, and stop them.`;
-    if (live.isInUse)
-      return `Consumer ${name} is in use, so ack_policy "none" could drop messages in progress. Stop its clients.`;
-  }
+  if ((config['ack_policy'] ?? 'none') === 'none' && position.ackPending > 0)
+    return `Consumer ${name} has ${countOf(position.ackPending, 'unacknowledged message')}, which ack_policy "none" would drop. Let its clients finish, and stop them.`;
   if (saved === undefined)
     return hasSameStart(config, live.config)
       ? undefined
