@@ -69,7 +69,8 @@ import { createDeleteBackupCommand } from './sets/deleteBackup';
 import { createPruneBackupsCommand } from './sets/pruneBackups';
 import { createRenameBackupCommand } from './sets/renameBackup';
 import { createStorageCommands } from './storage/storageCommands';
-import { createRunDrillCommand, createVerifyBackupCommand } from './verify/verifyCommands';
+import { createRunDrillCommand } from './verify/runDrill';
+import { createVerifyBackupCommand } from './verify/verifyBackup';
 import { createCancelCommand, createRefreshCommand, createShowLogCommand } from './windowCommands';
 
 /**

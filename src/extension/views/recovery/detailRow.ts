@@ -1,5 +1,4 @@
-import { ThemeColor, ThemeIcon, TreeItem, type Command, type MarkdownString } from 'vscode';
-import type { RecoveryCondition, RecoveryVerdict, StreamRecovery } from '../../../engine';
+import { TreeItem, type Command, type MarkdownString, type ThemeIcon } from 'vscode';
 import { commandId, type CommandTarget } from '../../ids';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
@@ -45,38 +44,4 @@ export class DetailRow extends Row {
 
 export function createShowMapCommand(target: CommandTarget): Command {
   return { title: t('Show Recovery Map'), command: commandId('showRecoveryMap'), arguments: [target] };
-}
-
-/** @param icon Codicon name. Default: the symbol of the state. */
-export function createStateIcon(
-  state: RecoveryCondition['state'],
-  icon = { met: 'pass', notMet: 'circle-slash', notKnown: 'question' }[state],
-): ThemeIcon {
-  const color = { met: 'testing.iconPassed', notMet: 'list.warningForeground', notKnown: undefined }[state];
-  return new ThemeIcon(icon, color === undefined ? undefined : new ThemeColor(color));
-}
-
-const errorColor = new ThemeColor('list.errorForeground');
-const warningColor = new ThemeColor('list.warningForeground');
-
-export const recoveryStatusIcons: Readonly<Record<RecoveryVerdict, ThemeIcon>> = {
-  noWayBack: new ThemeIcon('error', errorColor),
-  behindBackup: new ThemeIcon('error', errorColor),
-  leftByRestore: new ThemeIcon('debug-disconnect', errorColor),
-  restoreFromBackup: new ThemeIcon('history', errorColor),
-  restoreFromMirror: new ThemeIcon('history', errorColor),
-  paused: new ThemeIcon('warning', warningColor),
-  consumerAhead: new ThemeIcon('warning', warningColor),
-  noFreeServer: new ThemeIcon('warning', warningColor),
-  waitsForPeerRemoval: new ThemeIcon('warning', warningColor),
-  unknown: new ThemeIcon('question', warningColor),
-  needsNewerServer: new ThemeIcon('warning', warningColor),
-  healsByItself: new ThemeIcon('sync', warningColor),
-  healthy: new ThemeIcon('pass', new ThemeColor('testing.iconPassed')),
-};
-
-const singleCopyIcon = new ThemeIcon('warning', warningColor);
-
-export function recoveryStatusIconOf({ verdict, hasSingleCopy }: StreamRecovery): ThemeIcon {
-  return hasSingleCopy ? singleCopyIcon : recoveryStatusIcons[verdict];
 }

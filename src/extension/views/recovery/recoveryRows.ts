@@ -25,8 +25,9 @@ import { buildTooltip } from '../buildTooltip';
 import { DataLossRow } from '../dataLossRow';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
-import { createShowMapCommand, createStateIcon, DetailRow, recoveryStatusIcons } from './detailRow';
-import { StreamRow } from './streamRow';
+import { createShowMapCommand, DetailRow } from './detailRow';
+import { createStateIcon, recoveryStatusIcons } from './recoveryIcons';
+import { RecoveryStreamRow } from './recoveryStreamRow';
 
 /** Returns the account row and the row of a data loss, followed by a row for each stream. */
 export function buildRecoveryRows(shown: ShownRecovery | undefined, order: StreamOrder): Row[] {
@@ -44,7 +45,7 @@ export function buildRecoveryRows(shown: ShownRecovery | undefined, order: Strea
         })
       : new ErrorRow(undefined, fromPlainError(reason), { path: location }),
   );
-  const streamRows = streams.map((stream) => new StreamRow(report, stream, supposed.length > 0));
+  const streamRows = streams.map((stream) => new RecoveryStreamRow(report, stream, supposed.length > 0));
   const lost = findDataLosses(report).map(({ name, repair }) => ({ name, backup: repair?.backup }));
   const lossRows = lost.length === 0 || supposed.length > 0 ? [] : [new DataLossRow(undefined, context, () => lost)];
   const missingRows = (report.onlyInBackups ?? [])

@@ -22,7 +22,8 @@ import {
 } from '../../ui/texts/recoveryTexts';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
-import { createStateIcon, DetailRow, recoveryStatusIconOf, recoveryStatusIcons } from './detailRow';
+import { DetailRow } from './detailRow';
+import { createStateIcon, recoveryStatusIconOf, recoveryStatusIcons } from './recoveryIcons';
 
 /** Short forms of the recovery statuses that do not fit next to a stream's name. */
 const briefStatusLabels: Partial<Record<StreamRecovery['verdict'], string>> = {
@@ -38,7 +39,7 @@ const briefStatusLabels: Partial<Record<StreamRecovery['verdict'], string>> = {
  * A stream with its recovery status. In a cluster, its children show the four conditions for automatic recovery, and
  * its replicas. A simulated status offers no repair, because the failure has not happened.
  */
-export class StreamRow extends Row {
+export class RecoveryStreamRow extends Row {
   override readonly context: string;
   override readonly stream: string;
   /** Path of the backup to restore the stream from. */
@@ -122,7 +123,7 @@ class ConsumerAheadRow extends Row {
   override readonly consumer: string;
 
   constructor(
-    override readonly parent: StreamRow,
+    override readonly parent: RecoveryStreamRow,
     private readonly ahead: ConsumerAhead,
   ) {
     super(parent);
@@ -151,7 +152,7 @@ class PeerRow extends Row {
   override readonly server: string;
 
   constructor(
-    override readonly parent: StreamRow,
+    override readonly parent: RecoveryStreamRow,
     private readonly peer: RecoveryPeer,
   ) {
     super(parent);
