@@ -43,11 +43,16 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      # The scripts install Wine only as root.
-      - name: Install Wine
+      # The tests build their applications with Go.
+      - uses: actions/setup-go@v5
+        with:
+          go-version: stable
+          cache-dependency-path: test/support/application/*/go.sum
+      # The scripts install these packages only as root.
+      - name: Install Wine and the MQTT clients
         run: |
           sudo apt-get update
-          sudo apt-get install --yes --no-install-recommends wine wine64
+          sudo apt-get install --yes --no-install-recommends wine wine64 mosquitto-clients
       - run: npm ci --no-audit --no-fund
       - if: ${{ !inputs.vsix-artifact }}
         run: npm run package

@@ -1,12 +1,23 @@
-// Programs for the full tier, whose version does not matter. Debian packages are only unpacked, so no service starts.
+// Programs for the full tier, whose version does not matter. Debian packages with a service are only unpacked.
 import { getAnyVersion } from './anyVersion.mjs';
-import { extractDebianProgram } from './sources/debian.mjs';
+import { findOnPath } from './onPath.mjs';
+import { extractDebianProgram, installDebianPackages } from './sources/debian.mjs';
 
 /** Returns the path of the SOCKS5 proxy. Throws `UnavailableError`. */
 export const getMicrosocks = () => getDebianProgram('microsocks', 'microsocks', ['microsocks']);
 
 /** Returns the path of Prometheus's checking tool, which newer distributions package separately. Throws `UnavailableError`. */
 export const getPromtool = () => getDebianProgram('promtool', 'prometheus', ['promtool', 'prometheus']);
+
+/**
+ * Returns the path of an MQTT client. Its package is installed, because it needs shared libraries. Throws `UnavailableError`.
+ * @param {'mosquitto_pub' | 'mosquitto_sub'} name
+ */
+export async function getMosquittoClient(name) {
+  const findClient = () => process.env[name.toUpperCase()] || findOnPath(name)[0];
+  await installDebianPackages(name, ['mosquitto-clients'], findClient);
+  return await getDebianProgram(name, 'mosquitto', []);
+}
 
 /**
  * @param {string} name Name of the program. In uppercase, it is the variable that can override the path.

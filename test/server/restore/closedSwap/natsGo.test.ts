@@ -1,22 +1,17 @@
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { promisify } from 'node:util';
 import { RetentionPolicy } from 'nats';
+import { buildGoProgram } from '../../../support/application/buildGoProgram';
 import { backlog, history, mergeCommand, useSwapSite } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
-import { repositoryRoot } from '../../../support/servers/tools';
 
-// Only the whole matrix needs Go.
 describe('a nats.go worker that restarts after every failure @matrix', () => {
   const site = useSwapSite('2.15.2', 3);
 
   it('receives every acknowledged and every returned message of a merge', async () => {
-    const program = site.tool.folder('worker');
-    const cwd = join(repositoryRoot, 'test', 'support', 'application', 'natsGo');
-    await promisify(execFile)('go', ['build', '-o', program], { cwd, env: { ...process.env, GOTOOLCHAIN: 'auto' } });
+    const program = await buildGoProgram('natsGo', site.tool.folder());
     await site.loseBacklog({ retention: RetentionPolicy.Interest });
     const worker = spawn(program, [site.url()]);
     const exited = once(worker, 'exit');
