@@ -36,11 +36,15 @@ spec:
             runAsNonRoot: true
             fsGroup: 1000
             fsGroupChangePolicy: OnRootMismatch
+            seccompProfile: { type: RuntimeDefault }
           containers:
             - name: backup
               image: registry.example.com/jetstream-backup:latest
               command: [/bin/sh, /opt/jetstream-backup/backup-job.sh]
               args: [--directory=/backups, --name=prod]
+              securityContext:
+                allowPrivilegeEscalation: false
+                capabilities: { drop: [ALL] }
               env:
                 - { name: NATS_URL, value: 'nats://nats.example.com:4222' }
                 - { name: NATS_CREDS, value: /etc/jetstream-backup/backup.creds }

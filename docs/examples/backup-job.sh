@@ -24,6 +24,7 @@ step() {
 }
 
 step 6h backup "$@"
-step 1h prune "$@" --keep-daily=7 --keep-weekly=4 --yes
+# A daily rule keeps one backup of each day. --keep-last also keeps a recent one that was taken by hand.
+step 1h prune "$@" --keep-last=5 --keep-daily=7 --keep-weekly=4 --yes
 step 10m status "$@" --max-age=26h
 exit "$result"

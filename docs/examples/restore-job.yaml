@@ -1,16 +1,26 @@
-# Repairs every lost stream. Add --confirm=NAME for each stream that must be merged.
+# Repairs every lost stream. --confirm=* approves every merge, each with a safety backup, but no replace.
 # To see the plan first, replace --yes with --dry-run.
-# Set the image and NATS_URL, suspend the backups, then start the restore:
+# Set the image and NATS_URL, stop the applications, suspend the backups, then start the restore:
 #   kubectl patch cronjob jetstream-backup --patch '{"spec": {"suspend": true}}'
 #   kubectl create secret generic jetstream-restore --from-file=restore.creds
 #   kubectl create --filename restore-job.yaml
+# When the Job has completed, read its log, start the applications, and resume the backups:
+#   kubectl logs job/<the name that kubectl create printed>
+#   kubectl patch cronjob jetstream-backup --patch '{"spec": {"suspend": false}}'
 apiVersion: batch/v1
 kind: Job
 metadata:
   generateName: jetstream-restore-
 spec:
-  # Read the log of a failed restore before you run another.
-  backoffLimit: 0
+  # If a pod is stopped or killed, the next one finishes its work. Any other failure ends the Job: read the log before you
+  # run another. The policy needs Kubernetes 1.26 or later.
+  backoffLimit: 3
+  podFailurePolicy:
+    rules:
+      - action: Count
+        onPodConditions: [{ type: DisruptionTarget, status: 'True' }]
+      - action: FailJob
+        onExitCodes: { operator: NotIn, values: [130, 137, 143] }
   template:
     spec:
       restartPolicy: Never
@@ -21,10 +31,14 @@ spec:
         runAsNonRoot: true
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
       containers:
         - name: restore
           image: registry.example.com/jetstream-backup:latest
-          args: [repair, --directory=/backups, --name=prod, --yes]
+          args: [repair, --directory=/backups, --name=prod, '--confirm=*', --yes]
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
           env:
             - { name: NATS_URL, value: 'nats://nats.example.com:4222' }
             - { name: NATS_CREDS, value: /etc/jetstream-backup/restore.creds }

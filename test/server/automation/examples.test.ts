@@ -5,8 +5,10 @@ import { closeSync, constants, mkdirSync, openSync, readdirSync, rmSync, symlink
 import { delimiter, dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { credsAuthenticator, StorageType } from 'nats';
+import { swapSteps } from '../../support/application/useSwapSite';
 import {
   readExample,
+  readJobSpec,
   readKubernetesJob,
   readSystemdJob,
   toSeconds,
@@ -17,6 +19,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { toolFile } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
 import { startNatsServer } from '../../support/servers/natsServer';
+import { startRelay } from '../../support/servers/network/relay';
 import { createOperatorSetup } from '../../support/servers/operator';
 import { connectTestClient } from '../../support/servers/testClient';
 import { natsServerVersions } from '../../support/servers/tools';
@@ -81,10 +84,13 @@ describe('the deployment examples', () => {
 
   const listSets = () => readdirSync(folder('storage', 'prod')).filter((name) => name.endsWith('Z'));
 
-  /** Writes three sets, and returns the name of one that the job's rule does not keep. */
+  const backUpByHand = (job: ExampleJob, url: string) =>
+    runJob(0, { ...job, command: ['jetstream-backup', 'backup', `--directory=${job.storage}`, '--name=prod'] }, url);
+
+  /** Writes two sets more than the job's `--keep-last`, and returns the name of one that its rule does not keep. */
   async function createPrunableSet(job: ExampleJob, url: string): Promise<string> {
-    const backup = { ...job, command: ['jetstream-backup', 'backup', `--directory=${job.storage}`, '--name=prod'] };
-    for (let count = 0; count < 3; count++) await runJob(0, backup, url);
+    const kept = Number(/--keep-last=(\d+)/.exec(script)?.[1]);
+    for (let count = 0; count < kept + 2; count++) await backUpByHand(job, url);
     // If midnight falls after the first set, the rule keeps that one instead of the second.
     const [first = '', second = ''] = listSets().sort();
     return first.slice(0, 10) === second.slice(0, 10) ? first : second;
@@ -149,6 +155,73 @@ describe('the deployment examples', () => {
       assert.ok(secondsPerAttempt < toSeconds('12h'));
     });
   }
+
+  it('keep a backup that was taken by hand earlier on the same day', async () => {
+    const job = readSystemdJob('jetstream-backup.service');
+    const { url } = await startServerWithOrder();
+    await backUpByHand(job, url);
+    await runJob(0, job, url);
+    assert.equal(listSets().length, 2);
+  });
+
+  for (const name of ['backup-cronjob.yaml', 'restore-job.yaml']) {
+    it(`have the fields that restricted Pod Security requires in ${name}`, () => {
+      const { securityContext: pod, containers } = readJobSpec(name).template.spec;
+      assert.deepEqual([pod.runAsNonRoot, pod.seccompProfile], [true, { type: 'RuntimeDefault' }]);
+      for (const { securityContext } of containers)
+        assert.deepEqual(securityContext, { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } });
+    });
+  }
+
+  for (const step of ['before the deletion', 'before the upload', 'before the fence is deleted'] as const) {
+    it(`finish every merge in the next pod if the restore Job is killed ${step}`, async () => {
+      const streams = ['INVOICES', 'ORDERS', 'PAYMENTS'];
+      const { url, js, jsm } = await startServer();
+      const createStreams = async (payload: string) => {
+        for (const name of streams) await jsm.streams.add({ name }).then(() => js.publish(name, payload));
+      };
+      const relay = await startRelay({
+        target: new URL(url).host,
+        hold: (bytes) => {
+          if (pod?.child.killed !== false || !swapSteps[step].test(bytes.toString('latin1'))) return undefined;
+          pod.child.kill('SIGKILL');
+          return new Promise(() => undefined);
+        },
+      });
+      cleanUp(relay, () => relay.cut());
+      let pod: ReturnType<typeof startJob> | undefined = undefined;
+      await createStreams('old');
+      await runJob(0, readKubernetesJob('backup-cronjob.yaml'), relay.url);
+      for (const name of streams) await jsm.streams.delete(name);
+      await createStreams('new');
+      const job = readKubernetesJob('restore-job.yaml');
+      // Each pod has its own home folder and host name, so the second one has to watch the first one's heartbeat.
+      writeFileSync(folder('hostname.cjs'), "require('node:os').hostname = () => 'first-pod';");
+      const env = { ...job.env, NODE_OPTIONS: '--require ./hostname.cjs', XDG_CACHE_HOME: folder('first-pod') };
+      pod = startJob({ ...job, env }, relay.url);
+      const { code, output } = await pod.ended;
+      assert.equal(code, null, output);
+      relay.dropConnections();
+      await runJob(0, job, relay.url);
+      assert.deepEqual(await jsm.streams.names().next(), streams);
+      for (const name of streams) {
+        const messages = await Promise.all([1, 2].map((seq) => jsm.streams.getMessage(name, { seq })));
+        assert.deepEqual(
+          messages.map((message) => message.string()),
+          ['old', 'new'],
+        );
+        assert.equal((await js.publish(name)).seq, 3);
+      }
+      await runJob(0, readKubernetesJob('backup-cronjob.yaml'), relay.url);
+    });
+  }
+
+  it('start another pod of the restore Job only after a cancellation or a kill', () => {
+    const { backoffLimit, podFailurePolicy } = readJobSpec('restore-job.yaml');
+    const { onExitCodes } = podFailurePolicy?.rules.find(({ action }) => action === 'FailJob') ?? {};
+    assert.ok(backoffLimit > 0);
+    assert.deepEqual(onExitCodes, { operator: 'NotIn', values: [130, 137, 143] });
+  });
 
   it('fail with the exit code of a backup that saved nothing, and keep the last good set', async () => {
     const job = readSystemdJob('jetstream-backup.service');

@@ -21,6 +21,7 @@ export interface ExampleJob {
 interface Container {
   command?: string[];
   args: string[];
+  securityContext?: object;
   env?: { name: string; value: string }[];
   volumeMounts: { name: string; mountPath: string }[];
 }
@@ -28,8 +29,10 @@ interface Container {
 interface JobSpec {
   backoffLimit: number;
   activeDeadlineSeconds?: number;
+  podFailurePolicy?: { rules: { action: string; onExitCodes?: { operator: string; values: number[] } }[] };
   template: {
     spec: {
+      securityContext: { runAsNonRoot?: boolean; seccompProfile?: object };
       containers: Container[];
       volumes: {
         name: string;
@@ -58,13 +61,18 @@ export function toSeconds(duration: string): number {
   return Number(count) * ({ h: 3600, m: 60 }[unit] ?? 1);
 }
 
+/** Reads the specification of a Job, or of the jobs of a CronJob. */
+export function readJobSpec(name: string): JobSpec {
+  const job = loadAll(readExample(name)).find((manifest) => manifest.kind !== 'PersistentVolumeClaim');
+  assert.ok(job, `${name} has no job`);
+  return job.kind === 'Job' ? job.spec : job.spec.jobTemplate.spec;
+}
+
 /** Reads the only container of a Job or CronJob. Its default command is the Dockerfile's entry point. */
 export function readKubernetesJob(name: string): ExampleJob {
   const text = readExample(name);
   const entryPoint = JSON.parse(/^ENTRYPOINT (.*)/m.exec(readExample('Dockerfile'))?.[1] ?? '') as string[];
-  const job = loadAll(text).find((manifest) => manifest.kind !== 'PersistentVolumeClaim');
-  assert.ok(job, `${name} has no job`);
-  const spec = job.kind === 'Job' ? job.spec : job.spec.jobTemplate.spec;
+  const spec = readJobSpec(name);
   const { containers, volumes } = spec.template.spec;
   assert.equal(containers.length, 1);
   const { command = entryPoint, args, env = [], volumeMounts } = containers[0] ?? assert.fail();
