@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
-import { delimiter, dirname, join } from 'node:path';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { delimiter, dirname } from 'node:path';
 import type { RestoreConsumersResult } from '../../../src/engine';
 import { runOrThrow } from '../../support/cli/installTool';
 import { useCleanUp } from '../../support/disk/cleanUp';
@@ -8,7 +8,7 @@ import { toolFile, useTool } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
 import { startHubAndLeaf } from '../../support/servers/hubAndLeaf';
 import { startNatsServer } from '../../support/servers/natsServer';
-import { natsCliPath, natsServerVersions, repositoryRoot } from '../../support/servers/tools';
+import { natsCliPath, natsServerVersions } from '../../support/servers/tools';
 import {
   consume,
   createConsumer,
@@ -103,23 +103,18 @@ describe('restore --consumer', () => {
     await run(2, 'restore', '--context', 'prod', '--start-sequence');
   });
 
-  it('migrates a stream with its consumers if the recipe of the manual is followed', async () => {
+  it('gives a promoted mirror the consumers of its origin', async () => {
     const deployments = await startHubAndLeaf(natsServerVersions[0] ?? '', version, { leafDomain: 'new' });
     const { hub, leaf } = cleanUp(deployments, (each) => each.stop());
     writeContextFiles(folder(), { old: { url: hub.url }, new: { url: leaf.url } });
     await createNumberedStream(hub.url, 'ORDERS', 50);
     await createConsumer(hub.url, 'ORDERS', 'billing');
     await consume(hub.url, 'ORDERS', 'billing', 40);
-    const manual = readFileSync(join(repositoryRoot, 'docs', 'reference', 'consumers.md'), 'utf8');
-    const recipe = manual
-      .slice(manual.indexOf('## Migrate'))
-      .replaceAll('orders.*', 'ORDERS.*')
-      .replaceAll('$JS.old.', '$JS.hub.');
-    const steps = [...recipe.matchAll(/```sh\n([^]*?)```/g)].map(
-      ([, script = '']) => `set -e\n${script.replaceAll(/^ {3}/gm, '')}`,
-    );
-    const [mirror = '', compare = '', ...rest] = steps;
-    await runLine(mirror);
+    const apply = (config: object) => {
+      writeFileSync(folder('stream.json'), JSON.stringify({ name: 'ORDERS', ...config }));
+      return run(0, 'apply', 'stream.json', '--context', 'new', '--update-streams', '--yes');
+    };
+    await apply({ mirror: { name: 'ORDERS', external: { api: '$JS.hub.API' } } });
     await publishNumbered(hub.url, 'ORDERS', 10);
     const origin = await readStream(hub.url, 'ORDERS');
     await eventually(async () => {
@@ -128,8 +123,10 @@ describe('restore --consumer', () => {
       );
       assert.equal(state.last_seq, 60);
     });
-    await runLine(compare);
-    for (const step of rest) await runLine(step);
+    await run(0, 'backup', '--context', 'old', '--stream', 'ORDERS');
+    await runLine('nats --context old stream edit ORDERS --subjects retired.orders --force');
+    await apply({ subjects: ['ORDERS.*'] });
+    await runLine("jetstream-backup restore --context new --name old --stream ORDERS --consumer '*' --yes");
     assert.deepEqual((await readStream(leaf.url, 'ORDERS')).messages, origin.messages);
     await publishNumbered(leaf.url, 'ORDERS', 1);
     await createConsumer(leaf.url, 'ORDERS', 'billing');
