@@ -5,6 +5,7 @@ import { orDenial } from '../../../nats/api/orDenial';
 import { neverAborted } from '../../../util/async/abort';
 import { fenceNameOf, isFenceName } from '../../../util/fenceName';
 import { isStreamSelected, type StreamSelection } from '../../../util/streamSelection';
+import { endBucketWithMessage } from '../../entries/endBucketWithMessage';
 import { findOperations } from '../../journal/findOperations';
 import { deleteClosedUpload } from '../../restore/replace/deleteClosedUpload';
 import type { OperationContext } from '../../run/operationContext';
@@ -146,6 +147,7 @@ async function reopen(
         await restoreOriginalSubjects(api, closed.config, closed.pausedSubject);
       });
     }
+    if (phase === 'verified' && plan.action !== 'discard') await endBucketWithMessage(target, stream, ctx.emit);
     const warning = await fence.remove();
     if (warning !== undefined) return { outcome: 'closed', text: warning };
     const contents = phase === 'verified' ? 'had restored and verified it' : 'had not deleted it';

@@ -4,6 +4,7 @@ import { orDenial } from '../../../nats/api/orDenial';
 import { createSafetyMergeStep, stepsFieldOf, type Advice, type NextStep } from '../../../nextStep';
 import type { RemoveResult, RestoreResult } from '../../../results/runResults';
 import { removeFromStreams } from '../../delete/removeFromStreams';
+import { endBucketWithMessage } from '../../entries/endBucketWithMessage';
 import {
   closeOperation,
   listPausedStreams,
@@ -65,6 +66,7 @@ export async function resolveOperation(
   let result: ResolutionResult = { isResolved: true };
   if (plan.verified !== undefined) {
     await recordStreamChanges(request, { server, ...operation.replacement }, plan.verified.observations);
+    warnings.push(...(await endBucketWithMessage(request, stream, ctx.emit)));
   } else if (plan.limitReset !== undefined) {
     await withApi(request, ctx.signal, (api) =>
       applyLimitReset(api, plan.operation, request.confirmed.includes(stream)),
