@@ -10,7 +10,7 @@ import { Ledger } from './ledger';
 const writeIntervalMs = 20;
 /** Pull options with which a client notices a deleted consumer quickly. */
 const pullOptions = { expires: 1000, idle_heartbeat: 500 };
-/** Revisions per key. The bucket's history keeps them all, so that it holds every acknowledged value. */
+/** Revisions per key. The bucket's history keeps them all and one repetition, so that it holds every acknowledged value. */
 const revisionsPerKey = 10;
 
 /**
@@ -80,11 +80,25 @@ export class TestApplication {
     for (const [stream, ledger] of Object.entries(this.ledgers)) {
       const stored = await readPayloads(this.nc.getServer(), stream);
       assert.deepEqual(ledger.listLost([...stored, ...elsewhere]), [], `lost in ${stream}`);
-      assert.equal(new Set(stored).size, stored.length, `duplicates in ${stream}`);
+      const repetitions = (await this.findRepetition(stream)) === undefined ? 0 : 1;
+      assert.equal(new Set(stored).size + repetitions, stored.length, `duplicates in ${stream}`);
       assert.deepEqual(ledger.listReusedSequences(), [], `reused in ${stream}`);
       // The worker receives a message again after its ack wait if the first delivery was lost.
       await eventually(() => assert.deepEqual(ledger.listMissed(stored), []));
     }
+  }
+
+  /** Returns the sequence at which a restore has repeated the bucket's newest entry, unless the application wrote first. */
+  async findRepetition(stream: string): Promise<number | undefined> {
+    if (stream !== 'KV_STATE') return undefined;
+    const jsm = await this.nc.jetstreamManager();
+    const { last_seq: last } = (await jsm.streams.info(stream)).state;
+    for (const request = { seq: 1, next_by_subj: '>' }; request.seq <= last;) {
+      const { seq, header } = await jsm.streams.getMessage(stream, request);
+      if (header.has('JetStream-Backup-Original-Time')) return seq;
+      request.seq = seq + 1;
+    }
+    return undefined;
   }
 
   /** Creates the streams and the worker's consumer, as an application does when it finds them missing. */
@@ -92,7 +106,7 @@ export class TestApplication {
     await withClient(this.url, async (nc, jsm) => {
       await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], ...orders });
       await jsm.consumers.add('ORDERS', { durable_name: 'worker', ack_policy: AckPolicy.Explicit, ack_wait: 2e9 });
-      await nc.jetstream().views.kv('STATE', { history: revisionsPerKey, replicas: orders.num_replicas ?? 1 });
+      await nc.jetstream().views.kv('STATE', { history: revisionsPerKey + 1, replicas: orders.num_replicas ?? 1 });
     });
   }
 

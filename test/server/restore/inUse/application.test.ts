@@ -89,10 +89,12 @@ for (const [version, replicas] of [
         assert.match(details.join('\n'), /restart the clients/);
         await app.work(20);
         await tool.assertNoAlarm(site.url);
+        const repetition = await app.findRepetition('KV_STATE');
         const destroyed = Object.entries(app.ledgers).flatMap(([stream, { acknowledged }]) => {
           const backedUp = result.streams.find(({ name }) => name === stream)?.expected.messages ?? 0;
           assert.ok(backedUp >= 10);
-          assert.ok(acknowledged.some(({ seq }) => seq === 100_001));
+          const first = stream === 'KV_STATE' && repetition === 100_001 ? 100_002 : 100_001;
+          assert.ok(acknowledged.some(({ seq }) => seq === first));
           return acknowledged.filter(({ seq }) => seq > backedUp && seq <= 100_000).map(({ payload }) => payload);
         });
         await app.assertComplete(destroyed);
