@@ -12,6 +12,8 @@ interface PlanToApprove {
   question: string;
   /** The name that answers the question instead of "yes". Typing it also confirms the streams in `merged`. */
   context?: string;
+  /** Whether the user has already typed `context` for this question. */
+  isAnswered?: boolean;
   /** Names of the streams that lose messages. Each needs `--confirm`, or is typed on a terminal. */
   destroyed?: readonly string[];
   /** The entries of `destroyed` that are only recreated, and keep their messages. */
@@ -56,7 +58,7 @@ export async function confirmOnTerminal(question: string, signal: AbortSignal): 
 }
 
 async function promptForApproval(
-  { question, context, merged = [], offersBackup = false }: Omit<PlanToApprove, 'lines'>,
+  { question, context, isAnswered, merged = [], offersBackup = false }: Omit<PlanToApprove, 'lines'>,
   streams: readonly string[],
   signal: AbortSignal,
 ): Promise<Approval> {
@@ -74,8 +76,8 @@ async function promptForApproval(
     if (typed !== name) throw cancellation(typed === undefined ? '' : `The name does not match ${name}. `);
   };
   try {
-    if (context !== undefined) await requireName(question, context);
-    else if (!/^y(es)?$/i.test((await ask(`${question} [y/N]`)) ?? '')) throw cancellation();
+    if (context !== undefined && !isAnswered) await requireName(question, context);
+    if (context === undefined && !/^y(es)?$/i.test((await ask(`${question} [y/N]`)) ?? '')) throw cancellation();
     for (const name of streams.filter((each) => context === undefined || !merged.includes(each))) {
       const effect = merged.includes(name)
         ? `${name} will reject publishers while it is recreated`

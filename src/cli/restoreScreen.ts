@@ -2,6 +2,7 @@ import { dirname, relative } from 'node:path';
 import {
   adviseStoppingClients,
   createAssessment,
+  isShownInFull,
   mayRemoveMessages,
   outlinePlan,
   type Finding,
@@ -56,7 +57,7 @@ export class RestoreScreen {
       ...(isLong
         ? [`Also read the ${countOf(warnings.length, 'warning')} above this table.`]
         : [...warnings, ...steps]),
-      ...notes.flatMap(({ kind, text }) => (kind === 'other' ? [] : text)),
+      ...notes.flatMap(({ kind, text }) => (kind === 'other' || (isShownInFull(kind) && !isLong) ? [] : text)),
       ...(plan.caution ? ['Do not create or delete streams until the end, or the server can crash.'] : []),
       ...[adviseStoppingClients(plan.streams) ?? []].flat(),
     ];
@@ -130,7 +131,8 @@ function formatFigures(rows: readonly OutlineRow[]): string[] {
   const format = (read: (row: OutlineRow) => number | undefined, prefix = '') =>
     sum(rows, read) === 0 ? '' : prefix + groupDigits(sum(rows, read));
   return [
-    format(({ returning }) => returning) || '0',
+    (rows.some(({ planned }) => planned.keptBackups) ? 'at least ' : '') +
+      (format(({ returning }) => returning) || '0'),
     format(({ planned }) => planned.filtered?.dropped),
     format(({ kept }) => kept),
     rows.some(({ removed }) => removed === undefined) ? 'unknown' : format(({ removed }) => removed, 'up to '),

@@ -193,10 +193,11 @@ export {
   adviseStoppingClients,
   mayRemoveMessages,
   outlinePlan,
+  outlineStream,
   type GroupedNote,
   type OutlineRow,
 } from './jobs/restore/outlinePlan';
-export { noteSummaries, warningsOf, type PlanWarning } from './jobs/run/planNotes';
+export { isShownInFull, noteSummaries, warningsOf, type PlanWarning } from './jobs/run/planNotes';
 export { assessRestorePlan } from './jobs/restore/assessRestorePlan';
 export {
   assessConsumerPlan,

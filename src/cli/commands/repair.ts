@@ -28,6 +28,7 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
   // A dry run has no prompt, and is read for its details.
   const screen = isBrief(invocation) && !flags['dry-run'] ? new RestoreScreen('Repair') : undefined;
   const shown = new Set<string>();
+  let hasApproved = false;
   const approve = async ({
     lines,
     restorePlan,
@@ -39,7 +40,9 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
   }: RepairProposal): Promise<void> => {
     if (restorePlan) await assertCanSaveOriginals(invocation, safetyFolder, restorePlan);
     const { context } = request.settings;
-    const question = `Type ${context} to repair ${countOf(changed.length, 'stream')}:`;
+    const question = restorePlan
+      ? `Type ${context} to repair ${countOf(changed.length, 'stream')}:`
+      : `Type ${context} to finish this and any other interrupted repair:`;
     const steps = await describeNextSteps(invocation, flags.yes ? [] : alternatives, ctx.signal);
     const destroyed = toConfirm.filter((name) => !confirm.includes('*') || !merged.includes(name));
     await approvePlan(
@@ -48,11 +51,13 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
         lines: screen && restorePlan ? screen.formatPlan(restorePlan, omissions, steps) : [...lines, ...steps],
         question,
         context,
+        isAnswered: !restorePlan && hasApproved,
         destroyed,
         merged,
       },
       ctx.signal,
     );
+    hasApproved = true;
     if (!flags.json) for (const line of lines) shown.add(line);
   };
   const request: RepairRequest = {
@@ -73,6 +78,6 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
   };
   const result = await repair(request, ctx);
   const assessment = assessRepair(request.settings.context, result);
-  if (screen && shown.size > 0) return { ...assessment, ...screen.formatResult(assessment.findings, result), result };
+  if (screen && hasApproved) return { ...assessment, ...screen.formatResult(assessment.findings, result), result };
   return { ...assessment, details: assessment.details.filter((line) => !shown.has(line)), result };
 }

@@ -103,7 +103,7 @@ describe('Restore Lost Streams in the workbench', () => {
       await vscode.review.waitFor(/Up to 3 messages will then exist only in a safety backup/);
       await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
       await screenshot('used');
-      await vscode.review.press('Delete and Replace');
+      await vscode.review.repair('Delete and Replace', 'shop');
       for (const name of recreated) {
         await vscode.waitForInputPrompt(new RegExp(`^${name} will be deleted`));
         await vscode.typeInput(name);

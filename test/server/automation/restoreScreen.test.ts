@@ -67,7 +67,7 @@ describe('a repair or restore on a terminal of 80 columns', () => {
         '  ORDERS     merge   20         5     billing 18 + 2 again, shipping 20',
         '  JOBS       merge   20         5     workers 20',
         'No existing message is removed. For details, add --verbose.',
-        'Messages that were deleted on purpose since the backup return too.',
+        'Messages that were deleted or processed since the backup return too.',
         'Kept messages get new sequences; ordered consumers and mirrors get them again.',
         'Bucket entries return without history, even those removed on purpose.',
         'During the pause, publishers get errors and plain NATS messages are dropped.',
@@ -89,6 +89,19 @@ describe('a repair or restore on a terminal of 80 columns', () => {
       const args = ['repair', '--stream', 'ORDERS', '--existing', 'replace'];
       const { text } = await answer(0, args, { 'Type prod': 'prod', 'Type its name': 'ORDERS' });
       assert.match(text, /ORDERS +replace +20 +up to 5 +billing 18 again[^]*with up to 5 removed messages/);
+    });
+
+    it('keeps the deletion of consumers next to the prompt if the warnings are long', async () => {
+      await runApplication('second', 5);
+      await withClient(server.url, async (_, jsm) => {
+        for (const name of ['AUDIT', 'EVENTS', 'ORDERS'])
+          await jsm.consumers.add(name, { durable_name: `new${name}`, ack_policy: AckPolicy.Explicit });
+      });
+      const { rows } = await answer(130, ['repair', '--existing', 'replace'], { 'Type prod': 'no' });
+      assert.match(
+        rows.slice(-24).join('\n'),
+        /^Repair prod[^]*^Consumers that are not in the backup will be deleted\.$/m,
+      );
     });
 
     it('keeps every sentence with --verbose, and changes nothing after a wrong answer', async () => {

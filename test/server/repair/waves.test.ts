@@ -190,7 +190,7 @@ describe('the streams of a repair', () => {
     await site.recreateAll();
     await site.publish('S2', large);
     const { out } = await site.repair(0);
-    assert.deepEqual(out.match(/was backed up to|safety backups of \d+ streams/g), ['safety backups of 4 streams']);
+    assert.equal(out.match(/was backed up to/g)?.length, 4, 'a log names each safety backup');
     const rows = (await site.list()).split('\n').filter((line) => line.includes('safety'));
     assert.deepEqual(
       rows.map((row) => row.split(/ +/).slice(1, 4)),

@@ -1,4 +1,3 @@
-import { dirname } from 'node:path';
 import { isDamageCode } from '../../errors';
 import { collectSteps, createRepairStep, type NextStep } from '../../nextStep';
 import type { StreamRepair } from '../../results/recoveryResults';
@@ -40,7 +39,7 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
   const findings = [
     ...toFindings('note', finished),
     ...shortfalls,
-    ...groupSafetyBackups(restored?.findings ?? [], result),
+    ...(restored?.findings ?? []),
     ...unfinished.map((advice): Finding => ({ severity: 'urgent', ...advice })),
     ...others.flatMap(findOffers).filter(({ severity }) => severity !== 'error'),
     ...others.flatMap(findMergeInPlace),
@@ -81,22 +80,6 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
     ...(preview && { details: [...preview, ...[...unfinished, ...absences].map(({ text }) => text)] }),
     steps: collectSteps([assessment, { steps: furtherSteps }]),
   };
-}
-
-/** Replaces the notes about several safety backups with one. Keeps those of backups that have messages which a stream lacks. */
-function groupSafetyBackups(findings: readonly Finding[], { streams }: RepairResult): readonly Finding[] {
-  const saved = new Map(
-    streams.flatMap(({ restoredAs, error, replaced }) =>
-      replaced?.savedIn === undefined || replaced.setAsideMessages || error ? [] : [[restoredAs, replaced.savedIn]],
-    ),
-  );
-  const notes = findings.filter(({ kind, stream = '', steps }) => kind === 'replaced' && saved.has(stream) && !steps);
-  if (notes.length < 2) return findings;
-  const [path = ''] = saved.values();
-  const text = `The safety backups of ${countOf(notes.length, 'stream')} are in ${dirname(path)}`;
-  return findings.flatMap((each): Finding[] =>
-    each === notes.at(-1) ? [{ severity: 'note', kind: 'replaced', text }] : notes.includes(each) ? [] : [each],
-  );
 }
 
 /** Returns one line for each reason why a plan leaves streams as they are. An account can have thousands of deleted ones. */

@@ -1,6 +1,13 @@
 import { groupBy } from '../../util/groupBy';
 import { joinFirstNames } from '../../util/text/format';
-import { listNotedConsumers, noteSummaries, warningsOf, type NoteKind } from '../run/planNotes';
+import {
+  isShownInFull,
+  textOfWarning,
+  listNotedConsumers,
+  noteSummaries,
+  warningsOf,
+  type NoteKind,
+} from '../run/planNotes';
 import { isChanged, isOnlyMerged, needsConfirmation, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 
 /** The figures of one stream that a plan changes. */
@@ -84,30 +91,34 @@ export function mayOverwriteFiles({ action, renamedFrom, upload }: PlannedStream
 function listOwnWarnings(planned: PlannedStream): string[] {
   const { action, merge, error, skipWarning, unfinished = [] } = planned;
   if (action === 'refused') return [`Not restored. ${error?.message ?? ''}`, ...unfinished];
-  const warnings = warningsOf(planned).filter((each) => typeof each === 'string');
+  const warnings = warningsOf(planned)
+    .filter((each) => typeof each === 'string' || isShownInFull(each.kind))
+    .map(textOfWarning);
   if (isChanged(planned)) return warnings;
   return merge
     ? ['Skipped, because nothing would return.', ...warnings]
     : [skipWarning ?? 'Skipped, because it already exists.', ...unfinished];
 }
 
-function outlineStream(planned: PlannedStream): OutlineRow {
+export function outlineStream(planned: PlannedStream): OutlineRow {
   const { merge, expected, replaces, unanswered } = planned;
   const countsOf = (...kinds: NoteKind[]) =>
     new Map(
       kinds.flatMap((kind) => listNotedConsumers(planned, kind).map(({ name, count }) => [name, count] as const)),
     );
   const owed = countsOf('owed');
-  const again = countsOf('repeated', 'rewound', 'reset');
+  const again = countsOf('repeated', 'rewound', 'reset', 'skipped');
   return {
     planned,
     returning: merge?.report.returned ?? expected.messages,
     kept: merge?.report.kept ?? 0,
     removed: unanswered ? undefined : (replaces?.lostMessages ?? 0),
-    deliveries: [...new Set([...again.keys(), ...owed.keys()])].map((name) => ({
-      name,
-      owed: owed.get(name) ?? 0,
-      again: again.get(name) ?? 0,
-    })),
+    deliveries: [...new Set([...again.keys(), ...owed.keys()])]
+      .sort((a, b) => (again.get(b) ?? 0) - (again.get(a) ?? 0))
+      .map((name) => ({
+        name,
+        owed: owed.get(name) ?? 0,
+        again: again.get(name) ?? 0,
+      })),
   };
 }

@@ -6,8 +6,11 @@
  */
 export const noteSummaries = {
   detail: undefined,
+  consumersDeleted: 'Consumers that are not in the backup will be deleted.',
+  skipped: 'Consumers move forward, and skip unacknowledged messages.',
+  overwritten: 'Older or damaged bucket entries are saved and then overwritten.',
   newerRemoved: 'Messages that are newer than the backup will be deleted from the server.',
-  deletedReturn: 'Messages that were deleted on purpose since the backup return too.',
+  deletedReturn: 'Messages that were deleted or processed since the backup return too.',
   renumbered: 'Kept messages get new sequences; ordered consumers and mirrors get them again.',
   newRevisions: 'Bucket entries return without history, even those removed on purpose.',
   rewound: 'Rewound consumers deliver acknowledged messages again.',
@@ -21,11 +24,16 @@ export const noteSummaries = {
 
 export type NoteKind = keyof typeof noteSummaries;
 
+/** Returns whether the notes of a kind are displayed in full. Their summary is only for a screen on which they do not fit. */
+export function isShownInFull(kind: NoteKind): boolean {
+  return kind === 'consumersDeleted' || kind === 'skipped' || kind === 'overwritten';
+}
+
 export interface PlanNote {
   kind: NoteKind;
   /** The full warning for one stream. */
   text: string;
-  /** The consumers that the note is about, each with its number of messages. */
+  /** The consumers that the note is about, each with the number of messages that it receives. */
   consumers?: { name: string; count: number }[];
 }
 

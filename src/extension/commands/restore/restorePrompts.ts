@@ -109,14 +109,10 @@ export class RestorePrompts {
     { streams }: RestorePlan,
     isRepair: boolean,
   ): Promise<WritePermit | undefined> {
-    if (isRepair && !streams.some(mayRemoveMessages))
-      return await this.writes.requestPermit(
-        context,
-        t('Repair streams'),
-        t('Type the name of the context to confirm.'),
-      );
     if (!(await confirmAssumedLost(context, listAssumedLostStreams(streams)))) return undefined;
-    const permit = await this.writes.requestPermit(context, t('Restore streams'));
+    const permit = isRepair
+      ? await this.writes.requestPermit(context, t('Repair streams'), t('Type the name of the context to confirm.'))
+      : await this.writes.requestPermit(context, t('Restore streams'));
     if (permit === undefined) return undefined;
     return (await confirmStreamReplacement(
       context,

@@ -36,8 +36,8 @@ export class ReviewPage {
     await this.button(label).click();
   }
 
-  /** Runs a repair that removes no message, and answers its only question. */
-  async repair(label: 'Restore' | 'Merge', context: string): Promise<void> {
+  /** Starts a repair, and types the name of its context. */
+  async repair(label: string, context: string): Promise<void> {
     await this.press(label);
     const prompt = this.page.locator('.quick-input-widget', { hasText: 'Type the name of the context' });
     const input = prompt.locator('.quick-input-box input');

@@ -76,7 +76,14 @@ export async function planEmptyReplacement(
         ? []
         : describeSettings('Settings of the existing stream', 'stream', live.config, config, server)),
       ...consumerChanges,
-      ...(deleted.length === 0 ? [] : [`Consumers that are not in the backup will be deleted: ${deleted.join(', ')}.`]),
+      ...(deleted.length === 0
+        ? []
+        : [
+            {
+              kind: 'consumersDeleted' as const,
+              text: `Consumers that are not in the backup will be deleted: ${deleted.join(', ')}.`,
+            },
+          ]),
     ],
   };
 }

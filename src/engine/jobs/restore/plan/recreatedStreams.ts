@@ -10,7 +10,13 @@ import type { ConsumerConfig, ConsumerSnapshot, StreamConfig, StreamInfo } from 
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { inParallel } from '../../../util/async/inParallel';
 import { countOf } from '../../../util/text/format';
+import { toWarningFields, warningsOf, type PlanNote } from '../../run/planNotes';
 import { withAdvice, type PlannedStream, type RestoreRequest } from './restorePlan';
+
+const keptBackupPause: PlanNote = {
+  kind: 'pause',
+  text: 'During that merge, publishers get errors, and messages that are published without JetStream are dropped.',
+};
 
 /** The settings and consumers that an application has declared for a stream that it has not used yet. */
 export class Declarations {
@@ -77,7 +83,11 @@ export function withRepairDetails(
   );
   return {
     ...described,
-    warnings: [...texts, ...described.warnings],
+    ...toWarningFields([
+      ...texts,
+      ...(described.notes?.some(({ kind }) => kind === 'pause') ? [] : [keptBackupPause]),
+      ...warningsOf(described),
+    ]),
     keptBackups: keptBackups.map(({ directory }) => directory),
   };
 }

@@ -1,4 +1,10 @@
-import { describeSkippedEmptyStream, noteSummaries, warningsOf, type PlanWarning } from '../../../../engine';
+import {
+  describeSkippedEmptyStream,
+  isShownInFull,
+  noteSummaries,
+  warningsOf,
+  type PlanWarning,
+} from '../../../../engine';
 import { groupBy, withFinalPeriod } from '../../../../engine/helpers';
 import type { Note } from '../../../../webview/protocol/note';
 import { formatFirstNames } from '../../../ui/format';
@@ -108,7 +114,7 @@ function listNotes(review: RestoreReview, choice: RowChoice): RowNote[] {
     { severity: 'info', ...describeRepair(choice) },
     ...warnings.map((warning): RowNote => {
       if (typeof warning === 'string') return { severity: 'warning', text: warning };
-      const text = noteSummaries[warning.kind];
+      const text = isShownInFull(warning.kind) ? warning.text : noteSummaries[warning.kind];
       return { severity: text === undefined ? 'info' : 'warning', text, detail: warning.text };
     }),
   ];

@@ -1,4 +1,4 @@
-import type { PlannedStream } from '../../../../engine';
+import { outlineStream, type PlannedStream } from '../../../../engine';
 import { formatBytes, groupDigits } from '../../../../engine/helpers';
 import type { Cell, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
 import { countMerged, countOf, joinWithDots } from '../../../ui/format';
@@ -96,12 +96,20 @@ function describeCosts({ action, request }: RowChoice, planned: PlannedStream | 
   if (planned.action === 'restore') return both({ text: t('None') });
   if (planned.merge !== undefined) {
     const { redelivered } = planned.merge.report;
-    const repeats = {
-      text: t('{0} redelivered', groupDigits(redelivered)),
-      tooltip: t('Messages that consumers receive a second time'),
+    const owed = outlineStream(planned).deliveries.reduce((sum, each) => sum + each.owed, 0);
+    const deliveries = {
+      text:
+        redelivered === 0
+          ? t('{0} to deliver', groupDigits(owed))
+          : t('{0} + {1} again', groupDigits(owed), groupDigits(redelivered)),
+      tooltip: t(
+        'Returning messages that were unacknowledged in the backup: {0}. Second deliveries: {1}.',
+        groupDigits(owed),
+        groupDigits(redelivered),
+      ),
       isWarning: true,
     };
-    return [{ text: t('None') }, redelivered === 0 ? { text: t('Not rewound') } : repeats];
+    return [{ text: t('None') }, owed + redelivered === 0 ? { text: t('None') } : deliveries];
   }
   if (planned.replaces === undefined) return both({ text: t('Unknown'), isWarning: true });
   const { lostMessages: lost, changedConsumers: changed, rewoundConsumers: rewound } = planned.replaces;

@@ -2,7 +2,7 @@ import type { ConsumerInfo, ConsumerListing, ConsumerPosition, ConsumerSnapshot 
 import { minBigint } from '../../../../util/bigintBounds';
 import { countOf, formatFirstNames } from '../../../../util/text/format';
 import type { PlannedUpload } from '../restorePlan';
-import type { PlanWarning } from '../../../run/planNotes';
+import type { PlanNote, PlanWarning } from '../../../run/planNotes';
 
 /** Maximum number of consumers that one warning names. */
 const maxListedConsumers = 5;
@@ -32,17 +32,29 @@ export function describeConsumerChanges(
       ? describeConsumerReset(live, backedUp, archive)
       : describeAckFloorMove(live, backedUp, archive);
   });
-  const unlistedCount = moves.length - maxListedConsumers;
+  // A consumer that skips messages must not be among those that are only counted.
+  moves.sort((a, b) => Number(b.warning.kind === 'skipped') - Number(a.warning.kind === 'skipped'));
+  const unlisted = moves.slice(maxListedConsumers).map(({ warning }) => warning);
+  const others: PlanNote = {
+    kind: unlisted.find(({ kind }) => kind !== 'detail')?.kind ?? 'detail',
+    text: `The position of ${countOf(unlisted.length, 'more consumer')} changes too.`,
+    consumers: unlisted.flatMap((note) => note.consumers ?? []),
+  };
   const warnings = [
     ...moves.slice(0, maxListedConsumers).map(({ warning }) => warning),
-    ...(unlistedCount > 0 ? [`The position of ${countOf(unlistedCount, 'more consumer')} changes too.`] : []),
+    ...(unlisted.length > 0 ? [others] : []),
     ...(missing.length > 0
       ? [
           `The stream cannot be backed up or replaced unless these consumers respond before the restore starts: ${formatFirstNames(missing, maxListedConsumers)}.`,
         ]
       : []),
     ...(deleted.length > 0
-      ? [`Consumers that are not in the backup will be deleted: ${formatFirstNames(deleted, maxListedConsumers)}.`]
+      ? [
+          {
+            kind: 'consumersDeleted' as const,
+            text: `Consumers that are not in the backup will be deleted: ${formatFirstNames(deleted, maxListedConsumers)}.`,
+          },
+        ]
       : []),
   ];
   return {
@@ -53,7 +65,7 @@ export function describeConsumerChanges(
 }
 
 interface ConsumerMove {
-  warning: PlanWarning;
+  warning: PlanNote;
   /** Whether the consumer moves back, so that it can deliver acknowledged messages again. */
   isRewind: boolean;
 }
@@ -73,7 +85,7 @@ function describeAckFloorMove(
     const skipped = countMessagesBetween(archive, from, to);
     if (skipped === 0) return [];
     const text = `Consumer ${name} moves forward ${move} and skips up to ${countOf(skipped, 'unacknowledged message')}.`;
-    return [{ warning: text, isRewind: false }];
+    return [{ warning: { kind: 'skipped', text }, isRewind: false }];
   }
   const repeated = countMessagesBetween(archive, to, highestAckedSequenceOf(position));
   const consumers = [{ name, count: repeated }];

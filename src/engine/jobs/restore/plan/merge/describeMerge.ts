@@ -141,7 +141,7 @@ export function describeBucketMerge({ report, entries = [] }: PlannedMerge): Pla
     ...listAfter(
       `These ${unit}s are older or damaged on the server, and are saved and then overwritten`,
       entries.filter(({ action }) => action === 'overwrite').map(({ name }) => JSON.stringify(name)),
-    ),
+    ).map((text): PlanNote => ({ kind: 'overwritten', text })),
     ...(errors.length > 0 ? [rejection] : []),
     ...describeMergeOmissions(report),
   ];
