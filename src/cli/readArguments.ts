@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util';
 import { BackupError, findContextNameProblem, messageOf, parseDuration } from '../engine';
 import {
   checkStreamNames,
+  findPatternProblem,
   findUnexpandedPath,
   joinNames,
   parseAddress,
@@ -56,12 +57,7 @@ export function readArguments(args: string[]): Invocation {
     tokens.filter((token) => token.kind === 'option'),
   );
   checkPaths(command, paths);
-  for (const flag of ['stream', 'exclude'] as const) {
-    checkStreamNames(
-      values[flag]?.map((pattern) => pattern.replaceAll('*', '_')),
-      `--${flag}`,
-    );
-  }
+  for (const flag of ['stream', 'exclude'] as const) checkStreamNames(values[flag], `--${flag}`, findPatternProblem);
   if (values.context !== undefined && values['no-context']) throw usageError('Use either --context or --no-context.');
   if (values.quiet && values.verbose) throw usageError('Use either --quiet or --verbose.');
   const nameProblem = values.name === undefined ? undefined : findContextNameProblem(values.name);

@@ -32,7 +32,7 @@ export { inParallel } from './util/async/inParallel';
 export { EventLoopYielder, mapYielding } from './util/async/eventLoopYielder';
 export { bucketOf, bucketSubjectsOf, entryNounOf, streamNameOf } from './util/bucketNames';
 export { dayMs } from './util/dayMs';
-export { areStreamPatterns, checkStreamNames } from './util/existingName';
+export { areStreamPatterns, checkStreamNames, findPatternProblem } from './util/existingName';
 export { groupBy } from './util/groupBy';
 export { isInsideFolder } from './util/paths';
 export { isLeaderless } from './util/isLeaderless';

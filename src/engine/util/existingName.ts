@@ -17,12 +17,21 @@ export function findExistingNameProblem(name: string): string | undefined {
   return size > maxNameBytes ? `is ${size} bytes long (the maximum is ${maxNameBytes})` : undefined;
 }
 
+/** Returns the reason why a pattern can match no stream name. Each `*` counts as one valid character. */
+export function findPatternProblem(pattern: string): string | undefined {
+  return findExistingNameProblem(pattern.replaceAll('*', '_'));
+}
+
 /**
  * Describes an invalid name as a sentence predicate, such as `has the stream name "A B", which …`. Returns undefined for a
  * valid name.
  */
-export function describeInvalidName(kind: 'stream' | 'consumer', name: string): string | undefined {
-  const problem = findExistingNameProblem(name);
+export function describeInvalidName(
+  kind: 'stream' | 'consumer',
+  name: string,
+  findProblem = findExistingNameProblem,
+): string | undefined {
+  const problem = findProblem(name);
   if (problem === undefined) return undefined;
   const quotedName = JSON.stringify(name.length > 300 ? `${name.slice(0, 300)}…` : name);
   return `has the ${kind} name ${quotedName}, which is invalid because it ${problem}`;
@@ -34,9 +43,13 @@ export function describeInvalidName(kind: 'stream' | 'consumer', name: string): 
  * @param option Name of the option that contains the stream names.
  * @throws BackupError `invalidOption`
  */
-export function checkStreamNames(names: readonly string[] | undefined, option = 'streams'): void {
+export function checkStreamNames(
+  names: readonly string[] | undefined,
+  option = 'streams',
+  findProblem = findExistingNameProblem,
+): void {
   for (const name of names ?? []) {
-    const nameProblem = describeInvalidName('stream', name);
+    const nameProblem = describeInvalidName('stream', name, findProblem);
     if (nameProblem !== undefined)
       throw new BackupError('invalidOption', `The option ${optionName(option)} ${nameProblem}.`, { option });
   }
@@ -44,7 +57,6 @@ export function checkStreamNames(names: readonly string[] | undefined, option = 
 
 /** Returns whether a value is a list of stream names, in which `*` matches any text. */
 export function areStreamPatterns(value: unknown): value is string[] {
-  const isPattern = (each: unknown) =>
-    typeof each === 'string' && each !== '' && describeInvalidName('stream', each.replaceAll('*', '_')) === undefined;
+  const isPattern = (each: unknown) => typeof each === 'string' && findPatternProblem(each) === undefined;
   return Array.isArray(value) && value.every(isPattern);
 }

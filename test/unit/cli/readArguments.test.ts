@@ -14,6 +14,8 @@ describe('readArguments', () => {
     [[], /must be one of: backup, restore/],
     [['constructor'], /Unknown command 'constructor'. The command must be one of/],
     [['backup', 'ORDERS'], /--stream/],
+    [['backup', '--stream', 'ORD.*'], /"ORD\.\*", which is invalid because it contains a dot/],
+    [['status', '--exclude', '* *'], /"\* \*"/],
     [['backup', '--steam', 'A'], /--steam/],
     [['backup', '--context', ''], /--context must not be empty/],
     [['backup', '--context', 'a', '--context', 'b'], /more than once/],
