@@ -71,6 +71,7 @@ function formatSets({ sets, unreadableSets }: BackupListing): string[] {
 function toSetRow(set: ListedSet): string[] {
   const { directory, streams, messages, bytes, condition, selection, safety, isEncrypted, increments } = set;
   const notes = [
+    ...listLossNotes(set),
     increments && 'incremental',
     set.isNeeded && 'needed by increments',
     set.missingAncestor && `needs the missing set ${set.missingAncestor}`,
@@ -101,7 +102,7 @@ function toRestorePointRow(point: ListedRestorePoint): string[] {
   const { stream, directory, contents, consumers, condition, safety } = point;
   const notes = [
     point.isLatest && (point.isMissing ? 'latest, stream no longer exists' : 'latest'),
-    point.isBeforeReset && 'last before a data loss',
+    ...listLossNotes(point),
     point.isIncrement === true && 'increment',
     contents === undefined && 'configuration only',
     safety !== undefined && describeSafety(safety),
@@ -115,6 +116,10 @@ function toRestorePointRow(point: ListedRestorePoint): string[] {
     condition,
     notes.filter((note) => note !== false).join(', '),
   ];
+}
+
+function listLossNotes({ isBeforeReset, isAfterReset }: ListedSet | ListedRestorePoint): string[] {
+  return [...(isAfterReset ? ['after a data loss'] : []), ...(isBeforeReset ? ['last before a data loss'] : [])];
 }
 
 function describeSafety(safety: SafetyReason): string {

@@ -99,7 +99,10 @@ describe('backup jobs of the command-line tool', () => {
     await createStream('US_ORDERS', 1);
     await backUp('--stream', 'US_*');
     assert.match((await run(7, 'status')).out, /US_ORDERS: It lost data: .* has 3 messages/);
-    assert.match((await run(0, 'list', '--stream', 'US_*')).out, /1-3 .* last before a data loss\n.* latest\n/);
+    assert.match(
+      (await run(0, 'list', '--stream', 'US_*')).out,
+      /1-3 .* last before a data loss\n.* latest, after a data loss\n/,
+    );
     await run(0, 'prune', '--keep-last', '1', '--yes');
     assert.ok(existsSync(directory));
     assert.match((await run(2, 'status', '--accept-reset', 'EU_ORDERS')).log, /open data loss: US_ORDERS/);

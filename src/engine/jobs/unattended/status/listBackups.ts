@@ -1,6 +1,7 @@
 import { formatSetFolderName } from '../../../backupSet/layout/layout';
 import { formatScope } from '../../../catalog/backupScope';
 import type { Catalog } from '../../../catalog/catalog';
+import type { Reset } from '../../../catalog/judgement/streamHistory';
 import { readLocation, type UnreadableSet } from '../../../catalog/readLocation';
 import type { CatalogSet, RestorePoint } from '../../../catalog/restorePoint';
 import type { SafetyReason } from '../../../results/recoveryResults';
@@ -32,6 +33,10 @@ export interface ListedSet {
   safety?: SafetyReason;
   /** Start time of the repair that took this safety backup (RFC 3339, UTC). */
   repairStarted?: string;
+  /** Present if the set has a stream's last good restore point before an open reset. */
+  isBeforeReset?: true;
+  /** Present if the set lacks messages because it was taken after an open reset. */
+  isAfterReset?: true;
 }
 
 export interface ListedRestorePoint {
@@ -51,6 +56,8 @@ export interface ListedRestorePoint {
   isLatest: boolean;
   /** Whether this is the last good restore point before an open reset. */
   isBeforeReset: boolean;
+  /** Present if the restore point lacks messages because it was taken after an open reset. */
+  isAfterReset?: true;
   /** Whether the stream no longer existed at a later backup. */
   isMissing: boolean;
 }
@@ -82,9 +89,12 @@ export async function listBackups(
   const { contextFolder, catalog, unreadableSets } = await readLocation(location, context, options);
   const sets = catalog.input.sets.toSorted((a, b) => a.started - b.started);
   const needed = catalog.chains.findNeededSets(sets);
+  const resets = [...catalog.histories.values()].flatMap((history) => history.resets);
   const listed = sets.map((set): ListedSet => ({
     ...toListedSet(catalog, set),
     ...(needed.has(set) && { isNeeded: true }),
+    ...(resets.some(({ before }) => before?.set === set) && { isBeforeReset: true }),
+    ...(resets.some((reset) => isTakenAfter(set, reset)) && { isAfterReset: true }),
   }));
   const listing = { contextFolder, sets: listed, unreadableSets };
   if (streams === undefined) return listing;
@@ -133,8 +143,16 @@ function toListedPoint(catalog: Catalog, point: RestorePoint, isMissing: boolean
     ...(point.parent && { isIncrement: true }),
     isLatest: history?.latest === point,
     isBeforeReset: history?.resets.some(({ before }) => before === point) === true,
+    ...(history?.resets.some((reset) => isTakenAfter(set, reset)) && { isAfterReset: true }),
     isMissing,
   };
+}
+
+/** Returns whether a regular backup of a stream's messages ran after a reset. A lost stream has no restore point in that set. */
+function isTakenAfter({ started, scope, safety, failures }: CatalogSet, { stream, lastSeen }: Reset): boolean {
+  return (
+    started > lastSeen && safety === undefined && scope.data && isStreamSelected(stream, scope) && !failures.has(stream)
+  );
 }
 
 export function conditionOf(catalog: Catalog, point: RestorePoint): BackupCondition {
