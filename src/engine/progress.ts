@@ -12,6 +12,8 @@ export type Phase =
   | 'download'
   /** Reading and verifying an archive on disk. */
   | 'verify'
+  /** Writing one archive from a backup and the messages of a live stream. */
+  | 'merge'
   /** Uploading data to the server. */
   | 'upload'
   /** Waiting for the server to recover the stream from the upload. The server reports no progress. */

@@ -74,7 +74,9 @@ export async function openOriginal(
     );
     return { summary, identity, index: observer.end(summary), consumers: observer.consumers };
   };
-  const indexed = (await reuseVerification(archivePath, task.verified)) ?? (await verify());
+  const reused = await reuseVerification(archivePath, task.verified);
+  const indexed = reused ?? (await verify());
+  const startShare = reused === undefined ? verificationShare : 0;
   const { summary, identity, index } = indexed;
   const archive = await openArchiveBytes(archivePath, identity, signal);
   const messageCount = summary.messages + (summary.uncounted ?? 0);
@@ -84,7 +86,7 @@ export async function openOriginal(
   const advance = async (count: number, passCount: number) => {
     readCount += count;
     const share = Math.min(1, readCount / (passCount * messageCount));
-    report(verificationShare + (1 - verificationShare) * share, identity.size);
+    report(startShare + (1 - startShare) * share, identity.size);
     await yielder.yieldIfDue();
     throwIfAborted(signal, `Rewriting ${archivePath}`);
   };

@@ -10,6 +10,7 @@ import type { MessageBatches, MessageRecord } from '../archive/messages/messageS
 import type { ReusableBlock } from '../archive/messages/reusableBlocks';
 import type { LastMessage, StreamContent } from '../archive/write/streamContent';
 import { findProcessedSequences } from '../config/fields/consumerSettings';
+import { readFileIdentity } from '../disk/archiveFile';
 import { BackupError } from '../errors';
 import type { ConsumerSnapshot, StreamConfig } from '../model';
 import { numberOf } from '../nats/api/replies';
@@ -44,8 +45,7 @@ export async function transferMerge(
   workerFile: string,
 ): Promise<MergeTaskResult> {
   const { sent } = task;
-  const backup = await prepareInput(task.backup, await openOriginal(task.backup, emit, signal, workerFile), sent);
-  const live = await prepareInput(task.live, await openOriginal(task.live, () => undefined, signal, workerFile), sent);
+  const { backup, live } = await openInputs(task, emit, signal, workerFile);
   for (const input of [backup, live])
     if (await holdsSchedules(sent, () => input.read()))
       throw mergeRefusedError(sent.name, 'it or its backup holds message schedules, which would fire again');
@@ -93,6 +93,27 @@ export async function transferMerge(
     omittedConsumers: consumers.filter(({ isOmitted }) => isOmitted).map(toSnapshot),
     written: isChanged ? await writeMerged(task, layout, { backup, live }, archived, workerFile) : undefined,
   };
+}
+
+/** Opens both archives, and reports the passes over them as one phase. */
+async function openInputs(
+  task: MergeTask,
+  emit: (progress: TransferProgress) => void,
+  signal: AbortSignal,
+  workerFile: string,
+): Promise<Record<'backup' | 'live', OpenInput>> {
+  const readSize = async ({ archivePath }: MergedArchive) => (await readFileIdentity(archivePath)).size;
+  const total = (await readSize(task.backup)) + (await readSize(task.live));
+  const done = { backup: 0, live: 0 };
+  const open = async (side: 'backup' | 'live') => {
+    const report = (progress: TransferProgress) => {
+      done[side] = progress.bytes;
+      const bytes = done.backup + done.live;
+      emit({ stream: task.stream, phase: 'merge', bytes, total, archiveBytes: bytes, chunks: 0 });
+    };
+    return await prepareInput(task[side], await openOriginal(task[side], report, signal, workerFile), task.sent);
+  };
+  return { backup: await open('backup'), live: await open('live') };
 }
 
 async function prepareInput(

@@ -15,6 +15,7 @@ const phaseTexts: Record<Phase, (streams: string) => string> = {
   backup: (streams) => t('Backing up {0}', streams),
   flush: () => t('Writing to disk'),
   verify: (streams) => t('Verifying {0}', streams),
+  merge: (streams) => t('Merging {0}', streams),
   upload: (streams) => t('Uploading {0}', streams),
   recover: (streams) => t('Waiting for the server to recover {0}', streams),
   extract: (streams) => t('Extracting {0}', streams),

@@ -1,4 +1,4 @@
-import type { RunProgress } from '../../progress';
+import type { Phase, RunProgress } from '../../progress';
 import type { OperationContext } from '../run/operationContext';
 import { maxUnfinishedFraction, weightOf } from '../run/runMeter';
 import { needsOwnOperation, type PlannedStream } from './plan/restorePlan';
@@ -33,14 +33,12 @@ export class PlanMeter {
         done[unit] += added;
       }
     };
-    const isReplacement = batch.some((planned) => planned.exists && needsOwnOperation(planned));
+    const replacement = batch.find((planned) => planned.exists && needsOwnOperation(planned));
     const toPlanProgress = ({ phase, fraction = 0, streamsDone, bytesPerSecond, active }: RunProgress): RunProgress => {
-      // The safety backup is the first half of a replacement. Any other step, such as a rollback, holds the bar.
       const isUpload = phase === 'upload' || phase === 'recover';
-      const halves = isUpload ? 1 + fraction : phase === 'backup' || phase === 'store' ? fraction : 0;
       advanceTo({
-        streams: isUpload || !isReplacement ? Math.min(own.streams, streamsDone) : 0,
-        weight: own.weight * (isReplacement ? halves / 2 : fraction),
+        streams: isUpload || replacement === undefined ? Math.min(own.streams, streamsDone) : 0,
+        weight: own.weight * (replacement === undefined ? fraction : measureReplacement(replacement, phase, fraction)),
       });
       return {
         phase,
@@ -60,6 +58,33 @@ export class PlanMeter {
         ctx.emit(event.kind === 'progress' ? { ...event, progress: toPlanProgress(event.progress) } : event),
     }).finally(() => advanceTo(own));
   }
+}
+
+/**
+ * Returns the completed part of a replace or merge, from 0 to 1. Returns 0 for an unexpected phase, which holds the bar.
+ *
+ * @param fraction Completed part of the phase.
+ */
+function measureReplacement(planned: PlannedStream, phase: Phase, fraction: number): number {
+  const { upload, merge, replaces, emptyOriginal, unanswered } = planned;
+  // A bucket that is merged in place only receives entries.
+  if (upload === undefined) return phase === 'upload' ? fraction : 0;
+  const saved = emptyOriginal || unanswered ? 0 : weightOf((merge?.live ?? replaces)?.state.bytes ?? 0);
+  const sent = weightOf(upload.summary.bytes);
+  // Each factor is the step's typical time for a byte, relative to a transfer.
+  const steps: { phases: Phase[]; weight: number }[] = [
+    { phases: ['backup', 'store'], weight: saved },
+    { phases: ['verify'], weight: 0.5 * saved },
+    { phases: ['merge'], weight: merge ? 3 * sent : 0 },
+    { phases: ['upload', 'recover'], weight: sent },
+  ];
+  let done = 0;
+  let total = 0;
+  for (const { phases, weight } of steps) {
+    if (phases.includes(phase)) done = total + weight * fraction;
+    total += weight;
+  }
+  return done / total;
 }
 
 function measureWorkload(streams: readonly PlannedStream[]): Workload {
