@@ -58,9 +58,9 @@ export async function runAssess(invocation: Invocation, ctx: OperationContext): 
 function formatStreamTable({ streams, onlyInBackups = [] }: RecoveryReport): string[] {
   const formatTime = (backup: VerifiedBackup | undefined) =>
     restorableBackupOf(backup)?.startedAt.replace(/\.\d+Z$/, 'Z') ?? 'none';
-  const toRow = ({ name, verdict, hasSingleCopy, current, replicas, lastVerifiedBackup, repair }: StreamRecovery) => [
+  const toRow = ({ name, current, replicas, lastVerifiedBackup, repair, ...status }: StreamRecovery) => [
     name,
-    hasSingleCopy ? `${verdict} (single copy)` : hasLostData({ verdict }) ? 'data loss' : verdict,
+    formatStatus(status),
     `${current} of ${replicas}`,
     formatTime((repair?.loss && repair.backup) ?? lastVerifiedBackup),
   ];
@@ -71,6 +71,15 @@ function formatStreamTable({ streams, onlyInBackups = [] }: RecoveryReport): str
     formatTime(stream.repair?.backup ?? stream.lastVerifiedBackup),
   ]);
   return formatTable([['STREAM', 'STATUS', 'REPLICAS', 'LAST GOOD BACKUP'], ...streams.map(toRow), ...savedRows]);
+}
+
+function formatStatus({
+  verdict,
+  hasSingleCopy,
+  isOffline,
+}: Pick<StreamRecovery, 'verdict' | 'hasSingleCopy' | 'isOffline'>): string {
+  if (isOffline) return 'offline';
+  return hasSingleCopy ? `${verdict} (single copy)` : hasLostData({ verdict }) ? 'data loss' : verdict;
 }
 
 function describeServers({ servers }: RecoveryReport): string[] {

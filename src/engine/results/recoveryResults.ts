@@ -441,6 +441,8 @@ export interface StreamRecovery extends SeenStream {
   command?: RecoveryCommand;
   /** Present if the stream is healthy, but its only copy is on one server: it has no other replica, backup or mirror. */
   hasSingleCopy?: true;
+  /** Present if no replica responds. The verdict then applies only if the servers do not return with their data. */
+  isOffline?: true;
   conditions: RecoveryConditions;
 }
 

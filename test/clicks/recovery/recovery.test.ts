@@ -90,9 +90,9 @@ describe('Recovery view in the workbench', () => {
     await stopN3();
     // The view must notice the loss without a refresh.
     await eventually(async () =>
-      assert.match((await vscode.treeRows('Recovery'))[1] ?? '', /^UNSAVED \| unrecoverable/),
+      assert.match((await vscode.treeRows('Recovery'))[1] ?? '', /^UNSAVED \| offline, no backup/),
     );
-    await vscode.treeRow('Recovery', /^SAVEDneeds a restore/);
+    await vscode.treeRow('Recovery', /^SAVEDoffline/);
     await vscode.treeRow('Recovery', /^ORDERSno spare server/);
     await vscode.treeRow('Recovery', /^shop3 at risk/);
     await vscode.screenshotInBothThemes('recovery-lost');
@@ -138,7 +138,7 @@ describe('Recovery view in the workbench', () => {
     const vscode = await openWorkbench();
 
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
-    await vscode.treeRow('Recovery', /^COPIEDneeds its mirror/);
+    await vscode.treeRow('Recovery', /^COPIEDoffline/);
     await vscode.clickRowButton('Recovery', /^COPIED/, 'Promote Mirror…');
     await vscode.quickPickRow('Copy COPY as COPIED.').waitFor();
     await vscode.screenshotInBothThemes('promotion-name');

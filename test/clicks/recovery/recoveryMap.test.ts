@@ -122,7 +122,7 @@ describe('the Recovery map', () => {
     await map.waitForRows(healthyRows);
 
     await cluster.servers[2]?.end();
-    await map.waitForRows(degradedRows);
+    await map.waitForRows([`${markupStream}: offline, no backup`, 'SAVED: offline', 'ORDERS: no spare server']);
     await eventually(async () => assert.equal((await map.readReplicas('ORDERS'))[2], 'offline'));
     assert.equal(await map.server(markupServer).isDisabled(), true);
     await map.button('SAVED').click();

@@ -20,12 +20,15 @@ export const recoveryStatusLabels: Readonly<Record<RecoveryVerdict, string>> = {
   healthy: t('healthy'),
 };
 
-type LabeledStream = Pick<StreamRecovery, 'verdict' | 'hasSingleCopy'>;
+type LabeledStream = Pick<StreamRecovery, 'verdict' | 'hasSingleCopy' | 'isOffline'>;
 
 const singleCopyLabel = t('single copy');
+const offlineLabel = t('offline');
+const offlineWithoutBackupLabel = t('offline, no backup');
 
 /** Returns the display text of a stream's status. A healthy stream with a single copy shows that risk instead. */
-export function formatRecoveryStatus({ verdict, hasSingleCopy }: LabeledStream): string {
+export function formatRecoveryStatus({ verdict, hasSingleCopy, isOffline }: LabeledStream): string {
+  if (isOffline) return verdict === 'noWayBack' ? offlineWithoutBackupLabel : offlineLabel;
   return hasSingleCopy ? singleCopyLabel : recoveryStatusLabels[verdict];
 }
 

@@ -58,16 +58,15 @@ export class RecoveryStreamRow extends Row {
   }
 
   override item(): TreeItem {
-    const { name, verdict, lastVerifiedBackup, command } = this.recovery;
+    const { name, verdict, lastVerifiedBackup, command, isOffline } = this.recovery;
     const item = new TreeItem(name, TreeItemCollapsibleState.Collapsed);
     const backupText =
       (lastVerifiedBackup?.safety === 'salvage' && t('salvaged')) ||
       formatBackupAge(newestBackupOf(lastVerifiedBackup)?.takenAt) ||
       (this.report.unreadLocations === undefined ? t('no backup') : t('backup unknown'));
+    const briefLabel = isOffline ? undefined : briefStatusLabels[verdict];
     item.description =
-      riskOf(this.recovery) === undefined
-        ? backupText
-        : (briefStatusLabels[verdict] ?? formatRecoveryStatus(this.recovery));
+      riskOf(this.recovery) === undefined ? backupText : (briefLabel ?? formatRecoveryStatus(this.recovery));
     item.iconPath = recoveryStatusIconOf(this.recovery);
     const remedy = hasLostData(this.recovery) && command !== undefined ? 'restoreLostStreams' : command?.id;
     const repairs = [remedy, lastVerifiedBackup?.reset && 'reset', verdict === 'leftByRestore' && 'left'];

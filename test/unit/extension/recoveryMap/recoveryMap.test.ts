@@ -22,12 +22,13 @@ const rowsWithoutN3 = [
   'ORDERS: no spare server',
   'AUDIT: healthy',
 ];
+const rowsWithN3Offline = ['UNSAVED: offline, no backup', 'SAVED: offline', ...rowsWithoutN3.slice(2)];
 const loseN3 = { kind: 'server', id: 'n3', isLost: true };
 
 describe('the Recovery map', () => {
   it('lists the streams at risk first, and counts them in the headline', async () => {
     const { map, readRows } = await openMap(() => buildShop('n3-'));
-    assert.deepEqual(readRows(), rowsWithoutN3);
+    assert.deepEqual(readRows(), rowsWithN3Offline);
     const { headline, counts, simulation } = map.buildView();
     assert.deepEqual([headline, simulation], [{ shape: 'error', text: '3 of 4 streams at risk' }, undefined]);
     assert.equal(counts.at(-1)?.text, 'no verified backup: 1');
@@ -55,7 +56,7 @@ describe('the Recovery map', () => {
       { name: 'WIPED', lastVerifiedBackup: { ...sampleBackup, reset } },
     ];
     const { map, readRows } = await openMap(() => buildShop('n3-', { onlyInBackups }));
-    assert.deepEqual(readRows(), ['WIPED: data loss', ...rowsWithoutN3, 'DELETED: only in backups']);
+    assert.deepEqual(readRows(), ['WIPED: data loss', ...rowsWithN3Offline, 'DELETED: only in backups']);
     const { headline, actions } = map.buildView();
     assert.equal(headline.text, '1 stream lost data, and 4 of 5 streams are at risk');
     assert.deepEqual(actions[0], { name: 'restoreLostStreams', label: 'Restore Lost Streams…', isPrimary: true });

@@ -91,7 +91,8 @@ function classifyStream(
       'It was not queried, because too many other streams timed out. Assess again in a few minutes, or use a system account context.';
     return { verdict: 'unknown', why };
   }
-  if (holds === undefined || peers.every(isOffline)) return assessUnreachable(stream, streamsByName);
+  if (holds === undefined || peers.every(isOffline))
+    return { ...assessUnreachable(stream, streamsByName), isOffline: true };
   if (conditions.quorum.state === 'notMet') return assessWithoutQuorum(stream, conditions, clusterState);
   const assessment =
     assessRestartedOrigin(stream, streamsByName, Date.parse(clusterState.at)) ??

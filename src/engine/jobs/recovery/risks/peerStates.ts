@@ -2,7 +2,7 @@ import type { RecoveryPeer, StreamRecovery } from '../../../results/recoveryResu
 import { joinNames } from '../../../util/text/format';
 
 /** The status of a stream, with its reason and the recommended command. */
-export type StreamVerdict = Pick<StreamRecovery, 'verdict' | 'why' | 'command' | 'hasSingleCopy'>;
+export type StreamVerdict = Pick<StreamRecovery, 'verdict' | 'why' | 'command' | 'hasSingleCopy' | 'isOffline'>;
 
 /** Returns the quorum, which is the smallest majority of the replicas. */
 export function quorumOf(replicas: number): number {

@@ -36,5 +36,8 @@ export async function simulateServerLoss(report: RecoveryReport, names: readonly
     delete stream.hasSingleCopy;
     return stream;
   });
-  return { ...clusterState, streams: await assessStreams(streams, clusterState) };
+  const assessed = await assessStreams(streams, clusterState);
+  // A simulated loss is permanent.
+  for (const stream of assessed) if (stream.peers.some(({ server }) => lost.has(server))) delete stream.isOffline;
+  return { ...clusterState, streams: assessed };
 }
