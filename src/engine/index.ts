@@ -153,6 +153,7 @@ export { BackupMessageReader, type BackedUpStream } from './jobs/messages/backup
 export { readLiveMessages } from './jobs/messages/liveMessages';
 export { assessCleanUp, assessReplicas, assessResolution, assessStepDown } from './jobs/recovery/assessChanges';
 export { assessRisks, listStreamsNeedingAction, riskOf } from './jobs/recovery/risks/assessRisks';
+export { groupRisks, type RiskGroups } from './jobs/recovery/risks/groupRisks';
 export { describeReset } from './jobs/recovery/risks/describeResetBackups';
 export { describeResolution } from './jobs/recovery/interrupted/describeResolution';
 export type { ResolutionPlan } from './jobs/recovery/interrupted/planResolution';
@@ -179,6 +180,7 @@ export { buildOfflineSteps } from './jobs/recovery/runbook/offlineSteps';
 export { buildRunbook, type Runbook } from './jobs/recovery/runbook/runbook';
 export { unknownServersPlaceholder } from './jobs/recovery/runbook/serverSteps';
 export type { RunbookCommand, RunbookPhase, RunbookStep } from './jobs/recovery/runbook/step';
+export { listImmediateSteps } from './jobs/recovery/runbook/listImmediateSteps';
 export { toNextSteps } from './jobs/recovery/runbook/toNextSteps';
 export { assessSalvage } from './jobs/recovery/salvage/assessSalvage';
 export type { SalvageRequest } from './jobs/recovery/salvage/selectStoredStreams';
@@ -267,7 +269,8 @@ export {
   type BackupSchedule,
 } from './jobs/unattended/schedule/nextBackup';
 export { ScheduledBackup, type ScheduledReport } from './jobs/unattended/schedule/scheduledBackup';
-export { checkStatus } from './jobs/unattended/status/checkStatus';
+export type { StreamNote } from './jobs/unattended/status/backupStatus';
+export { checkStatus, type CheckedStatus } from './jobs/unattended/status/checkStatus';
 export {
   listBackups,
   type BackupListing,
@@ -376,6 +379,7 @@ export type {
   StreamRepair,
   StreamReset,
   VerifiedBackup,
+  LossFigures,
 } from './results/recoveryResults';
 export * from './results/repairResults';
 export type {

@@ -13,10 +13,11 @@ import {
   type StreamRecovery,
   type VerifiedBackup,
 } from '../../engine';
+import { summarizeRisks } from '../brief/summarizeRisks';
 import { findContextArgument } from '../findContext';
 import { hasConnectionFlags } from '../formatFlags';
 import { formatNextSteps, type FormattedStep } from '../formatNextStep';
-import { formatTable, type Outcome } from '../output';
+import { formatTable, isBrief, type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { resolveOtherContext, resolveReadOnlySettings } from '../resolveConnection';
 
@@ -32,13 +33,15 @@ export async function runAssess(invocation: Invocation, ctx: OperationContext): 
   // Command lines for the NATS CLI must name the real context, which `--name` and the connection flags override.
   const context = hasConnectionFlags(invocation.flags) ? undefined : await findContextArgument(invocation);
   const { steps } = await buildRunbook({ ...report, context: context ?? '' });
+  const assessment = assessRisks(report, system.systemSettings !== undefined);
+  const result = { ...report, steps };
+  if (isBrief(invocation)) return { ...summarizeRisks(report, steps, assessment), result };
 
   const commands = await Promise.all(
     steps.map((step) =>
       formatNextSteps(invocation, step.commands?.flatMap((each) => toNextSteps(each, report)) ?? [], ctx.signal),
     ),
   );
-  const assessment = assessRisks(report, system.systemSettings !== undefined);
   const details = [
     ...formatStreamTable(report),
     '',
@@ -51,7 +54,7 @@ export async function runAssess(invocation: Invocation, ctx: OperationContext): 
     ...assessment,
     details,
     steps: [...commands.flat(), ...(assessment.steps ?? [])],
-    result: { ...report, steps },
+    result,
   };
 }
 

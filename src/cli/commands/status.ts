@@ -1,5 +1,6 @@
 import { checkStatus, type OperationContext } from '../../engine';
-import { printLog, type Outcome } from '../output';
+import { summarizeStatus } from '../brief/summarizeStatus';
+import { isBrief, printLog, type Outcome } from '../output';
 import { readDuration, resolveLocalPath, type Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
 
@@ -15,9 +16,13 @@ export async function runStatus(invocation: Invocation, ctx: OperationContext): 
     metricsFile: metricsFile && resolveLocalPath(metricsFile, 'write', '--metrics-file'),
     context: await resolveBackupName(invocation),
   };
-  const outcome = await checkStatus(request, ctx.signal);
-  for (const text of 'result' in outcome ? outcome.result.warnings : []) printLog(invocation, 'warning', text);
-  const isEmpty = 'result' in outcome && outcome.result.streams.length === 0;
+  const checked = await checkStatus(request, ctx.signal);
+  if (!('result' in checked)) return checked;
+  const { result } = checked;
+  const hasSelection = streams !== undefined || exclude !== undefined;
+  const outcome = { ...(isBrief(invocation) ? summarizeStatus(checked, hasSelection) : checked), result };
+  for (const text of result.warnings) printLog(invocation, 'warning', text);
+  const isEmpty = result.streams.length === 0;
   const names = isEmpty ? (await describeBackupNames(location, request.context)).trim() : '';
   return names === '' ? outcome : { ...outcome, details: [...outcome.details, names] };
 }

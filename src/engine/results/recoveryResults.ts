@@ -249,6 +249,14 @@ export interface OpenLoss {
   count: number;
 }
 
+/** The open losses of one stream, in a form that can be added up over many streams. */
+export interface LossFigures extends Pick<OpenLoss, 'reason' | 'count'> {
+  stream: string;
+  isMissing: boolean;
+  /** The backup from before the loss. Undefined if there is no good one. */
+  backup: Pick<VerifiedBackup, 'startedAt' | 'messages'> | undefined;
+}
+
 /** A fact that the user should know before a repair. Several streams can have the same text. */
 export interface RepairCaution {
   kind: 'copyStore' | 'otherServer' | 'olderBackup' | 'noConsumers' | 'inPlace';

@@ -5,8 +5,15 @@ import { isAccepted } from '../judgement/streamHistory';
 /** Number of the latest partial losses of a stream that get a note. */
 const maxNamedLosses = 2;
 
+export interface QuietLossNote {
+  kind: 'partialLoss' | 'possibleLoss' | 'incompleteSalvage' | 'lossWithoutBackup';
+  stream: string;
+  /** Sentences that start with the stream's name. */
+  text: string;
+}
+
 /** Returns notes about the losses of the last 30 days that change no exit code. */
-export function describeQuietLosses(catalog: Catalog, isSelected: (stream: string) => boolean): string[] {
+export function describeQuietLosses(catalog: Catalog, isSelected: (stream: string) => boolean): QuietLossNote[] {
   const streams = [...catalog.histories.keys()].filter(isSelected).sort();
   return [
     ...streams.flatMap((stream) => [...describePartialLosses(catalog, stream), ...describeSalvages(catalog, stream)]),
@@ -15,7 +22,10 @@ export function describeQuietLosses(catalog: Catalog, isSelected: (stream: strin
 }
 
 /** Returns notes about the open resets from before which a location has no backup, as happens in a copy. */
-export function describeLossesWithoutBackup(catalog: Catalog, isSelected: (stream: string) => boolean): string[] {
+export function describeLossesWithoutBackup(
+  catalog: Catalog,
+  isSelected: (stream: string) => boolean,
+): QuietLossNote[] {
   const { regularSets, evidence, input } = catalog;
   const recorded = regularSets.find(({ verdict }) => verdict?.since !== undefined)?.verdict?.findings ?? [];
   return [...new Set(recorded.map(({ stream }) => stream))].filter(isSelected).flatMap((stream) => {
@@ -27,29 +37,33 @@ export function describeLossesWithoutBackup(catalog: Catalog, isSelected: (strea
           ending.era.points.length === 0 && ending.restoredAt === undefined && !isAccepted(ending, acceptances),
       )?.findings[0];
     if (finding === undefined || input.now - finding.seenAt >= partialLossPeriodMs) return [];
-    return `${stream}: It lost data before ${new Date(finding.seenAt).toISOString()}: ${finding.reason}. This location has no backup from before the loss. If it is a copy, check the original.`;
+    const text = `${stream}: It lost data before ${new Date(finding.seenAt).toISOString()}: ${finding.reason}. This location has no backup from before the loss. If it is a copy, check the original.`;
+    return { kind: 'lossWithoutBackup', stream, text };
   });
 }
 
-function describePartialLosses({ histories }: Catalog, stream: string): string[] {
+function describePartialLosses({ histories }: Catalog, stream: string): QuietLossNote[] {
   return (histories.get(stream)?.partialLosses ?? [])
     .filter(({ salvaged }) => salvaged === undefined)
     .slice(-maxNamedLosses)
-    .map(
-      ({ seenAt, reason, isEstimate, before }) =>
-        `${stream}: It ${isEstimate ? 'may have lost' : 'lost'} messages before ${new Date(seenAt).toISOString()}: ${reason}. ${isEstimate ? 'Any' : 'The'} lost messages are in ${before.set.directory}`,
-    );
+    .map(({ seenAt, reason, isEstimate, before }) => ({
+      kind: isEstimate ? 'possibleLoss' : 'partialLoss',
+      stream,
+      text: `${stream}: It ${isEstimate ? 'may have lost' : 'lost'} messages before ${new Date(seenAt).toISOString()}: ${reason}. ${isEstimate ? 'Any' : 'The'} lost messages are in ${before.set.directory}`,
+    }));
 }
 
-function describeSalvages({ histories, input }: Catalog, stream: string): string[] {
+function describeSalvages({ histories, input }: Catalog, stream: string): QuietLossNote[] {
   const { salvaged = [], partialLosses = [] } = histories.get(stream) ?? {};
   return salvaged
     .filter(({ lostSequences, time }) => lostSequences !== undefined && input.now - time < partialLossPeriodMs)
     .map((point) => {
       const loss = partialLosses.find((each) => each.salvaged === point);
       const opening = `${stream}: The salvaged set ${point.set.directory} is incomplete`;
-      return loss === undefined
-        ? `${opening}. A verification lists its losses.`
-        : `${opening}: ${loss.reason}. If you restore the salvaged set, also merge ${loss.before.set.directory}`;
+      const text =
+        loss === undefined
+          ? `${opening}. A verification lists its losses.`
+          : `${opening}: ${loss.reason}. If you restore the salvaged set, also merge ${loss.before.set.directory}`;
+      return { kind: 'incompleteSalvage', stream, text };
     });
 }

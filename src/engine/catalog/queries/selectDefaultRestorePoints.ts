@@ -74,7 +74,8 @@ export function selectDefaultRestorePoints(
     if (history !== undefined && (point === undefined || result.points.has(stream)))
       offerSalvage(history, point, request.before, result);
   }
-  result.notes.push(...describeLossesWithoutBackup(catalog, (stream) => isStreamSelected(stream, request)));
+  for (const { text } of describeLossesWithoutBackup(catalog, (stream) => isStreamSelected(stream, request)))
+    result.notes.push(text);
   const unselected = known.filter((stream) => !isStreamSelected(stream, request));
   if (unselected.length > 0) result.notes.push(describeUnselected(unselected));
   return { ...result, gaps: describeIgnoredSets(location, request, result.points) };

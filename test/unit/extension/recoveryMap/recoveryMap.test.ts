@@ -210,7 +210,7 @@ describe('the Recovery map', () => {
       await recovery.refresh();
       finish();
       await polled;
-      assert.deepEqual(readRows(), rowsWithoutN3);
+      assert.deepEqual(readRows(), rowsWithN3Offline);
     });
   }
 

@@ -1,6 +1,12 @@
 import { createPlaceholderSubjectError } from '../../../config/names/pausedSubject';
 import { stepsFieldOf } from '../../../nextStep';
-import type { RecoveryReport, RecoveryVerdict, SavedStream, StreamRecovery } from '../../../results/recoveryResults';
+import type {
+  RecoveryReport,
+  RecoveryVerdict,
+  SavedStream,
+  StreamRecovery,
+  StreamRepair,
+} from '../../../results/recoveryResults';
 import { countOf } from '../../../util/text/format';
 import { listPartialLossSteps } from '../../repairPlan/listRepairSteps';
 import { createAssessment, type Assessment, type Finding, type Severity } from '../../run/assessment';
@@ -37,8 +43,13 @@ export function listStreamsNeedingAction({ streams, onlyInBackups = [] }: Recove
   return [...streams, ...onlyInBackups].flatMap((stream) => ((riskOf(stream) ?? 'note') === 'note' ? [] : stream.name));
 }
 
+/** Returns whether a stream has a loss that does not affect its verdict: a partial one, or the backlog of a recreated queue. */
+export function hasQuietLoss(repair: StreamRepair | undefined): repair is StreamRepair {
+  return repair !== undefined && (repair.reason === 'partialLoss' || (repair.action !== 'none' && !repair.loss));
+}
+
 /**
- * Assesses a recovery report. There is one finding for each stream at risk, and a note for each partial loss.
+ * Assesses a recovery report. There is one finding for each stream at risk, and a note for each loss that raises no alarm.
  *
  * @param hasSystemContext Whether the user specified a system context, so that the report must cover all servers.
  */
@@ -51,12 +62,12 @@ export function assessRisks(report: RecoveryReport, hasSystemContext = false): A
     return [{ severity, stream: stream.name, text: `${stream.name}: ${why}`, ...stepsFieldOf([pause]) }];
   });
   for (const { name: stream, repair } of report.streams)
-    if (repair?.reason === 'partialLoss')
+    if (hasQuietLoss(repair))
       findings.push({
         severity: 'note',
         stream,
         text: `${stream}: ${repair.why}`,
-        steps: listPartialLossSteps([stream]),
+        ...(repair.reason === 'partialLoss' && { steps: listPartialLossSteps([stream]) }),
       });
   const needingAction = listStreamsNeedingAction(report);
   const lacksQuorum = report.quorumOfMeta?.held === false;

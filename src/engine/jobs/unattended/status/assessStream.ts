@@ -5,11 +5,22 @@ import type { Catalog } from '../../../catalog/catalog';
 import type { JobRecord } from '../../../catalog/jobs/jobLog';
 import { findPointWithNewerMessages } from '../../../catalog/judgement/findPointWithNewerMessages';
 import { selectPartialLoss, supersededReason } from '../../../catalog/judgement/partialLosses';
-import type { Reset } from '../../../catalog/judgement/streamHistory';
+import { selectReset, type Reset, type StreamHistory } from '../../../catalog/judgement/streamHistory';
 import { describeServerChange } from '../../../catalog/queries/describeServerChange';
 import type { RestorePoint } from '../../../catalog/restorePoint';
 import { countOf, formatAge } from '../../../util/text/format';
-import type { StreamBackupState, StreamStatus } from './backupStatus';
+import type { ProblemKind, StreamBackupState, StreamFindings, StreamStatus } from './backupStatus';
+
+const stateByProblem: Readonly<Record<ProblemKind, StreamBackupState>> = {
+  damaged: 'damaged',
+  reset: 'reset',
+  salvaged: 'reset',
+  lostSet: 'overdue',
+  noBackup: 'overdue',
+  tooOld: 'overdue',
+  failed: 'failed',
+  archived: 'archived',
+};
 
 /**
  * Determines the state of a stream's backups.
@@ -24,7 +35,7 @@ export function assessStream(
   maxAgeMs = Infinity,
   jobWithLostSet?: JobRecord,
   archivedManifests: readonly string[] = [],
-): StreamStatus {
+): StreamFindings & { status: StreamStatus } {
   const {
     points = [],
     resets = [],
@@ -50,13 +61,13 @@ export function assessStream(
     ...(partialLoss && { hasPartialLoss: true as const }),
     ...(partialLoss?.reason === supersededReason && { isMerged: true as const }),
   };
-  const findings: [StreamBackupState, string][] = [];
+  const findings: [kind: ProblemKind, text: string, takenAt?: string][] = [];
   const isNewerThanLatest = (time: number) => time > (latest?.time ?? 0);
   const damaged = regularPoints.findLast((point) => isNewerThanLatest(point.time) && catalog.isDamaged(point));
   if (damaged !== undefined) findings.push(['damaged', describeDamage(catalog, damaged)]);
   for (const reset of resets) findings.push(['reset', describeReset(reset)]);
   const newer = resets.length === 0 ? undefined : findPointWithNewerMessages(salvaged, resets.at(-1)?.before);
-  if (newer !== undefined) findings.push(['reset', `A salvaged set has newer messages: ${newer.set.directory}`]);
+  if (newer !== undefined) findings.push(['salvaged', `A salvaged set has newer messages: ${newer.set.directory}`]);
   // Only the job's record shows which streams a set with an archived manifest has.
   const savedAt = jobWithLostSet?.lastSet?.started;
   const hiddenSet =
@@ -64,14 +75,15 @@ export function assessStream(
       ? undefined
       : archivedManifests.findLast((set) => basename(set) >= formatSetFolderName(new Date(savedAt)));
   if (jobWithLostSet !== undefined && hiddenSet === undefined)
-    findings.push(['overdue', describeLostSet(jobWithLostSet)]);
+    findings.push(['lostSet', describeLostSet(jobWithLostSet)]);
   const isMissing = regularPoints.length > 0 && resets.length === 0 && missingSince !== undefined;
   if (!isMissing) {
     const latestTime = hiddenSet === undefined ? latest?.time : savedAt;
     if (latestTime === undefined) {
-      if (resets.length === 0) findings.push(['overdue', 'It has no good backup.']);
+      if (resets.length === 0) findings.push(['noBackup', 'It has no good backup.']);
     } else if (catalog.input.now - latestTime > maxAgeMs) {
-      findings.push(['overdue', `Its latest good backup is ${formatAge(catalog.input.now - latestTime)} old.`]);
+      const text = `Its latest good backup is ${formatAge(catalog.input.now - latestTime)} old.`;
+      findings.push(['tooOld', text, new Date(latestTime).toISOString()]);
     }
     if (failedSet !== undefined && isNewerThanLatest(failedSet.started))
       findings.push(['failed', `Its last backup did not complete: ${failedSet.failures.get(name)?.message}`]);
@@ -79,8 +91,34 @@ export function assessStream(
     if (archived !== undefined)
       findings.push(['archived', `Its latest good backup needs files that are archived in ${archived}.`]);
   }
-  const state = findings[0]?.[0] ?? (isMissing ? 'missing' : 'ok');
-  return { ...status, state, problems: findings.map(([, text]) => text) };
+  const state = findings[0] ? stateByProblem[findings[0][0]] : isMissing ? 'missing' : 'ok';
+  return {
+    status: { ...status, state, problems: findings.map(([, text]) => text) },
+    streamNotes: findings.map(([kind, text, takenAt]) => ({
+      kind,
+      stream: name,
+      text: `${name}: ${text}`,
+      ...(takenAt && { takenAt }),
+    })),
+    losses: listLossFigures(catalog.histories.get(name)),
+  };
+}
+
+/** Returns one entry for all open resets of a stream, or none. */
+function listLossFigures(history: StreamHistory | undefined): StreamFindings['losses'] {
+  const reset = history && (selectReset(history) ?? history.resets.at(-1));
+  if (history === undefined || reset === undefined) return [];
+  const { stream, reason, before, after } = reset;
+  return [
+    {
+      stream,
+      reason,
+      count: history.resets.length,
+      isMissing: history.missingSince !== undefined,
+      backup: before && { startedAt: new Date(before.set.started).toISOString(), messages: before.sample.messages },
+      serverChange: describeServerChange(before?.set, after?.set.verdict?.deployment),
+    },
+  ];
 }
 
 function describeDamage(catalog: Catalog, point: RestorePoint): string {

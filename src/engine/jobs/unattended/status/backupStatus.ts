@@ -1,6 +1,8 @@
 import type { JobRecord } from '../../../catalog/jobs/jobLog';
+import type { QuietLossNote } from '../../../catalog/queries/describeQuietLosses';
 import type { UnreadableSet } from '../../../catalog/readLocation';
 import type { DrillRecord } from '../../../results/drillResults';
+import type { LossFigures } from '../../../results/recoveryResults';
 
 /** State of a stream's backups. If several apply, the first in this order is reported. */
 export type StreamBackupState = 'damaged' | 'reset' | 'overdue' | 'failed' | 'archived' | 'missing' | 'ok';
@@ -21,6 +23,25 @@ export interface StreamStatus {
   isMerged?: true;
   /** One or more sentences for each problem. */
   problems: string[];
+}
+
+export type ProblemKind = 'damaged' | 'reset' | 'salvaged' | 'lostSet' | 'noBackup' | 'tooOld' | 'failed' | 'archived';
+
+/** A problem or a quiet loss of one stream. */
+export interface StreamNote {
+  kind: ProblemKind | QuietLossNote['kind'];
+  stream: string;
+  /** Sentences that start with the stream's name. */
+  text: string;
+  /** Time of the backup that is too old (RFC 3339, UTC). */
+  takenAt?: string;
+}
+
+/** The facts about streams as data that a front end can group. A {@link BackupStatus} has them as sentences. */
+export interface StreamFindings {
+  streamNotes: StreamNote[];
+  /** The open losses, with a caution if they were found on another server or in another account. */
+  losses: (LossFigures & { serverChange: string | undefined })[];
 }
 
 /** A backup run that did not succeed, and whose streams no later run has backed up. */

@@ -7,12 +7,18 @@ import { findOperations } from '../../journal/findOperations';
 import { findOperationWarnings } from '../../journal/operationWarnings';
 import { mayHaveLeftStreamClosed } from '../../journal/resolutionsOf';
 import { reportError, type RunReport } from '../../run/assessment';
-import type { BackupStatus } from './backupStatus';
-import { addMetricsFailure, writeStatusMetrics } from './metrics';
+import type { BackupStatus, StreamFindings } from './backupStatus';
+import { addMetricsFailure, describeMetricsFailure, writeStatusMetrics } from './metrics';
 import { readStatus, type StatusRequest } from './readStatus';
 import { reportStatus } from './reportStatus';
 
-type StatusOutcome = RunReport & ({ result: BackupStatus } | { error: PlainError });
+export interface CheckedStatus extends RunReport, StreamFindings {
+  result: BackupStatus;
+  /** The lines of `details` that are neither about the state of one stream nor about the held sets. */
+  locationNotes: string[];
+}
+
+type StatusOutcome = CheckedStatus | (RunReport & { error: PlainError });
 
 /**
  * Checks a context's backups and reports their status. Never throws.
@@ -31,16 +37,22 @@ export async function checkStatus(
   const result = 'result' in outcome ? outcome.result : undefined;
   return await writeStatusMetrics(request.metricsFile, request.context, outcome.status, result).then(
     () => outcome,
-    (error: unknown) => addMetricsFailure(outcome, error),
+    (error: unknown) => ({
+      ...addMetricsFailure(outcome, error),
+      ...('result' in outcome && { locationNotes: [...outcome.locationNotes, describeMetricsFailure(error)] }),
+    }),
   );
 }
 
-async function addDiskState(status: BackupStatus): Promise<BackupStatus> {
+async function addDiskState<Status extends BackupStatus>(status: Status): Promise<Status> {
   const isDiskFull = traitsOf(status.directory).isOnDisk && (await isOnFullDisk(status.directory));
   return isDiskFull ? { ...status, isDiskFull } : status;
 }
 
-async function reportWithOperations(status: BackupStatus, request: StatusRequest): Promise<StatusOutcome> {
+async function reportWithOperations(
+  { streamNotes, losses, ...status }: BackupStatus & StreamFindings,
+  request: StatusRequest,
+): Promise<StatusOutcome> {
   const warnings = [...(await findOperationWarnings(request.location, request.context)).values()].flat();
   const { location, context } = request;
   const abandoned = (await findOperations(location)).operations.filter(
@@ -54,5 +66,15 @@ async function reportWithOperations(status: BackupStatus, request: StatusRequest
   const notes = [...status.notes, ...warnings.map(({ text }) => text)];
   const result = { ...status, notes, ...(closedStreams.length > 0 && { closedStreams }) };
   const report = reportStatus(result, request);
-  return { ...report, ...stepsFieldOf([...warnings, { steps: dismissals }, report]), result };
+  const aboutStreams = new Set(streamNotes.map(({ text }) => text));
+  const general = { ...result, streams: [], heldSets: [], notes: notes.filter((text) => !aboutStreams.has(text)) };
+  const locationNotes = reportStatus(general).details;
+  return {
+    ...report,
+    ...stepsFieldOf([...warnings, { steps: dismissals }, report]),
+    result,
+    streamNotes,
+    losses,
+    locationNotes,
+  };
 }

@@ -89,8 +89,12 @@ export function addMetricsFailure<Report extends RunReport>(report: Report, erro
   return {
     ...report,
     status: report.status === 'ok' ? 'incomplete' : report.status,
-    details: [...report.details, `The metrics file was not written. ${messageOf(error)}`],
+    details: [...report.details, describeMetricsFailure(error)],
   };
+}
+
+export function describeMetricsFailure(error: unknown): string {
+  return `The metrics file was not written. ${messageOf(error)}`;
 }
 
 async function writeSamples(path: string, samples: readonly Sample[]): Promise<void> {

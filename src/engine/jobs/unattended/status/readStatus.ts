@@ -27,7 +27,7 @@ import { countOf, joinNames } from '../../../util/text/format';
 import { isCommandLine } from '../../../util/userTerms';
 import { copyStoreAdvice } from '../../repairPlan/planRepair';
 import { assessStream } from './assessStream';
-import type { BackupStatus, HeldSet, StreamStatus } from './backupStatus';
+import type { BackupStatus, HeldSet, StreamFindings, StreamStatus } from './backupStatus';
 import { findOpenJobs } from './findOpenJobs';
 
 const deletedRule = isCommandLine() ? '--keep-deleted' : 'a custom rule that includes "deleted"';
@@ -69,7 +69,7 @@ export interface LocationRecords extends ContextBackups {
  *
  * @throws BackupError `invalidOption` if there is no reset to accept; `cancelled`; an error of the storage.
  */
-export async function readStatus(request: StatusRequest, signal?: AbortSignal): Promise<BackupStatus> {
+export async function readStatus(request: StatusRequest, signal?: AbortSignal): Promise<BackupStatus & StreamFindings> {
   const { location, context } = request;
   const notes = await acceptRequestedResets(request, signal);
   const jobs = await readJobs(contextFolderIn(location, context), context);
@@ -92,13 +92,14 @@ function adviseOnEarlierVersions(location: string): string[] {
 export async function assessLocation(
   backups: LocationRecords,
   request: StreamSelection & Pick<StatusRequest, 'context' | 'maxAgeMs'>,
-): Promise<BackupStatus> {
+): Promise<BackupStatus & StreamFindings> {
   const { catalog, contextFolder, jobs: allJobs, scheduledFailure, drills } = backups;
   const { context, maxAgeMs } = request;
   const lost = findLostBackups(catalog, allJobs);
   const names = selectStreams([...listBackedUpStreams(catalog), ...lost.keys()], request).sort();
   const archived = backups.unreadableSets.flatMap(({ directory, isArchived }) => (isArchived ? directory : []));
-  const streams = await mapYielding(names, (name) => assessStream(catalog, name, maxAgeMs, lost.get(name), archived));
+  const assessed = await mapYielding(names, (name) => assessStream(catalog, name, maxAgeMs, lost.get(name), archived));
+  const streams = assessed.map(({ status }) => status);
   const { jobs, failedRuns } = findOpenJobs(catalog, allJobs, scheduledFailure, request);
   const oldestNeeded = findOldestNeededName(streams, catalog, allJobs.length > 0);
   const unreadableSets = backups.unreadableSets.filter(({ directory }) => basename(directory) >= oldestNeeded);
@@ -116,7 +117,8 @@ export async function assessLocation(
   notes.push(...describeUndecryptedBackups(catalog, streams));
   if (streams.some(({ name, hasOpenReset }) => hasOpenReset && catalog.histories.get(name)?.missingSince !== undefined))
     notes.push(copyStoreAdvice);
-  notes.push(...describeQuietLosses(catalog, (name) => isStreamSelected(name, request)));
+  const quietLosses = describeQuietLosses(catalog, (name) => isStreamSelected(name, request));
+  notes.push(...quietLosses.map(({ text }) => text));
   const known = [...catalog.histories.keys(), ...catalog.listFailedStreams(), ...lost.keys()];
   const warnings = [...describeUnmatchedPatterns(request, names), ...describeUnmatchedExclusions(request, known)];
   const lastDrill = drills.at(-1);
@@ -130,6 +132,8 @@ export async function assessLocation(
     jobs,
     notes,
     warnings,
+    streamNotes: [...assessed.flatMap(({ streamNotes }) => streamNotes), ...quietLosses],
+    losses: assessed.flatMap(({ losses }) => losses),
     ...findArchivedSets(catalog, names),
     ...findLatestLoss(catalog, names),
     ...(lastDrill && { lastDrill }),

@@ -1,0 +1,113 @@
+import { findOpenResets, replacementBackupOf } from '../../../catalog/queries/recoveryBackups';
+import type {
+  LossFigures,
+  RecoveryReport,
+  RepairCaution,
+  SavedStream,
+  StreamRecovery,
+} from '../../../results/recoveryResults';
+import { groupBy } from '../../../util/groupBy';
+import { hasQuietLoss } from './assessRisks';
+import { findMirrorAhead } from './assessUnreachable';
+import { describeReset } from './describeResetBackups';
+import { hasQuorum, isOffline } from './peerStates';
+
+/** The streams of a report by their situation. Every stream is in at least one group. */
+export interface RiskGroups {
+  losses: LossFigures[];
+  /** The facts to know before the losses are repaired. */
+  cautions: (RepairCaution & { streams: string[] })[];
+  offline: Pick<LossFigures, 'stream' | 'backup'>[];
+  withoutQuorum: string[];
+  /** The streams that are available, but have an offline replica. */
+  degraded: string[];
+  /** The explanations of the streams that the other groups do not describe completely. */
+  notes: { kind: string; stream: string; text: string }[];
+  singleCopies: string[];
+  /** The available streams that have no backup, but more than one copy. */
+  unsaved: string[];
+  /** The streams that exist only in backups, and are not lost. */
+  deleted: string[];
+  /** The streams that need nothing, each with the time of its backup. */
+  healthy: { stream: string; takenAt: string }[];
+}
+
+/** Groups the streams of a report, so that a front end can state each fact once. */
+export function groupRisks(report: RecoveryReport): RiskGroups {
+  const { streams, onlyInBackups = [] } = report;
+  const streamsByName = new Map(streams.map((stream) => [stream.name, stream]));
+  const select = (test: (stream: StreamRecovery) => boolean | undefined) =>
+    streams.filter(test).map(({ name }) => name);
+  const lost = findOpenResets(report);
+  const notes = [
+    ...streams.flatMap((stream) => explainStream(stream, streamsByName)),
+    ...onlyInBackups
+      .filter(hasUnusualLoss)
+      .map(({ name, lastVerifiedBackup, repair }) =>
+        createNote(`missing ${repair?.reason}`, name, describeReset(lastVerifiedBackup, repair)),
+      ),
+  ];
+  const explained = new Set(notes.map(({ stream }) => stream));
+  return {
+    losses: lost.map((stream) => toLossFigures(stream, !streamsByName.has(stream.name))),
+    cautions: groupCautions(lost),
+    offline: streams
+      .filter((each) => each.isOffline)
+      .map((each) => ({ stream: each.name, backup: replacementBackupOf(each) })),
+    withoutQuorum: select((each) => lacksServer(each) && !hasQuorum(each)),
+    degraded: select((each) => lacksServer(each) && hasQuorum(each)),
+    notes,
+    singleCopies: select(({ hasSingleCopy }) => hasSingleCopy),
+    unsaved: select(
+      (each) => (each.verdict === 'healthy' || lacksServer(each)) && !each.hasSingleCopy && !each.lastVerifiedBackup,
+    ),
+    deleted: onlyInBackups.flatMap(({ name, lastVerifiedBackup }) => (lastVerifiedBackup.reset ? [] : name)),
+    healthy: streams.flatMap(({ name, verdict, lastVerifiedBackup: backup }) =>
+      verdict === 'healthy' && backup && !explained.has(name) ? { stream: name, takenAt: backup.takenAt } : [],
+    ),
+  };
+}
+
+function lacksServer({ verdict, peers }: StreamRecovery): boolean {
+  return (verdict === 'noFreeServer' || verdict === 'waitsForPeerRemoval') && peers.some(isOffline);
+}
+
+function explainStream(
+  stream: StreamRecovery,
+  streamsByName: ReadonlyMap<string, StreamRecovery>,
+): RiskGroups['notes'] {
+  const { name, verdict, why, repair, isPaused, consumersAhead } = stream;
+  const isPlainLoss = verdict === 'behindBackup' && !hasUnusualLoss(stream) && !findMirrorAhead(stream, streamsByName);
+  const isGrouped = verdict === 'healthy' || isPlainLoss || stream.isOffline || lacksServer(stream);
+  const kind = [verdict, repair?.reason, isPaused && 'paused', consumersAhead && 'consumerAhead']
+    .filter(Boolean)
+    .join(' ');
+  return [
+    ...(isGrouped && !isPaused && !consumersAhead ? [] : [createNote(kind, name, why)]),
+    ...(hasQuietLoss(repair) ? [createNote(repair.reason, name, repair.why)] : []),
+  ];
+}
+
+/** Returns whether a stream has a loss that a default repair leaves out, or for which a salvaged set exists. */
+function hasUnusualLoss({ repair, lastVerifiedBackup: backup }: StreamRecovery | SavedStream): boolean {
+  return backup?.reset !== undefined && ((repair?.action ?? 'none') === 'none' || backup.salvaged !== undefined);
+}
+
+function createNote(kind: string, stream: string, why: string): RiskGroups['notes'][number] {
+  return { kind, stream, text: `${stream}: ${why}` };
+}
+
+function toLossFigures({ name, lastVerifiedBackup: before, repair }: SavedStream, isMissing: boolean): LossFigures {
+  const { reason = '', count = 1 } = before.reset ?? {};
+  // The plan for an unresponsive stream can use a backup from after the loss.
+  const planned = repair?.reason === 'unresponsive' ? undefined : repair?.backup;
+  return { stream: name, isMissing, reason, count, backup: planned ?? (before.isDamaged ? undefined : before) };
+}
+
+function groupCautions(lost: readonly SavedStream[]): RiskGroups['cautions'] {
+  const cautions = lost.flatMap(({ name, repair }) => repair?.cautions.map((caution) => ({ name, caution })) ?? []);
+  return [...groupBy(cautions, ({ caution }) => JSON.stringify(caution)).values()].map((group) => ({
+    ...group[0]!.caution,
+    streams: group.map(({ name }) => name),
+  }));
+}

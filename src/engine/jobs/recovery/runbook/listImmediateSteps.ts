@@ -1,0 +1,33 @@
+import type { NextStep } from '../../../nextStep';
+import type { RecoveryReport } from '../../../results/recoveryResults';
+import type { RunbookStep } from './step';
+import { toNextSteps } from './toNextSteps';
+
+interface ImmediateSteps {
+  instructions: RunbookStep[];
+  /** The commands of the instructions, with one repair and one acceptance for all losses. */
+  steps: NextStep[];
+  /** Whether steps were left out that apply only if the offline servers do not return. */
+  awaitsServers: boolean;
+}
+
+/** Returns the part of a runbook that the user should act on now. */
+export function listImmediateSteps(report: RecoveryReport, runbook: readonly RunbookStep[]): ImmediateSteps {
+  const { streams, onlyInBackups = [] } = report;
+  const awaitsServers =
+    runbook.some(({ kind }) => kind === 'startServers') || streams.some(({ isOffline }) => isOffline);
+  const instructions = runbook.filter(
+    ({ kind, phase }) => kind !== 'compare' && kind !== 'evacuate' && !(awaitsServers && phase === 'ifGone'),
+  );
+  const all = instructions.flatMap(({ commands = [] }) => commands.flatMap((each) => toNextSteps(each, report)));
+  const repaired = new Set(
+    [...streams, ...onlyInBackups].flatMap(({ name, repair }) => (repair && repair.action !== 'none' ? name : [])),
+  );
+  const isDefaultRepair = (step: NextStep) =>
+    step.kind === 'repair' && step.streams?.every((name) => repaired.has(name));
+  const accepted = all.flatMap((step) => (step.kind === 'acceptLoss' ? step.streams : []));
+  const steps = all.filter((step) => step.kind !== 'acceptLoss' && !isDefaultRepair(step));
+  if (repaired.size > 0) steps.unshift({ kind: 'repair' });
+  if (accepted.length > 0) steps.push({ kind: 'acceptLoss', streams: accepted });
+  return { instructions, steps, awaitsServers };
+}
