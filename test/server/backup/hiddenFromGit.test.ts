@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, rmSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { createUndoFolder } from '../../../src/engine/backupSet/configuration/saveConfigurations';
 import { removeSet } from '../../../src/engine/backupSet/write/removeSet';
 import { removeHiddenFolder } from '../../../src/engine/disk/gitIgnore';
@@ -55,10 +55,13 @@ describe('message data in a Git repository', () => {
     assert.deepEqual([await listVisibleDuring(copy), listVisible()], ['', '']);
   });
 
-  it('stays hidden if the removal of a set fails', async () => {
+  it('stays hidden as a partial set if the removal of a set fails', async () => {
     const set = await createSampleSet(temp('repo'), ['A']);
-    await withFault({ calls: ['rm'], place: join(set, 'data'), nth: 1, effect: { fail: 'EIO' } }, () => removeSet(set));
-    assert.deepEqual([existsSync(join(set, 'data', 'A')), listVisible()], [true, '']);
+    await withFault({ calls: ['rm'], place: dirname(set), nth: 1, effect: { fail: 'EIO' } }, () => removeSet(set));
+    assert.deepEqual(
+      [existsSync(set), readdirSync(dirname(set)).some((name) => name.includes('.partial-')), listVisible()],
+      [false, true, ''],
+    );
   });
 
   it('stays hidden if the removal of a temporary folder fails', async () => {

@@ -4,6 +4,7 @@ import { ifExists } from '../../disk/readJson';
 import { BackupError } from '../../errors';
 import { joinPath } from '../../storage/address';
 import { manifestName } from '../layout/layout';
+import { deleteSetFolder } from './deleteSetFolder';
 import { removeWithEmptyParents } from './moveIntoPlace';
 
 /**
@@ -16,5 +17,6 @@ export async function removeSet(directory: string): Promise<void> {
   if ((await ifExists(lstat(joinPath(directory, manifestName))))?.isFile() !== true) {
     throw new BackupError('invalidOption', `${directory} was not removed because it is not a backup set.`);
   }
+  await deleteSetFolder(directory, new Date()).catch(() => undefined);
   await removeWithEmptyParents(directory, dirname(directory));
 }

@@ -81,7 +81,7 @@ export const folderLocation: Location = {
   findRemovalObstacle: (set) =>
     lstat(set).then((found) => (found.isSymbolicLink() ? 'It is a symbolic link to a backup.' : undefined), messageOf),
   isChangeableSet,
-  deleteSet: deleteFolder,
+  deleteSet: deleteSetFolder,
   removeLeftovers: removePartialFolders,
 };
 
@@ -128,24 +128,6 @@ async function isChangeableSet(set: string): Promise<boolean> {
   }
   await assertNotReadLocked(set);
   return true;
-}
-
-/** Renames a set to a partial set first, so that the remains of an interrupted deletion are offered for removal. */
-async function deleteFolder(set: string, started: Date): Promise<void> {
-  const partialPath = partialFolderName(
-    join(dirname(set), formatSetFolderName(started)),
-    randomBytes(4).toString('hex'),
-  );
-  await withFileErrors('delete the backup', set, async () => {
-    const rename = () => renameWithRetry(set, partialPath).then(() => partialPath, ignoreDiskFull);
-    let remainder = await rename();
-    if (remainder === undefined) {
-      // The new name needs a block. Deleting the manifest frees one, and keeps the remainder from counting as a backup.
-      await removeWithRetry(join(set, manifestName));
-      remainder = (await rename()) ?? set;
-    }
-    await removeHiddenFolder(remainder);
-  });
 }
 
 async function* removePartialFolders(contextFolder: string): AsyncGenerator<Leftover, void> {
