@@ -40,7 +40,7 @@ describe('a repair or restore on a terminal of 80 columns', () => {
       for (const name of await jsm.streams.names().next()) await jsm.streams.delete(name);
     });
   };
-  const answer = async (code: number, args: string[], answers: Record<string, string>) => {
+  const answer = async (code: number, args: string[], answers: Parameters<typeof answerOnTerminal>[2]) => {
     const result = await answerOnTerminal(tool, args, answers);
     const text = result.rows.join('\n');
     assert.equal(result.code, code, text);
@@ -68,14 +68,21 @@ describe('a repair or restore on a terminal of 80 columns', () => {
         '  JOBS       merge   20         5     workers 20',
         'No existing message is removed. For details, add --verbose.',
         'Messages that were deleted or processed since the backup return too.',
-        'Kept messages get new sequences; ordered consumers and mirrors get them again.',
+        'Kept messages get new sequences, so consumers and mirrors can get them again.',
         'Bucket entries return without history, even those removed on purpose.',
-        'During the pause, publishers get errors and plain NATS messages are dropped.',
+        'Streams are paused: publishers get errors, and plain NATS messages are dropped.',
         'Do not create or delete streams until the end, or the server can crash.',
         'First stop the clients of billing on ORDERS.',
         'Type prod to repair 6 streams: prod',
       ]);
       assert.match(text, /safety backups are in jetstream-backups.prod\n[^]*\nNow restart the clients.*$/);
+    });
+
+    it('reports the repeats that arise while it waits for the answer', async () => {
+      await runApplication('second', 2);
+      const typeLate = () => runApplication('third', 5).then(() => 'prod');
+      const { text } = await answer(0, ['repair', '--stream', 'ORDERS'], { 'Type prod': typeLate });
+      assert.match(text, /billing 18,[^]*can get them again[^]*ORDERS: Its consumers receive 4 messages again/);
     });
 
     it('fits one screen if the server is empty', async () => {
@@ -88,7 +95,10 @@ describe('a repair or restore on a terminal of 80 columns', () => {
       await runApplication('second', 5);
       const args = ['repair', '--stream', 'ORDERS', '--existing', 'replace'];
       const { text } = await answer(0, args, { 'Type prod': 'prod', 'Type its name': 'ORDERS' });
-      assert.match(text, /ORDERS +replace +20 +up to 5 +billing 18 again[^]*with up to 5 removed messages/);
+      assert.match(
+        text,
+        /ORDERS +replace +20 +up to 5 +shipping 20 again, billing 18 again[^]*with up to 5 removed messages/,
+      );
     });
 
     it('keeps the deletion of consumers next to the prompt if the warnings are long', async () => {

@@ -11,7 +11,7 @@ const columns = 80;
 export async function answerOnTerminal(
   { folder, env }: Pick<ReturnType<typeof useTool>, 'folder' | 'env'>,
   args: readonly string[],
-  answersByPrompt: Record<string, string>,
+  answersByPrompt: Record<string, string | (() => Promise<string>)>,
 ): Promise<{ code: number | null; screen: string; rows: string[] }> {
   const command = [process.execPath, toolFile, ...args].map((word) => `'${word}'`).join(' ');
   const child = spawn(
@@ -27,7 +27,7 @@ export async function answerOnTerminal(
   child.stdout.on('data', (chunk: Buffer) => (screen += chunk.toString()));
   for (const [prompt, answer] of Object.entries(answersByPrompt)) {
     await eventually(() => assert.ok(screen.includes(prompt), screen));
-    child.stdin.write(`${answer}\r`);
+    child.stdin.write(`${typeof answer === 'string' ? answer : await answer()}\r`);
   }
   await closed;
   return { code: child.exitCode, screen, rows: toRows(screen) };

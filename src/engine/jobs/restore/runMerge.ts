@@ -4,6 +4,7 @@ import { assertWritable } from '../../nats/connection/readOnly';
 import { stepsFieldOf } from '../../nextStep';
 import type { StreamRestoreResult } from '../../results/runResults';
 import { bucketOf } from '../../util/bucketNames';
+import { countOf } from '../../util/text/format';
 import type { OperationContext } from '../run/operationContext';
 import { recordStreamChanges } from '../safety/createSafetyBackup';
 import { mergeBucket } from './mergeBucket';
@@ -32,7 +33,7 @@ export async function runMerge(
   if (planned.upload !== undefined) {
     const result = await mergeStream(request, plan, planned, merge, ctx);
     const offer = result.merged && offerSupersededEntries(planned.name, { ...merge, report: result.merged });
-    return { ...result, ...stepsFieldOf([result, offer]) };
+    return { ...withUnplannedRepeats(result, merge), ...stepsFieldOf([result, offer]) };
   }
   const bucket = bucketOf(planned.name);
   const offer = offerSupersededEntries(planned.name, merge);
@@ -47,6 +48,14 @@ export async function runMerge(
     ...offer,
     ...(planned.warnings.length > 0 && { warnings: planned.warnings }),
   };
+}
+
+/** Reports that consumers repeat more deliveries than the plan counted, because the stream was in use after it. */
+function withUnplannedRepeats(result: StreamRestoreResult, { report }: PlannedMerge): StreamRestoreResult {
+  const count = result.merged?.redelivered ?? 0;
+  if (count <= report.redelivered) return result;
+  const text = `Its consumers receive ${countOf(count, 'message')} again, because it was still in use.`;
+  return { ...result, advice: [...(result.advice ?? []), { text }] };
 }
 
 /** Offers the backup's values, because the newer ones may only be the defaults that an application wrote after the loss. */

@@ -11,14 +11,14 @@ export const noteSummaries = {
   overwritten: 'Older or damaged bucket entries are saved and then overwritten.',
   newerRemoved: 'Messages that are newer than the backup will be deleted from the server.',
   deletedReturn: 'Messages that were deleted or processed since the backup return too.',
-  renumbered: 'Kept messages get new sequences; ordered consumers and mirrors get them again.',
+  renumbered: 'Kept messages get new sequences, so consumers and mirrors can get them again.',
   newRevisions: 'Bucket entries return without history, even those removed on purpose.',
   rewound: 'Rewound consumers deliver acknowledged messages again.',
   reset: 'Consumers return to their backed-up positions, and may repeat messages.',
   owed: undefined,
   repeated: undefined,
   lateAck: undefined,
-  pause: 'During the pause, publishers get errors and plain NATS messages are dropped.',
+  pause: 'Streams are paused: publishers get errors, and plain NATS messages are dropped.',
   copyStore: "First copy the server's data directory, which may still hold newer messages.",
 } as const;
 

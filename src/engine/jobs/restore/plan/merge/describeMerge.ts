@@ -19,6 +19,8 @@ const renumberingEffects =
   'Sequences that clients have stored become invalid. Ordered consumers, mirrors and sourcing streams that have read ' +
   'those messages receive them again.';
 
+const laterRepeats = 'If more messages arrive before the merge, those consumers can receive all newer messages again.';
+
 /** Returns the effect of a merge as a phrase, such as "brings back 200 messages and keeps 470". */
 export function describeMerge({ unit, returned, kept }: MergeReport): string {
   const remainder = unit === 'message' ? `the ${groupDigits(kept)} on the server` : 'all newer values';
@@ -95,6 +97,7 @@ export function describeStreamMerge({ report, ranges, effects, backupOnly }: Mer
       report.appendedAt === undefined ? { kind: 'renumbered', text } : text,
     ),
     ...describeConsumerEffects(effects),
+    ...(report.renumbered && effects.some(({ owed }) => owed > 0) ? [toDetail(laterRepeats)] : []),
   ];
   return [
     ...(report.returned === 0 ? describeRenumbering(report) : changes),
