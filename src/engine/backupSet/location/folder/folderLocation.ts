@@ -27,6 +27,7 @@ import {
 } from '../../layout/layout';
 import { hashMismatchError, sizeMismatchError } from '../../layout/mismatchErrors';
 import type { ManifestFileEntry } from '../../manifest/manifest';
+import { deleteSetFolder } from '../../write/deleteSetFolder';
 import { alreadyExistsError, moveUnlessExists, removeWithEmptyParents } from '../../write/moveIntoPlace';
 import { createSet } from '../../write/writeSet';
 import type { CheckFileOptions, Leftover, Location, SetCopy } from '../location';
