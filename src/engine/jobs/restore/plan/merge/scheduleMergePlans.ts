@@ -10,7 +10,7 @@ import type { OperationContext } from '../../../run/operationContext';
 import type { RestoreRequest } from '../restorePlan';
 import { isSmallMerge, type MergePlanning } from './mergePlanning';
 import { planMerges } from './planMerges';
-import { takeTemporaryBackup } from './writeMergedArchive';
+import { takeTemporaryBackup } from './withPlanningBackup';
 
 type PlannedMerges = Awaited<ReturnType<typeof planMerges>>;
 

@@ -1,22 +1,20 @@
 import { mergeRefusedError } from '../../../../archive/merge/mergeInput';
-import { isPartial } from '../../../../backupSet/manifest/manifest';
 import { inspectSource } from '../../../../backupSet/read/inspectSource';
 import type { SourceStream } from '../../../../backupSet/read/source';
 import { withOverrides } from '../../../../config/fields/overrides';
 import { limitFields, limitOf } from '../../../../config/fields/streamLimits';
-import { createTemporaryFolder, type TemporaryEntry } from '../../../../disk/temporary/temporaryFolder';
-import { fromPlainError, type BackupError, type PlainError } from '../../../../errors';
-import type { ConnectionSettings, StreamConfig, StreamInfo } from '../../../../model';
+import type { TemporaryEntry } from '../../../../disk/temporary/temporaryFolder';
+import type { BackupError } from '../../../../errors';
+import type { StreamConfig, StreamInfo } from '../../../../model';
 import { bigintOf } from '../../../../nats/api/replies';
-import type { BackupResult } from '../../../../results/runResults';
 import type { MergedArchive, MergeTask, MergeTaskResult } from '../../../../transfer/threads/mergeTask';
 import { minBigint } from '../../../../util/bigintBounds';
 import { optionName } from '../../../../util/userTerms';
-import { backup } from '../../../backup/backup';
-import { withoutMessages, type OperationContext } from '../../../run/operationContext';
+import type { OperationContext } from '../../../run/operationContext';
 import { buildVerifyTask } from '../../../sets/verify/archiveStatistics';
 import { chooseLastSequence } from '../../rewrite/nextSequence';
 import { findBucket, isSmallMerge, runMergeTask, type MergePlanning } from './mergePlanning';
+import { withPlanningBackup } from './withPlanningBackup';
 
 /**
  * Merges a stream of a backup with a current backup of the live stream. The result belongs to the plan's backup.
@@ -92,39 +90,14 @@ async function withLiveBackup<T>(
   const useSet = async (folder: string) => await body((await inspectSource(folder, ctx.signal)).streams[0]);
   if (liveBackup !== undefined) return await useSet(liveBackup);
   if (snapshots?.has(stream)) return await body(snapshots.get(stream));
-  const folder = await createTemporaryFolder('rewritten', `write a temporary backup of stream ${stream}`);
-  try {
-    const {
-      directory,
-      streams: [saved],
-    } = await takeTemporaryBackup(settings, [stream], folder.path, ctx);
-    if (saved?.error?.code === 'cancelled') throw fromPlainError(saved.error);
-    // Publishers can make a backup incomplete. That is enough for a plan, because the run pauses them.
-    const isUsable =
-      saved !== undefined &&
-      (saved.error ? isPartial(saved) && saved.error.code === 'changedMeanwhile' : saved.verified);
-    if (directory === undefined || !isUsable) throw noSafetyBackupError(stream, saved?.error);
-    return await useSet(directory);
-  } finally {
-    await folder.remove();
-  }
-}
-
-export function takeTemporaryBackup(
-  settings: ConnectionSettings,
-  streams: string[],
-  backupFolder: string,
-  ctx: OperationContext,
-): Promise<BackupResult> {
-  const contents = { streams, data: true, consumers: true, checkMessages: false, keepPartial: false };
-  return backup(
-    { ...contents, settings, backupFolder, parallel: 1, toolVersion: 'temporary', safety: 'copy' },
-    withoutMessages(ctx),
+  return await withPlanningBackup(
+    { settings, stream, refuse: (cause) => noSafetyBackupError(stream, cause) },
+    ctx,
+    useSet,
   );
 }
 
-function noSafetyBackupError(stream: string, cause?: PlainError): BackupError {
-  const details = cause?.message ?? 'The server cannot take a snapshot of it.';
-  const advice = `${details} You can still restore the backup under a new name.`;
+function noSafetyBackupError(stream: string, cause = 'The server cannot take a snapshot of it.'): BackupError {
+  const advice = `${cause} You can still restore the backup under a new name.`;
   return mergeRefusedError(stream, 'a merge needs a verified backup of its current messages', advice);
 }
