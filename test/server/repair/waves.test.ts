@@ -50,6 +50,8 @@ function useWaveSite(version: string, replicas: number, config = '') {
     }
   };
   const site = {
+    tool,
+    jsm: () => jsm,
     publish,
     dropConnections: () => relay.dropConnections(),
     list: async () => (await tool.run(0, 'list', ...location())).out,
@@ -82,7 +84,7 @@ function useWaveSite(version: string, replicas: number, config = '') {
       hold = undefined;
       relay.dropConnections();
       assert.equal(code, exitCode, out + log);
-      return { out, fenceCounts };
+      return { out, log, fenceCounts };
     },
     /** Asserts the messages of each stream, that it is open, and that neither a fence nor a record remains. */
     async assertStreams(expectedOf: (name: string, actual: string[]) => string[] = () => [...saved, 'new']) {
@@ -198,6 +200,22 @@ describe('the streams of a repair', () => {
     );
   });
 
+  it('are taken over together from a suspended process on another machine', async () => {
+    await site.recreateAll();
+    const barrier = createBarrier(pauseRequest);
+    let ended: Promise<unknown> | undefined;
+    const owner = await new Promise<ChildProcess>((resolve, reject) => {
+      const suspend = (child: ChildProcess) => new Promise(() => child.kill('SIGSTOP') && resolve(child));
+      ended = site.repair(null, (text, child) => (isUpload(text) ? suspend(child) : barrier(text))).catch(reject);
+    });
+    site.tool.env['XDG_CACHE_HOME'] = site.tool.folder('other machine');
+    const { log } = await site.repair(0).finally(() => owner.kill('SIGKILL'));
+    await ended;
+    const events: string[] = log.match(/Checking whether another process|Sent /g) ?? [];
+    assert.equal(events.lastIndexOf('Checking whether another process'), names.length - 1, log);
+    await site.assertStreams();
+  });
+
   it('are all open while a large one is uploaded', async () => {
     await site.recreateAll();
     await site.publish('S2', large);
@@ -213,6 +231,21 @@ describe('the streams of a repair', () => {
     );
     assert.equal(fenceCounts.get('S2'), 1);
     await site.assertStreams(withLarge);
+  });
+});
+
+describe('a repair in a cluster', () => {
+  const site = useWaveSite('2.15.2', 3);
+
+  it('opens a stream whose subjects the meta leader still counts as taken at the first attempt', async () => {
+    await site.recreateAll();
+    let attempts = 0;
+    await site.repair(0, (text) => {
+      if (!/STREAM\.UPDATE\.S1 [^]*"name":"S1".*"S1\.\*"/.test(text) || ++attempts > 2) return undefined;
+      const { streams } = site.jsm();
+      return attempts === 1 ? streams.add({ name: 'LATE', subjects: ['S1._fence'] }) : streams.delete('LATE');
+    });
+    await site.assertStreams();
   });
 });
 

@@ -6,7 +6,7 @@ import type { JsonObject, StreamConfig, StreamInfo } from '../../model';
 import { serverCodes } from '../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { StreamFigures } from '../../results/runResults';
-import { poll } from '../../util/async/retry';
+import { poll, retry } from '../../util/async/retry';
 import type { ClosedStream } from '../journal/operationRecord';
 import { findAssignedStream, leaderlessStreamError } from '../server/findAssignedStream';
 import { acceptsPublishes, buildCopiedMessageWarnings, describeSubjectSwapRejection } from './intakeWarnings';
@@ -22,6 +22,13 @@ const maxSettleDelays = 20;
 
 /** Maximum number of times that a client may undo the pause before the fence is raised. */
 const maxSwapAttempts = 50;
+
+/**
+ * Maximum number of updates that a cluster may reject for overlapping subjects. A fence's own leader confirms that it is lowered,
+ * but the meta leader checks for overlaps, and may not have applied that change yet (seen on 2.10.29).
+ */
+const maxOpeningAttempts = 20;
+const openingRetryDelayMs = 100;
 
 /** The setting with which a server stores a marker for each subject that expires, even without publishers. */
 const markerField = 'subject_delete_marker_ttl';
@@ -175,6 +182,14 @@ export async function restoreOriginalSubjects(
   original: StreamConfig,
   pausedSubject: string,
 ): Promise<boolean> {
+  return await retry(() => replacePlaceholder(api, original, pausedSubject), {
+    delayMs: openingRetryDelayMs,
+    shouldRetry: (error, attempts) =>
+      api.clustered && attempts < maxOpeningAttempts && toBackupError(error).serverCode === serverCodes.subjectsOverlap,
+  });
+}
+
+async function replacePlaceholder(api: JetStreamApi, original: StreamConfig, pausedSubject: string): Promise<boolean> {
   const config = (await findStreamWithLeader(api, original.name))?.config;
   if (config?.subjects?.includes(pausedSubject) !== true) return false;
   const addedSubjects = config.subjects.filter((subject) => subject !== pausedSubject);
