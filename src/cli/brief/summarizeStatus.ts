@@ -3,7 +3,7 @@ import { countOf, formatBytes } from '../../engine/helpers';
 import { describeByKind, describeGroup, describeLosses, formatAgeOf, shortenStep } from './describeStreams';
 
 /** The kinds of notes that are worded from their figures. */
-const groupedKinds: readonly StreamNote['kind'][] = ['reset', 'tooOld', 'noBackup', 'failed'];
+const groupedKinds: readonly StreamNote['kind'][] = ['reset', 'tooOld', 'noBackup', 'failed', 'interrupted'];
 
 /**
  * Returns the short form of a status check.
@@ -15,7 +15,12 @@ export function summarizeStatus(checked: CheckedStatus, hasSelection: boolean): 
   const select = (kind: StreamNote['kind']) => streamNotes.flatMap((note) => (note.kind === kind ? note.stream : []));
   const age = formatAgeOf(streamNotes.flatMap(({ takenAt }) => takenAt ?? []));
   const deleted = result.streams.flatMap(({ name, state }) => (state === 'missing' ? name : []));
+  const interrupted = [...new Set(select('interrupted'))].sort();
   const details = [
+    ...describeGroup(
+      interrupted,
+      'may be missing or reject publishers until a repair finishes an interrupted operation',
+    ),
     ...describeLosses(losses),
     ...new Set(losses.flatMap(({ serverChange }) => serverChange ?? [])),
     ...describeGroup(select('tooOld'), `was last backed up ${age} ago`, `were last backed up as long as ${age} ago`),
@@ -34,7 +39,9 @@ export function summarizeStatus(checked: CheckedStatus, hasSelection: boolean): 
     status,
     details,
     summary: status === 'reset' ? describeOtherStreams(checked) : checked.summary,
-    steps: steps.map((step) => shortenStep(step, hasSelection ? undefined : losses.length)),
+    steps: steps
+      .filter((step) => step.kind !== 'resolve' || !interrupted.includes(step.stream))
+      .map((step) => shortenStep(step, hasSelection ? undefined : losses.length)),
   };
 }
 

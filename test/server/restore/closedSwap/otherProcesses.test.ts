@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { fenceNameOf } from '../../../../src/engine/util/fenceName';
 import { backlog, history, mergeCommand, useSwapSite, type SwapStep } from '../../../support/application/useSwapSite';
+import { answerOnTerminal } from '../../../support/cli/answerOnTerminal';
 import { readPayloads } from '../../../support/engine/replaceRun';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
@@ -27,6 +28,15 @@ describe('a swap that another process finds unfinished', () => {
     await (working ?? assert.fail(result.out + result.log));
     return result;
   }
+
+  it('makes status offer only a repair on a terminal', async function () {
+    if (process.platform !== 'linux') this.skip();
+    await site.kill(mergeCommand, 'before the upload');
+    const { screen } = await answerOnTerminal(tool, ['status', ...site.location()], {});
+    assert.deepEqual(screen.match(/jetstream-backup \w+/g), ['jetstream-backup repair'], screen);
+    await site.run(0, 'repair', '--confirm', '*');
+    await tool.run(0, 'status', ...site.location());
+  });
 
   it('makes status exit with 3 until its record is dismissed, which frees the name', async () => {
     await site.kill(mergeCommand, 'before the upload');

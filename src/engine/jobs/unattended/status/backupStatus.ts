@@ -29,9 +29,10 @@ export type ProblemKind = 'damaged' | 'reset' | 'salvaged' | 'lostSet' | 'noBack
 
 /** A problem or a quiet loss of one stream. */
 export interface StreamNote {
-  kind: ProblemKind | QuietLossNote['kind'];
+  /** `interrupted` is an abandoned operation that a repair finishes. */
+  kind: ProblemKind | 'interrupted' | QuietLossNote['kind'];
   stream: string;
-  /** Sentences that start with the stream's name. */
+  /** Sentences that name the stream. */
   text: string;
   /** Time of the backup that is too old (RFC 3339, UTC). */
   takenAt?: string;

@@ -1,13 +1,13 @@
 import { isOnFullDisk } from '../../../disk/freeSpace';
 import { toPlainError, type PlainError } from '../../../errors';
-import { stepsFieldOf, type NextStep } from '../../../nextStep';
+import { createRepairStep, stepsFieldOf, type NextStep } from '../../../nextStep';
 import { traitsOf } from '../../../storage/address';
-import { isStreamSelected } from '../../../util/streamSelection';
+import { isStreamSelected, restrictNames } from '../../../util/streamSelection';
 import { findOperations } from '../../journal/findOperations';
 import { findOperationWarnings } from '../../journal/operationWarnings';
-import { mayHaveLeftStreamClosed } from '../../journal/resolutionsOf';
+import { isFinishedByRepair, mayHaveLeftStreamClosed } from '../../journal/resolutionsOf';
 import { reportError, type RunReport } from '../../run/assessment';
-import type { BackupStatus, StreamFindings } from './backupStatus';
+import type { BackupStatus, StreamFindings, StreamNote } from './backupStatus';
 import { addMetricsFailure, describeMetricsFailure, writeStatusMetrics } from './metrics';
 import { readStatus, type StatusRequest } from './readStatus';
 import { reportStatus } from './reportStatus';
@@ -50,10 +50,11 @@ async function addDiskState<Status extends BackupStatus>(status: Status): Promis
 }
 
 async function reportWithOperations(
-  { streamNotes, losses, ...status }: BackupStatus & StreamFindings,
+  { streamNotes: backupNotes, losses, ...status }: BackupStatus & StreamFindings,
   request: StatusRequest,
 ): Promise<StatusOutcome> {
-  const warnings = [...(await findOperationWarnings(request.location, request.context)).values()].flat();
+  const warningsByStream = await findOperationWarnings(request.location, request.context);
+  const warnings = [...warningsByStream.values()].flat();
   const { location, context } = request;
   const abandoned = (await findOperations(location)).operations.filter(
     (each) => each.context === context && isStreamSelected(each.stream, request) && mayHaveLeftStreamClosed(each),
@@ -63,6 +64,14 @@ async function reportWithOperations(
     const goal = `dismiss the record, if you have already recovered ${stream} in another way`;
     return { kind: 'resolve', stream, resolution: 'dismiss', location, goal };
   });
+  const repairable = closedStreams.filter((name) =>
+    abandoned.filter(({ stream }) => stream === name).every(isFinishedByRepair),
+  );
+  const repairs = repairable.length === 0 ? [] : [createRepairStep(restrictNames(request, repairable))];
+  const interruptions = repairable.flatMap((stream) =>
+    (warningsByStream.get(stream) ?? []).map(({ text }): StreamNote => ({ kind: 'interrupted', stream, text })),
+  );
+  const streamNotes = [...backupNotes, ...interruptions];
   const notes = [...status.notes, ...warnings.map(({ text }) => text)];
   const result = { ...status, notes, ...(closedStreams.length > 0 && { closedStreams }) };
   const report = reportStatus(result, request);
@@ -71,7 +80,7 @@ async function reportWithOperations(
   const locationNotes = reportStatus(general).details;
   return {
     ...report,
-    ...stepsFieldOf([...warnings, { steps: dismissals }, report]),
+    ...stepsFieldOf([{ steps: repairs }, ...warnings, { steps: dismissals }, report]),
     result,
     streamNotes,
     losses,
