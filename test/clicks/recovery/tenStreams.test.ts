@@ -83,6 +83,7 @@ describe('The screens after a standalone server lost ten streams', () => {
       await vscode.typeInput('10');
       await vscode.waitForNotification(/Restored 10 streams.*set aside up to 65 messages/);
       await eventually(async () => assert.match(await vscode.editorText(), /AUDIT, with up to 2 messages/));
+      await vscode.treeRow('Backups', /^Safety backups1(?!\d)/);
       await vscode.screenshot(`ten-result-${theme}`);
 
       await vscode.runCommand('View: Close All Editors');

@@ -70,8 +70,11 @@ export function readChoices(rows: readonly ReviewRow[], existing: ExistingStream
     const filter = readFilter(row, errors);
     const nextSequence = readNextSequence(row, errors);
     if (Object.keys(errors).length > 0) return { ...choice, errors };
-    const isRepair = action === row.repair?.actionIfNamed;
-    const followsPlan = isRepair && name === row.stream && row.from.source === row.repair?.backup?.directory && !filter;
+    const isPlannedAction = action === row.repair?.actionIfNamed;
+    // A replace that the user chooses instead must keep the order of a repair too.
+    const isRepair = isPlannedAction || (action === 'replace' && row.repair !== undefined);
+    const followsPlan =
+      isPlannedAction && name === row.stream && row.from.source === row.repair?.backup?.directory && !filter;
     const isFixed = row.preset.as !== undefined;
     const defaultInactive = isFixed ? false : 'copiesInSameAccount';
     const options: StreamRequest['options'] = {
