@@ -1,4 +1,5 @@
 import { basename, dirname } from 'node:path';
+import { isTemporaryReader } from '../../config/names/isTemporaryReader';
 import { BackupError, toBackupError } from '../../errors';
 import { joinPath } from '../../storage/address';
 import { toFileProblem } from '../../storage/storedFiles';
@@ -111,7 +112,11 @@ async function readListedStream(
   const listed = (name: string) => files.get(`${dataFolder}/${entry.folder}/${name}`);
   const folder = joinPath(path, dataFolder, entry.folder ?? '');
   const found = await readStreamFolder(folder, entry.name, path, (name) => listed(name) !== undefined);
-  const stream = { ...found, name: entry.name, manifestEntry: entry, missingConsumers: entry.missingConsumers };
+  // Earlier releases also saved temporary readers.
+  const missingConsumers = entry.missingConsumers.filter(
+    ({ config }) => found.config === undefined || !isTemporaryReader(config, found.config),
+  );
+  const stream = { ...found, name: entry.name, manifestEntry: entry, missingConsumers };
   const { archivePath } = found;
   if (archivePath === undefined || stream.problem !== undefined) return stream;
   let currentPath = archivePath;

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ArchivedConsumer } from '../../../archive/bytes/consumerState';
 import { encodeArchiveSample, encodeIncrementSample } from '../../../catalog/streamSample';
 import { resumeAfterSequence } from '../../../config/fields/consumerSettings';
+import { isTemporaryReader } from '../../../config/names/isTemporaryReader';
 import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../../config/names/pausedSubject';
 import { endsBackupSet, toBackupError } from '../../../errors';
 import type { ArchiveFormat, ConsumerInfo, JsonObject } from '../../../model';
@@ -65,7 +66,7 @@ async function readAndAccept(read: StreamRead, run: DataBackupRun): ReturnType<t
   const isListed = request.consumers && !hasNoConsumers(api, backup.info);
   const listing = isListed ? await api.readConsumerListing(stream) : { consumers: [], missing: [] };
   if (listing.missing.length > 0) return unlistedConsumersReason;
-  const { consumers } = listing;
+  const consumers = listing.consumers.filter(({ config }) => !isTemporaryReader(config, backup.info.config));
   // A V1 archive has only consumers with file storage. The others are recreated from the manifest.
   const isOmitted = ({ config }: ConsumerInfo) => format === 'v1' && config['mem_storage'] === true;
   const task: ReadStreamTask = {

@@ -1,3 +1,4 @@
+import { isTemporaryReader } from '../../../config/names/isTemporaryReader';
 import { messageOf } from '../../../errors';
 import type {
   ArchiveSummary,
@@ -130,13 +131,13 @@ interface OmittedConsumers {
 }
 
 /**
- * Finds the consumers that a snapshot omitted, except those that have since been deleted.
+ * Finds the consumers that a snapshot omitted, except temporary readers and those that have since been deleted.
  *
  * @param live The stream after the snapshot, if the server responded.
  * @param listConsumers Lists the consumers. Returns undefined if the server does not respond.
  */
 async function findOmittedConsumers(
-  { consumers: before = [], offlineConsumers: offlineBefore = [] }: ListedStream,
+  { info, consumers: before = [], offlineConsumers: offlineBefore = [] }: ListedStream,
   summary: ArchiveSummary,
   live: StreamInfo | undefined,
   listConsumers: () => Promise<ConsumerListing | undefined>,
@@ -152,6 +153,7 @@ async function findOmittedConsumers(
   const offline = new Set(after.missing);
   const missingConsumers = [...after.consumers, ...before.filter(({ name }) => offline.has(name))]
     .filter(({ name, config }) => !saved.has(name) && (known.has(name) || config.durable_name !== undefined))
+    .filter(({ config }) => !isTemporaryReader(config, info.config))
     .map(({ name, config, position }) => ({ name, config, position: clampPosition(summary.lastSeq, position) }));
   return { missingConsumers, offlineConsumers: after.missing.filter((name) => !saved.has(name) && !known.has(name)) };
 }

@@ -1,4 +1,5 @@
 import { formatChangedValues } from '../../../config/fields/describeField';
+import { withoutTemporaryReaders } from '../../../config/names/isTemporaryReader';
 import { originStreamNamesOf } from '../../../config/names/origins';
 import { findEffectiveChanges, type ServerDefaults } from '../../../config/verdict/formatToMatch';
 import { BackupError } from '../../../errors';
@@ -49,8 +50,9 @@ export async function planEmptyReplacement(
 ): Promise<Required<Pick<PlannedStream, 'replaces' | 'emptyOriginal'>> & { warnings: PlanWarning[] }> {
   const server = { version: api.rules.version, clustered: api.clustered };
   const saved = new Map([...summary.consumers, ...source.missingConsumers].map((each) => [each.name, each.config]));
-  const deleted = [...listing.consumers.map(({ name }) => name), ...listing.missing].filter((name) => !saved.has(name));
-  const consumerChanges = listing.consumers.flatMap(({ name, config: current }) => {
+  const { consumers, missing } = withoutTemporaryReaders(listing, live.config);
+  const deleted = [...consumers.map(({ name }) => name), ...missing].filter((name) => !saved.has(name));
+  const consumerChanges = consumers.flatMap(({ name, config: current }) => {
     const backedUp = saved.get(name);
     if (backedUp === undefined) return [];
     return describeSettings(`Settings of consumer ${name}`, 'consumer', current, backedUp, {

@@ -1,3 +1,4 @@
+import { withoutTemporaryReaders } from '../../../config/names/isTemporaryReader';
 import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../../config/names/pausedSubject';
 import { tierNameOf } from '../../../config/verdict/server/accountRules';
 import type { AccountInfo, StreamConfig, StreamInfo } from '../../../model';
@@ -102,7 +103,11 @@ export async function planReplacement(
     };
   }
   const newerMessages = await findNewerMessages(api, live, upload);
-  const consumerChanges = describeConsumerChanges(consumers, upload, newerMessages.hasReusedSequences);
+  const consumerChanges = describeConsumerChanges(
+    withoutTemporaryReaders(consumers, live.config),
+    upload,
+    newerMessages.hasReusedSequences,
+  );
   const { state } = live;
   const olderCount = countOlderMessages(live, upload, newerMessages);
   const lostMessages = Math.min(state.messages, newerMessages.count + olderCount + (planned.filtered?.dropped ?? 0));
