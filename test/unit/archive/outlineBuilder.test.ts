@@ -11,6 +11,19 @@ describe('the outline of a stream', () => {
     'gaps of growing length': (seq) => Math.floor(Math.sqrt(seq)) % 3 === 1,
   };
 
+  it('counts exactly from the last gap on', () => {
+    for (let lastGap = 100; lastGap < 400; lastGap += 2) {
+      const sequences = [...Array(500).keys()].filter((seq) => seq % 2 === 1 || seq > lastGap);
+      const halving = new OutlineBuilder();
+      halving.addSparseRange(1, 499, (first, last) => sequences.filter((seq) => seq >= first && seq <= last).length);
+      for (const outline of [halving.finish(), buildOutline(sequences.map((seq) => [seq, seq]))])
+        assert.deepEqual(
+          outline.filter(([seq]) => seq === lastGap),
+          [[lastGap, lastGap / 2]],
+        );
+    }
+  });
+
   for (const [name, hasMessage] of Object.entries(patterns))
     it(`is small, and bounds each count within 5% with ${name}`, () => {
       const counts = [0];

@@ -8,24 +8,37 @@ const maxExactPoints = 32;
  */
 const maxErrorShare = 0.05;
 
-/** Builds a {@link SequenceOutline} from ranges of sequences in ascending order. */
+type CountMessages = (first: number, last: number) => number;
+
+/**
+ * Builds a {@link SequenceOutline} from ranges of sequences in ascending order. The end of the last gap is always a point, so
+ * that the messages which follow a removal do not make its size uncertain.
+ */
 export class OutlineBuilder {
   private readonly points: SequenceOutline = [[0, 0]];
   private lastSeq = 0;
   private messages = 0;
+  /** Returns the point at the end of the last gap so far. */
+  private locateLastGap = (): SequenceOutline[number] => [0, 0];
 
   /** Adds a range without gaps. */
   addRange(first: number, last: number): void {
-    this.advance(first - 1, 0);
+    this.skipTo(first);
     this.advance(last, last - first + 1);
   }
 
   /** Adds a range with gaps, and halves it only as often as the precision requires. */
-  addSparseRange(first: number, last: number, countMessages: (first: number, last: number) => number): void {
+  addSparseRange(first: number, last: number, countMessages: CountMessages): void {
     const count = first <= last ? countMessages(first, last) : 0;
     if (count === 0) return;
     if (this.isPrecise(last - first + 1, count)) {
-      this.advance(first - 1, 0);
+      this.skipTo(first);
+      const total = this.messages + count;
+      if (count <= last - first)
+        this.locateLastGap = () => {
+          const seq = findLastGap(first, last, countMessages);
+          return [seq, total - (last - seq)];
+        };
       return this.advance(last, count);
     }
     const middle = first + Math.floor((last - first) / 2);
@@ -34,7 +47,17 @@ export class OutlineBuilder {
   }
 
   finish(): SequenceOutline {
-    return [...this.points, [this.lastSeq, this.messages]];
+    const points: SequenceOutline = [...this.points, [this.lastSeq, this.messages]];
+    const gap = this.locateLastGap();
+    return points.some(([seq]) => seq === gap[0]) ? points : [...points, gap].sort(([a], [b]) => a - b);
+  }
+
+  private skipTo(first: number): void {
+    if (first - 1 > this.lastSeq) {
+      const point: SequenceOutline[number] = [first - 1, this.messages];
+      this.locateLastGap = () => point;
+    }
+    this.advance(first - 1, 0);
   }
 
   private advance(seq: number, count: number): void {
@@ -50,6 +73,15 @@ export class OutlineBuilder {
     const maxError = this.points.length < maxExactPoints ? 0 : this.points.at(-1)![1] * maxErrorShare;
     return Math.min(messages, sequences - messages) <= maxError;
   }
+}
+
+/** Returns the highest sequence without a message in a range that has one. */
+function findLastGap(first: number, last: number, countMessages: CountMessages): number {
+  if (first === last) return first;
+  const middle = first + Math.floor((last - first) / 2);
+  return countMessages(middle + 1, last) < last - middle
+    ? findLastGap(middle + 1, last, countMessages)
+    : findLastGap(first, middle, countMessages);
 }
 
 export function buildOutline(ranges: readonly SequenceRange[]): SequenceOutline {
