@@ -44,6 +44,7 @@ export async function runBackup(invocation: Invocation, ctx: OperationContext): 
     expectResets: flags['expect-resets'],
     checkMessages: flags.check === true,
     keepPartial: true,
+    isAttended: process.stdin.isTTY && process.stderr.isTTY,
     toolVersion: readVersion(),
   };
   if (flags['dry-run']) return await previewBackup({ ...request, settings: await resolveSettings() }, ctx);

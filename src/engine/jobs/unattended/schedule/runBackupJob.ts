@@ -1,6 +1,6 @@
 import { contextFolderIn } from '../../../backupSet/layout/names';
-import type { BackupScope } from '../../../catalog/backupScope';
-import { recordJobRun, type JobRecord, type JobRun } from '../../../catalog/jobs/jobLog';
+import { scopeFileNameOf, type BackupScope } from '../../../catalog/backupScope';
+import { readJobs, recordJobRun, type JobRecord, type JobRun } from '../../../catalog/jobs/jobLog';
 import { markRunInProgress } from '../../../catalog/jobs/runMarkers';
 import { folderExists } from '../../../catalog/logs/catalogFolder';
 import { messageOf, toPlainError, type PlainError } from '../../../errors';
@@ -25,6 +25,8 @@ interface BackupJobRequest extends Omit<BackupRequest, 'settings' | 'streams' | 
   resolveSettings: () => Promise<ConnectionSettings>;
   /** Absolute path of the Prometheus file to write. */
   metricsFile?: string | undefined;
+  /** Whether a user sees the result on a terminal. A mistyped selection then creates no job. Default: false. */
+  isAttended?: boolean;
 }
 
 type BackupJobOutcome = RunReport & ({ result: BackupResult } | { error: PlainError });
@@ -82,7 +84,9 @@ export async function runBackupJob(request: BackupJobRequest, ctx: OperationCont
         level: 'warning',
         text: `Could not record this run for status: ${messageOf(error)}`,
       });
-    job = await recordJobRun(contextFolder, context, { scope, lastRun, lastSet, deleted }, warn);
+    const isMistyped =
+      request.isAttended && lacksOnlyUnknownStreams(outcome, scope) && (await isNewJob(contextFolder, context, scope));
+    if (!isMistyped) job = await recordJobRun(contextFolder, context, { scope, lastRun, lastSet, deleted }, warn);
     await removeMarker?.();
   };
   if (!isReadOnly) await waitUnlessCanceled(record(), ctx.signal, canceledRecordTimeoutMs);
@@ -92,6 +96,22 @@ export async function runBackupJob(request: BackupJobRequest, ctx: OperationCont
   });
   await waitUnlessCanceled(written, ctx.signal, canceledMetricsTimeoutMs);
   return outcome;
+}
+
+/** Returns whether a run failed only because its names or patterns match no stream. */
+function lacksOnlyUnknownStreams(outcome: BackupJobOutcome, scope: BackupScope): boolean {
+  if (outcome.status === 'ok' || scope.streams === undefined || !('result' in outcome)) return false;
+  const { streams, mayLackStreams } = outcome.result;
+  return (
+    mayLackStreams === undefined &&
+    streams.every((each) => isCompleteBackup(each) || each.error?.code === 'streamNotFound')
+  );
+}
+
+/** Returns whether a location is known to have no record of a job. Never throws. */
+async function isNewJob(contextFolder: string, context: string, scope: BackupScope): Promise<boolean> {
+  const jobs = await readJobs(contextFolder, context).catch(() => undefined);
+  return jobs?.every((job) => scopeFileNameOf(job.scope) !== scopeFileNameOf(scope)) ?? false;
 }
 
 /** Waits for work that never throws. After a cancellation, waits at most `graceMs` milliseconds. */
