@@ -25,6 +25,8 @@ export interface LiveAccount extends LiveReading {
   streams: ReadonlyMap<string, StreamInfo | undefined>;
   /** Whether a stream that is not in `streams` is known not to exist. */
   isComplete: boolean;
+  /** The reason for each stream that a running server keeps offline, by name. */
+  keptOffline?: StreamListing['keptOffline'];
 }
 
 /** Converts a listing of an account's streams. */
@@ -32,7 +34,7 @@ export async function toLiveAccount(listing: StreamListing, reading: LiveReading
   const unresponsive = [...listing.missing, ...Object.keys(listing.keptOffline ?? {})];
   const streams = new Map<string, StreamInfo | undefined>(unresponsive.map((name) => [name, undefined]));
   await mapYielding(listing.streams, (info) => streams.set(info.config.name, isLeaderless(info) ? undefined : info));
-  return { ...reading, streams, isComplete: listing.unsure !== true };
+  return { ...reading, streams, isComplete: listing.unsure !== true, keptOffline: listing.keptOffline };
 }
 
 /** Selects the backup from which each stream should be recovered, with the resets that a backup would find now. */

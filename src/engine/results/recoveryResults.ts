@@ -226,6 +226,8 @@ export interface StreamRepair {
   loss?: OpenLoss;
   /** Present if the configuration of the live stream rules out a merge. */
   isUnmergeable?: true;
+  /** Present if a running server keeps the stream offline. `why` has the server's reason. */
+  isKeptOffline?: true;
   /** Present if the stream is repaired as one that was created again since its backup, and started empty. */
   isRecreated?: true;
   /** The safety backups that are merged too, oldest first. They have the messages that earlier merges kept. */

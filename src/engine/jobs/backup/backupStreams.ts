@@ -12,7 +12,7 @@ import { inParallel } from '../../util/async/inParallel';
 import { isStreamPattern, isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import { findConsumersAhead } from '../server/consumersAhead';
-import { unavailableStreamError } from '../server/findAssignedStream';
+import { listUnavailableStreams } from '../server/findAssignedStream';
 import { hasNoConsumers } from '../server/hasNoConsumers';
 import type { BackupRequest } from './backupRequest';
 import type { StreamBackup } from './buildBackupManifest';
@@ -35,7 +35,9 @@ export async function readSelectedStreams(
 ): Promise<SelectedStreams> {
   if (requested === undefined) {
     const listing = await api.listStreams();
-    const unreachable = listing.missing.map((name) => createFailedStreamResult(name, unavailableStreamError(name)));
+    const unreachable = [...listUnavailableStreams(listing)].map(([name, error]) =>
+      createFailedStreamResult(name, error),
+    );
     return { streams: listing.streams, unreachable, ...(listing.unsure ? { unsure: true } : {}) };
   }
   const streams: StreamInfo[] = [];

@@ -10,6 +10,7 @@ import { dayMs } from '../../util/dayMs';
 import type { StreamSelection } from '../../util/streamSelection';
 import { countOf, joinFirstNames } from '../../util/text/format';
 import { isUnusedStream } from '../server/emptyStreams';
+import { describeKeptOffline } from '../server/findAssignedStream';
 import { findMergeObstacle } from './findMergeObstacle';
 import { findRecreation, hasStartedEmpty, type Recreation } from './findRecreation';
 import { selectRepairPoint, type RepairChoice } from './selectRepairPoint';
@@ -19,7 +20,8 @@ const oldLossAgeMs = dayMs;
 
 /** The state of a stream on the server. */
 type Presence =
-  | { kind: 'unresponsive' | 'missing' | 'unused' }
+  | { kind: 'missing' | 'unused' }
+  | { kind: 'unresponsive'; offlineReason?: string | undefined }
   | { kind: 'used'; messages: number; mergeObstacle?: string | undefined };
 
 export type Remedy = Pick<StreamRepair, 'action' | 'reason' | 'why'>;
@@ -126,7 +128,8 @@ function decideRecreation(
   return { ...decision, evidence, ...(isUnconfirmed && { restraint: { reason: 'unconfirmed', why: evidence } }) };
 }
 
-function findLivePresence(stream: string, { streams, isComplete }: LiveAccount): Presence {
+function findLivePresence(stream: string, { streams, isComplete, keptOffline = {} }: LiveAccount): Presence {
+  if (Object.hasOwn(keptOffline, stream)) return { kind: 'unresponsive', offlineReason: keptOffline[stream] };
   const info = streams.get(stream);
   if (info === undefined) return { kind: isComplete && !streams.has(stream) ? 'missing' : 'unresponsive' };
   if (isUnusedStream(info)) return { kind: 'unused' };
@@ -194,7 +197,10 @@ export const replacement: Remedy = {
 
 export function chooseRemedy(presence: Presence, hasBackup: boolean, existing?: RepairOptions['existing']): Remedy {
   if (presence.kind === 'unresponsive') {
-    const why = 'It does not respond, and may still have its messages. Recover its servers first.';
+    const why =
+      presence.offlineReason === undefined
+        ? 'It does not respond, and may still have its messages. Recover its servers first.'
+        : describeKeptOffline(presence.offlineReason);
     return { action: 'none', reason: 'unresponsive', why };
   }
   if (!hasBackup) return { action: 'none', reason: 'noBackup', why: 'No good backup has its earlier messages.' };

@@ -99,6 +99,7 @@ function toStreamRepair(
     ...(choice.point && { backup: toVerifiedBackup(choice.point) }),
     ...(configuration && { configuration }),
     ...(loss && { loss }),
+    ...(presence.kind === 'unresponsive' && presence.offlineReason !== undefined && { isKeptOffline: true }),
     ...(info && findMergeObstacle(info.config) !== undefined && { isUnmergeable: true }),
     ...(isRecreated && !isInPlace && { isRecreated }),
     ...(isMerging && kept.length > 0 && { keptBackups: kept.map(toVerifiedBackup) }),

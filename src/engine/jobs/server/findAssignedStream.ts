@@ -9,6 +9,21 @@ export function unavailableStreamError(stream: string): BackupError {
   return new BackupError('timeout', text);
 }
 
+/** Returns the error for each stream that a listing names but does not describe. */
+export function listUnavailableStreams({ missing, keptOffline = {} }: StreamListing): Map<string, BackupError> {
+  const errors = new Map(missing.map((stream) => [stream, unavailableStreamError(stream)]));
+  for (const [stream, reason] of Object.entries(keptOffline)) {
+    const text = `Stream ${stream} is unavailable. ${describeKeptOffline(reason)}`;
+    errors.set(stream, new BackupError('timeout', text, { serverCode: serverCodes.keptOffline }));
+  }
+  return errors;
+}
+
+/** Describes a stream that a running server does not load, as after a downgrade. */
+export function describeKeptOffline(reason: string): string {
+  return `Its server keeps it offline: ${reason}. Its data is still on that server. Upgrade the server.`;
+}
+
 /**
  * Creates the error for a stream whose replicas respond but have no leader. The server would not reply to a change
  * request for it. Returns undefined if the stream has a leader or is on a standalone server.

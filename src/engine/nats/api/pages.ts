@@ -5,6 +5,7 @@ import type { ServerConnection } from '../connection/serverConnection';
 import { apiRequest, serverCodes } from './apiRequest';
 import { measureReplyBytes } from './measureReplyBytes';
 import { listOf, numberOf, objectOf, textOf } from './replies';
+import { offlineReasonOf } from './serverTexts';
 
 /** Maximum number of pages requested concurrently. More would only queue on the server. */
 const maxConcurrentPages = 4;
@@ -117,7 +118,7 @@ export async function readBoundedPages(
       if (error.code === 'streamNotFound' && listing.list === 'streams') return [];
       if (error.code !== 'timeout' && !unresponsiveCodes.includes(error.serverCode)) throw error;
       missing.push(name);
-      if (error.serverCode === serverCodes.keptOffline) offline.set(name, error.message);
+      if (error.serverCode === serverCodes.keptOffline) offline.set(name, offlineReasonOf(error));
       return [];
     }
   });

@@ -148,10 +148,13 @@ function reportNoRepair(notifier: Notifier, context: string, comparison: RepairC
   }
   const unresponsive = plan.flatMap(({ name, reason }) => (reason === 'unresponsive' ? name : []));
   if (unresponsive.length > 0) {
-    const text = t(
-      'No response from {0}. Recover the servers first, because they may still have the messages.',
-      formatFirstNames(unresponsive, maxNames),
-    );
+    const offline = plan.find(({ isKeptOffline }) => isKeptOffline);
+    const text = offline
+      ? `${offline.name}: ${offline.why}`
+      : t(
+          'No response from {0}. Recover the servers first, because they may still have the messages.',
+          formatFirstNames(unresponsive, maxNames),
+        );
     return notifier.warn(text, createCommandAction(t('Open Runbook'), 'openRunbook', { context }));
   }
   const streams = plan.flatMap(({ name, actionIfNamed }) => (actionIfNamed === 'none' ? [] : name));

@@ -12,7 +12,7 @@ import { throwIfAborted } from '../../../util/async/abort';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../util/async/inParallel';
 import type { OperationContext } from '../../run/operationContext';
-import { unavailableStreamError } from '../../server/findAssignedStream';
+import { listUnavailableStreams } from '../../server/findAssignedStream';
 import { ServerWatch } from '../../server/serverWatch';
 import { findOnlyOnServer, mayAffectStreams } from '../read/coverage';
 import {
@@ -175,8 +175,8 @@ async function readRelatedStreams(
 
 /** Lists all streams. An unresponsive stream is reported as a problem, not as deleted. */
 async function readAllStreams(api: JetStreamApi): Promise<ListedStreams> {
-  const { streams, missing } = await api.listStreams();
-  return { streams, errors: new Map(missing.map((stream) => [stream, unavailableStreamError(stream)])) };
+  const listing = await api.listStreams();
+  return { streams: listing.streams, errors: listUnavailableStreams(listing) };
 }
 
 async function readNamedStreams(

@@ -4,7 +4,7 @@ import { objectField } from '../../../config/verdict/server/normalForm';
 import type { JsonObject, StreamListing } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { OperationContext } from '../../run/operationContext';
-import { leaderlessStreamError, unavailableStreamError } from '../../server/findAssignedStream';
+import { leaderlessStreamError, listUnavailableStreams } from '../../server/findAssignedStream';
 import { readLiveAccount, type LiveAccount } from '../read/liveAccount';
 
 /**
@@ -16,12 +16,13 @@ import { readLiveAccount, type LiveAccount } from '../read/liveAccount';
  */
 export async function readPlanAccount(
   api: JetStreamApi,
-  { streams, missing }: StreamListing,
+  listing: StreamListing,
   sources: readonly SourceConfiguration[],
   ctx: OperationContext,
   needsAllConsumers = false,
 ): Promise<LiveAccount> {
-  const errors = new Map(missing.map((name) => [name, unavailableStreamError(name)]));
+  const { streams } = listing;
+  const errors = listUnavailableStreams(listing);
   for (const info of streams) {
     const error = leaderlessStreamError(info);
     if (error !== undefined) errors.set(info.config.name, error);

@@ -195,6 +195,7 @@ async function buildReport(
     streams: await selectCurrentStates({ ...listed, keptOffline }, servers, standaloneServer),
     // The listing may omit a stream if streams were created or deleted concurrently.
     isComplete: listing !== undefined && !listing.unsure,
+    keptOffline,
   };
   const backups = catalog === undefined ? new Map<string, never>() : await judgeLiveAccount(catalog, live);
   const withRepair = createRepairLookup(catalog === undefined ? [] : await planRepair(catalog, live));
