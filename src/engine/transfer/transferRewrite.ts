@@ -4,6 +4,7 @@ import { holdsSchedules } from '../archive/messages/holdsSchedules';
 import { createMessageFilter, keepsEntireRange } from '../archive/messages/messageFilter';
 import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
 import { createUnsavedConsumers, pinPosition, redefineConsumers } from '../archive/merge/redefineConsumers';
+import { OmittedEntryCounter } from '../archive/messages/omittedEntryCounter';
 import { subjectCountOf, type LastMessage, type StreamContent } from '../archive/write/streamContent';
 import { readCompressionFormat } from '../disk/compressionFormat';
 import { requestKeys } from '../encryption/keyRequests';
@@ -34,6 +35,9 @@ export async function transferRewrite(
   const { filter = {}, format = summary.format, rename, consumers: configs = [], continues } = task.changes;
   const isKept = createMessageFilter(filter);
   const renamer = rename && new BucketRenamer(rename.from, rename.to);
+  const counter = filter.until && task.bucketKind && new OmittedEntryCounter(task.bucketKind, filter);
+  // Unlike an object, a key can have an earlier revision in any block.
+  const needsAllMessages = rename !== undefined || (counter !== undefined && task.bucketKind === 'kv');
   let dropped = 0;
   let countedSeq = 0n;
   let firstDroppedSeq: bigint | undefined;
@@ -41,6 +45,7 @@ export async function transferRewrite(
     for await (const batch of original.readMessages(countPasses(format), range)) {
       const kept = batch.filter(isKept);
       const lastSeq = batch.at(-1)!.seq;
+      if (counter) for (const message of batch) counter.add(message, isKept(message));
       // The messages of a V2 archive are read twice, in the same batches.
       if (lastSeq > countedSeq) {
         dropped += batch.length - kept.length;
@@ -66,7 +71,7 @@ export async function transferRewrite(
     config: chooseConfig(task, summary),
     created: continues ?? summary.created,
     messages: readChangedMessages,
-    reusableBlocks: rename ? [] : original.reusableBlocks.filter((block) => keepsEntireRange(filter, block)),
+    reusableBlocks: needsAllMessages ? [] : original.reusableBlocks.filter((block) => keepsEntireRange(filter, block)),
     subjectCount: task.changes.filter === undefined ? subjectCountOf(task.state) : undefined,
     last,
     consumers: consumers.map((each) => ({
@@ -80,7 +85,14 @@ export async function transferRewrite(
   assertNothingLost(task, { ...summary, lastSeq: last.seq, consumers }, copy.summary, dropped);
   // A verifier cannot rule out removed messages in a V1 archive without an index, but only live ones were copied.
   copy.summary.exact ||= summary.exact;
-  return { original: summary, copy, state, dropped, ...(firstDroppedSeq !== undefined && { firstDroppedSeq }) };
+  return {
+    original: summary,
+    copy,
+    state,
+    dropped,
+    ...(firstDroppedSeq !== undefined && { firstDroppedSeq }),
+    ...(counter && { omittedEntries: counter.summarize() }),
+  };
 }
 
 /** Returns whether the original is encrypted or encryption is configured. Invalid recipients must not block a restore. */

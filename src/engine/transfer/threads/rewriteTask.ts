@@ -1,3 +1,4 @@
+import type { OmittedEntries } from '../../archive/messages/omittedEntryCounter';
 import type { FileIdentity } from '../../disk/archiveFile';
 import type {
   ArchiveFormat,
@@ -40,6 +41,8 @@ export interface RewriteTask {
   /** Known fields of the configuration that a restore will send. See `VerifierOptions.sent`. */
   sent?: Partial<StreamConfig>;
   changes: ArchiveChanges;
+  /** Kind of the bucket whose entries the stream holds, if any. */
+  bucketKind?: Bucket['kind'] | undefined;
   /** Names of the consumers that the backup has outside the archive. Default: none. */
   omittedConsumers?: string[];
   /** Absolute path of the copy, which must not exist yet. A partial copy is not removed after a failure. */
@@ -57,4 +60,6 @@ export interface RewriteTaskResult {
   dropped: number;
   /** Lowest sequence that the filter dropped. Absent if it dropped nothing. */
   firstDroppedSeq?: bigint;
+  /** Present if a bucket was cut at a point in time. */
+  omittedEntries?: OmittedEntries;
 }

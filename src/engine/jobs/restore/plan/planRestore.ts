@@ -37,6 +37,7 @@ import { describeConsumerStarts } from './effects/consumerRecreation';
 import { addDependentWarnings } from './effects/dependents';
 import { describeFilterEffects } from './effects/filterWarnings';
 import { buildInterestRetentionWarnings } from './effects/interest';
+import { withOmittedEntries } from './effects/withOmittedEntries';
 import { isFilledByRun, streamNotEmptyError } from './emptyReplacement';
 import { findArchiveChanges } from './findArchiveChanges';
 import { planRestoreOverMissingStream } from './lostStreams';
@@ -200,7 +201,8 @@ async function createPlan(
         : await validateNewStreamsOnServer(api, preparedStreams, server, ctx.signal);
     const kept = new Map(staying.map((live) => [live.config.name, live]));
     const accepted = await planStreams(preparedStreams, request, { ...server, validations }, { kept, replaced });
-    const checked = await planServerSpace(api, accepted, request, listing.streams, ctx.signal);
+    const advised = await withOmittedEntries(accepted, request, ctx.signal);
+    const checked = await planServerSpace(api, advised, request, listing.streams, ctx.signal);
     // A recreated stream ends where the original does, so its readers are ahead only of the backup that tests the plan.
     const streamsWithWarnings = request.isRecreation
       ? checked

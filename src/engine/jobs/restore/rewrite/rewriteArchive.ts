@@ -6,6 +6,7 @@ import type { ArchiveChanges, RewriteTaskResult } from '../../../transfer/thread
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { buildVerifyTask } from '../../sets/verify/archiveStatistics';
 import type { OpenedBackup } from '../../source/openBackup';
+import { findStoredBucket } from './renameBucket';
 
 /** A temporary copy of an archive with the changes that a restore needs. */
 export interface RewrittenArchive extends RewriteTaskResult, TemporaryEntry {
@@ -37,7 +38,16 @@ export async function rewriteArchive(
   const file = await backup.createTemporaryFile(`write a temporary copy of stream ${name}`);
   try {
     const omittedConsumers = source.missingConsumers.map((each) => each.name);
-    const task = { ...original, kind: 'rewrite' as const, sent, changes, omittedConsumers, path: file.path };
+    const bucketKind = findStoredBucket(config ?? { name })?.kind;
+    const task = {
+      ...original,
+      kind: 'rewrite' as const,
+      sent,
+      changes,
+      bucketKind,
+      omittedConsumers,
+      path: file.path,
+    };
     return { ...(await pool.run(task, onProgress, signal)), changes, ...file };
   } catch (error) {
     await file.remove();

@@ -22,7 +22,7 @@ export function describeFilterEffects(upload: PlannedUpload): string[] {
   if (rewritten.dropped === 0) return ['The filter drops no message of the backup.', ...limit];
   return [
     ...(summary.messages === 0 ? [describeEmptyResult(upload, filter)] : []),
-    ...describeBucketCut(upload, filter),
+    ...describeSplitObjects(upload, filter),
     ...describeOriginEffects(config),
     `The sequences of dropped messages are not reused: new messages start at ${summary.lastSeq + 1n} or later.`,
     ...describeConsumers(upload, rewritten),
@@ -36,23 +36,9 @@ function describeEmptyResult({ source: { config } }: PlannedUpload, filter: Mess
   return `No message matches the filter, so the restored stream is empty.${hint}`;
 }
 
-function describeBucketCut({ source }: PlannedUpload, { until, subjects }: MessageFilter): string[] {
-  const bucket = findStoredBucket(source.config);
-  if (bucket === undefined) return [];
-  const warnings = {
-    kv: {
-      until: 'A key that changed after the chosen point is missing, unless its history has an earlier value.',
-      subjects: [],
-    },
-    object: {
-      until: 'An object that was replaced after the chosen point is missing.',
-      subjects: ['An object is readable only if the filter keeps both its metadata and its chunks.'],
-    },
-  }[bucket.kind];
-  return [
-    ...(until === undefined ? [] : [`${warnings.until} Restore it from an earlier backup.`]),
-    ...(subjects === undefined ? [] : warnings.subjects),
-  ];
+function describeSplitObjects({ source }: PlannedUpload, { subjects }: MessageFilter): string[] {
+  if (subjects === undefined || findStoredBucket(source.config)?.kind !== 'object') return [];
+  return ['An object is readable only if the filter keeps both its metadata and its chunks.'];
 }
 
 function describeOriginEffects({ name, mirror, sources = [] }: StreamConfig): string[] {
