@@ -80,6 +80,7 @@ export interface AccountBackup extends Pick<
   | 'missingStreams'
   | 'deletedConsumers'
   | 'isNoLongerEncrypted'
+  | 'isFirstBackup'
 > {
   context: string;
   /** Folder of the backup set. Absent if nothing was kept. */
@@ -101,6 +102,8 @@ export interface FoundReset {
   messages: number;
   /** Present if a partial loss is only estimated, so that nothing may be missing. */
   isEstimate?: true;
+  /** Present if the stream survived and only lost messages, which an application may have deleted on purpose. */
+  mayBeCleanup?: true;
   /** Sentences that name both servers. Present if that backup came from another server or account than this one. */
   serverChange?: string;
 }
@@ -130,6 +133,8 @@ export interface BackupResult {
   deletedConsumers?: DeletedConsumers[];
   /** Present if the archives are not encrypted, although those of the previous backup in the location are. */
   isNoLongerEncrypted?: true;
+  /** Present if the location had no set of this context, as is also the case if its volume is not mounted. */
+  isFirstBackup?: true;
   streams: StreamBackupResult[];
   seconds: number;
 }

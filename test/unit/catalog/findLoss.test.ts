@@ -148,6 +148,22 @@ describe('the losses that only a set with a verdict reports', () => {
   });
 });
 
+describe('a stream with a per-subject limit whose first sequence moved back', () => {
+  const config = { max_msgs_per_subject: 1 };
+  const classify = (newer: FakeStream) =>
+    findLoss('A', toSample({ first: 50, last: 60, config }), {
+      sample: toSample({ ...newer, config }),
+      time: comparisonTime,
+    })?.kind;
+
+  it('has a partial loss', () => assert.equal(classify({ first: 40, last: 60 }), 'partialLoss'));
+
+  it('has a reset if its last sequence fell', () => assert.equal(classify({ first: 40, last: 59 }), 'reset'));
+
+  it('has a reset if it was recreated', () =>
+    assert.equal(classify({ first: 40, last: 90, created: comparisonTime }), 'reset'));
+});
+
 describe('a stream with gaps and new messages', () => {
   function toBackup(ranges: SequenceRange[], config: JsonObject = {}, expiring = 0): StreamSample {
     const messages = countSequences(ranges);

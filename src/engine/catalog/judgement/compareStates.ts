@@ -47,8 +47,27 @@ export function findLoss(stream: string, older: StreamSample, state: TimedState)
   const loss = findRemoval(stream, older, state);
   if (newer.messages === 0 || BigInt(newer.firstSeq) >= BigInt(older.firstSeq)) return loss;
   const reason = `its first sequence moved back from ${older.firstSeq} to ${newer.firstSeq}`;
-  // After a crash, a server revives the old revisions behind a purge marker. Clients still read the marker.
-  return isBucket(stream, newer) ? (loss ?? { kind: 'partialLoss', reason }) : { kind: 'reset', reason };
+  // After a crash, a server revives messages that a per-subject limit or a bucket's purge marker had removed.
+  const mayBeRevived = isBucket(stream, newer) || numberOf(older.config['max_msgs_per_subject']) > 0;
+  return mayBeRevived ? (loss ?? { kind: 'partialLoss', reason }) : { kind: 'reset', reason };
+}
+
+/**
+ * Returns whether a state is that of a memory stream whose messages have all exceeded `max_age` at a time. A restart
+ * empties such a stream, but removes nothing that its backup could bring back.
+ */
+export function isExpiredCache({ isInMemory, config, messages, lastTime }: StreamSample, time: number): boolean {
+  const maxAgeMs = numberOf(config['max_age']) / 1e6;
+  if (!isInMemory || maxAgeMs <= 0) return false;
+  // A message with the TTL `never` outlives `max_age`.
+  if (messages > 0 && config['allow_msg_ttl'] === true) return false;
+  return lastTime === undefined ? messages === 0 : Date.parse(lastTime) + maxAgeMs <= time;
+}
+
+/** Returns whether a loss has only removed messages from a stream, as an application does with its finished records. */
+export function mayBeCleanup(before: Parameters<typeof hasSurvived>[0], after: StreamSample | undefined): boolean {
+  if (before.sample === undefined || after === undefined) return false;
+  return hasSurvived(before, after) && BigInt(after.firstSeq) >= BigInt(before.sample.firstSeq);
 }
 
 /** Assumes the best about gaps whose position is unknown, because an alarm needs evidence. */

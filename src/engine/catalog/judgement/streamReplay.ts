@@ -8,6 +8,7 @@ import {
   hasMessageOf,
   hasRegainedMessages,
   hasSurvived,
+  isExpiredCache,
   isRestoreOf,
   type TimedState,
 } from './compareStates';
@@ -153,7 +154,7 @@ export class StreamReplay {
     if (!this.isJudged(run, this.tip?.time ?? this.lastSeen)) {
       if (state !== undefined) this.compare(state, run);
       const ending = this.endings.at(-1);
-      if (this.missingSince !== undefined && ending?.findings[0].kind === 'lost' && this.hasReturned(ending.era, state))
+      if (this.missingSince !== undefined && ending?.findings[0].kind === 'lost' && this.hasReturned(ending, state))
         this.resume(ending, time);
       if (state !== undefined && !isLegacy(run) && this.current.isWrittenOff !== true)
         this.tracker.compareContent(state, point);
@@ -183,10 +184,11 @@ export class StreamReplay {
     for (const ending of this.endings) if (ending.findings[0].seenAt === time) ending.after = point;
   }
 
-  /** Returns whether a lost stream is back as it was. One that never had a message is back as soon as it exists. */
-  private hasReturned({ points, hadMessages }: Era, state: TimedState | undefined): boolean {
+  /** Returns whether a lost stream is back as it was. One that had no message to lose is back as soon as it exists. */
+  private hasReturned({ era: { points, hadMessages }, findings }: Ending, state: TimedState | undefined): boolean {
     if (!hadMessages) return true;
     const last = points.findLast(isDataRestorePoint);
+    if (last !== undefined && isExpiredCache(last.sample, findings[0].seenAt)) return true;
     if (last === undefined || state === undefined) return false;
     return hasSurvived(last, state.sample) && findLoss(this.stream, last.sample, state) === undefined;
   }
@@ -362,10 +364,13 @@ export class StreamReplay {
     const isIntended = change.isConfirmed === true || isLastBackup || this.current.isWrittenOff === true;
     const loss = isIntended || tip === undefined ? undefined : find(stream, tip.sample, state);
     if (tip !== undefined && loss !== undefined) {
+      const hasExpired = !change.isMissing && !isLegacy(run) && isExpiredCache(tip.sample, time);
       const reason = change.isMissing ? missingReason : loss.reason;
       const point = this.findLastDataPoint();
       // A stream that continues the state from before a reset has been repaired, whatever it had in between.
       if (restored !== undefined && !isLegacy(run)) this.tracker.addInterim(point, time);
+      else if (hasExpired)
+        this.tracker.add({ lastSeen: point?.time ?? tip.time, seenAt: time, reason: expiredReason, isEstimate: true });
       else if (loss.kind === 'partialLoss')
         this.tracker.add({ lastSeen: point?.time ?? tip.time, seenAt: time, reason });
       else if (this.current.hadMessages || tip.sample.messages > 0)
@@ -446,6 +451,7 @@ function isLegacy({ deployment }: Run): boolean {
   return deployment === undefined;
 }
 
+const expiredReason = 'this memory stream started again, but its backed-up messages had expired anyway';
 export const missingReason = 'it no longer exists';
 
 /** Returns the newest point, unless it lacks the consumers of an older point that ends at the same message. */

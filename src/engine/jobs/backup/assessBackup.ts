@@ -38,10 +38,11 @@ export function assessBackup(result: BackupResult, selection: StreamSelection = 
     directories,
   });
   const completeCount = streams.filter(isCompleteBackup).length;
+  const firstNote = result.isFirstBackup && '. This is the first backup in this location:';
   const keptSummary =
     directories.length === 0
       ? 'No backup was created.'
-      : `Backed up ${completeCount} of ${countOf(streams.length, 'stream')} to ${joinNames(directories)}`;
+      : `Backed up ${completeCount} of ${countOf(streams.length, 'stream')}${firstNote ?? ' to'} ${joinNames(directories)}`;
   if (
     streams.some(({ outcome }) => outcome === 'cancelled') ||
     accounts.some(({ error }) => error?.code === 'cancelled')
@@ -54,7 +55,11 @@ export function assessBackup(result: BackupResult, selection: StreamSelection = 
   }
   if (completeCount < streams.length || isAnyMissing)
     return conclude('incomplete', 'The backup is incomplete.', keptSummary);
-  return conclude('ok', undefined, `${summarizeTotals(streams)} in ${seconds.toFixed(1)} s: ${joinNames(directories)}`);
+  return conclude(
+    'ok',
+    undefined,
+    `${summarizeTotals(streams)} in ${seconds.toFixed(1)} s${firstNote ?? ':'} ${joinNames(directories)}`,
+  );
 }
 
 type AccountResult = Partial<AccountBackup>;

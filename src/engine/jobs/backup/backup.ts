@@ -160,10 +160,11 @@ async function backUpAndFinishSet(set: BackupSetWriter, run: BackupRun): Promise
     reportSnapshotTimes(backups, emit);
     const all = [...backups, ...unreachable.map((result) => ({ result, missingConsumers: [] }))];
     const warn = (text: string) => emit({ kind: 'message', level: 'warning', text });
-    const { judgement, findings } = request.safety === undefined ? await compareWithCatalog(run, all, warn) : {};
+    const { judgement, findings, isFirstBackup } =
+      request.safety === undefined ? await compareWithCatalog(run, all, warn) : {};
     const directory = await finishOrDiscardSet(set, run, all, judgement);
     const result = { streams: await withLimitWarnings(all, run), seconds: elapsedSecondsOf(run) };
-    if (directory !== undefined) return { directory, ...result, ...findings };
+    if (directory !== undefined) return { directory, ...result, ...findings, ...(isFirstBackup && { isFirstBackup }) };
     if (run.signal.aborted || judgement === undefined) return result;
     await recordFindings(request, judgement).catch((error: unknown) =>
       warn(`Could not record the missing streams for status: ${messageOf(error)}`),

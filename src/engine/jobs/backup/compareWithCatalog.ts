@@ -1,6 +1,8 @@
 import type { ManifestCache } from '../../backupSet/manifest/manifestCache';
 import { listSavedConsumers } from '../../backupSet/manifest/savedConsumers';
+import { listContextSets } from '../../backupSet/read/listContextSets';
 import type { Catalog } from '../../catalog/catalog';
+import { mayBeCleanup } from '../../catalog/judgement/compareStates';
 import type { Deployment } from '../../catalog/judgement/deployment';
 import { deferJudgement, judgeRun, type RunVerdicts } from '../../catalog/judgement/judgeRun';
 import { isStrayPoint } from '../../catalog/judgement/partialLosses';
@@ -38,6 +40,8 @@ interface ComparedRun extends SelectedStreams {
 export interface Comparison {
   judgement: RunVerdicts;
   findings: CatalogFindings;
+  /** Whether the location has no other set of the context. */
+  isFirstBackup?: boolean;
 }
 
 /**
@@ -80,10 +84,11 @@ async function compare(
     backups,
     (backup) => [backup.result.name, toSighting(backup, startedAt)] as const,
   );
+  const seen = new Map(sightings.flatMap(([name, sighting]) => (sighting === undefined ? [] : [[name, sighting]])));
   const judgement = await judgeRun(catalog, {
     started,
     deployment: identifyDeployment(api),
-    sightings: new Map(sightings.flatMap(([name, sighting]) => (sighting === undefined ? [] : [[name, sighting]]))),
+    sightings: seen,
     witnesses: new Map(unselected.map((info) => [info.config.name, { time: started, sample: toLiveSample(info) }])),
     listed: unsure ? undefined : selectListedStreams(request, backups),
     expectResets: request.expectResets,
@@ -91,7 +96,7 @@ async function compare(
   const hasArchives = backups.some(({ result }) => result.outcome === 'backedUp');
   const previous = catalog.regularSets.find(({ points }) => points.some(isDataRestorePoint));
   const isNoLongerEncrypted = hasArchives && request.encryption === undefined && previous?.recipientsId !== undefined;
-  const findings = describeJudgement(catalog, judgement);
+  const findings = describeJudgement(catalog, judgement, seen);
   // The report of a reset covers the consumers that were lost with the stream.
   const reset = new Set([...(findings.resets ?? []).map(({ stream }) => stream), ...(findings.expectedResets ?? [])]);
   const compared = request.consumers ? backups.filter(({ result }) => !reset.has(result.name)) : [];
@@ -102,8 +107,13 @@ async function compare(
       return [];
     },
   );
+  // The catalog omits the sets whose manifest is damaged or archived.
+  const isFirstBackup =
+    catalog.input.sets.length === 0 &&
+    (await listContextSets(request.backupFolder, request.settings.context).catch(() => undefined))?.length === 0;
   return {
     judgement,
+    isFirstBackup,
     findings: {
       ...findings,
       ...(deletedConsumers.length > 0 && { deletedConsumers }),
@@ -134,9 +144,15 @@ function toSighting({ result, info, summary, sample: stored }: StreamBackup, sta
   return { time, sample: decodeSample(storedSampleOf(info, stored), archived) };
 }
 
-function describeJudgement(catalog: Catalog, { revealed, expected, verdict }: RunVerdicts): CatalogFindings {
+function describeJudgement(
+  catalog: Catalog,
+  { revealed, expected, verdict }: RunVerdicts,
+  sightings: ReadonlyMap<string, Sighting>,
+): CatalogFindings {
   const select = (...kinds: StreamFinding['kind'][]) => revealed.filter(({ kind }) => kinds.includes(kind));
-  const resets = select('reset', 'lost').flatMap((finding) => toFoundReset(catalog, finding, verdict.deployment) ?? []);
+  const resets = select('reset', 'lost').flatMap(
+    (finding) => toFoundReset(catalog, finding, verdict.deployment, sightings.get(finding.stream)) ?? [],
+  );
   const partialLosses = select('partialLoss').flatMap(
     (finding) => toFoundReset(catalog, finding, verdict.deployment) ?? [],
   );
@@ -156,6 +172,7 @@ function toFoundReset(
   catalog: Catalog,
   { stream, kind, lastSeen, reason, isEstimate }: StreamFinding,
   deployment: Deployment,
+  sighting?: Sighting,
 ): FoundReset | undefined {
   const replay = catalog.replay(stream);
   // The restore point before a partial loss can be on the other side of a reset that this backup finds repaired.
@@ -173,6 +190,7 @@ function toFoundReset(
     isVerified,
     messages: point.sample?.messages ?? 0,
     ...(isEstimate && { isEstimate }),
+    ...(mayBeCleanup(point, sighting?.sample) && { mayBeCleanup: true }),
     ...(serverChange !== undefined && { serverChange }),
   };
 }

@@ -40,6 +40,7 @@ export function summarizeBackup(
     describeUnsavedContexts(result),
     canceled,
     destination,
+    result.isFirstBackup && t('This is the first backup in this location.'),
     ...describeFindings(findings.filter(({ kind }) => kind !== 'loss' && kind !== 'canceled')),
   ]);
   const headline = buildHeadline(

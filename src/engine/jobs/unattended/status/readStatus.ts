@@ -7,6 +7,7 @@ import type { Catalog } from '../../../catalog/catalog';
 import { readCatalog } from '../../../catalog/catalogReader';
 import { readLastFailedRun, type FailedRun } from '../../../catalog/jobs/failedRuns';
 import { readJobs, type JobRecord } from '../../../catalog/jobs/jobLog';
+import { mayBeCleanup } from '../../../catalog/judgement/compareStates';
 import { readDrillRecords } from '../../../catalog/logs/drillLog';
 import { describeQuietLosses } from '../../../catalog/queries/describeQuietLosses';
 import { hasNoSoundSet, readLocation, type ContextBackups } from '../../../catalog/readLocation';
@@ -25,6 +26,7 @@ import {
 } from '../../../util/streamSelection';
 import { countOf, joinNames } from '../../../util/text/format';
 import { isCommandLine } from '../../../util/userTerms';
+import { suggestExpectedResets } from '../../backup/describeLosses';
 import { copyStoreAdvice } from '../../repairPlan/planRepair';
 import { assessStream } from './assessStream';
 import type { BackupStatus, HeldSet, StreamFindings, StreamStatus } from './backupStatus';
@@ -117,6 +119,7 @@ export async function assessLocation(
   notes.push(...describeUndecryptedBackups(catalog, streams));
   if (streams.some(({ name, hasOpenReset }) => hasOpenReset && catalog.histories.get(name)?.missingSince !== undefined))
     notes.push(copyStoreAdvice);
+  notes.push(...suggestExpectedResets(names.filter((name) => hasOnlyCleanups(catalog, name))));
   const quietLosses = describeQuietLosses(catalog, (name) => isStreamSelected(name, request));
   notes.push(...quietLosses.map(({ text }) => text));
   const known = [...catalog.histories.keys(), ...catalog.listFailedStreams(), ...lost.keys()];
@@ -139,6 +142,12 @@ export async function assessLocation(
     ...(lastDrill && { lastDrill }),
     ...(lastPassedDrill && { lastPassedDrill }),
   };
+}
+
+/** Returns whether a stream has open losses, and an application's cleanup can explain each of them. */
+function hasOnlyCleanups({ histories }: Catalog, stream: string): boolean {
+  const resets = histories.get(stream)?.resets ?? [];
+  return resets.length > 0 && resets.every(({ before, after }) => before && mayBeCleanup(before, after?.sample));
 }
 
 /** Returns the time of the latest loss of these streams, and those of its streams that are in use again. */
