@@ -364,7 +364,11 @@ export class StreamReplay {
     const isIntended = change.isConfirmed === true || isLastBackup || this.current.isWrittenOff === true;
     const loss = isIntended || tip === undefined ? undefined : find(stream, tip.sample, state);
     if (tip !== undefined && loss !== undefined) {
-      const hasExpired = !change.isMissing && !isLegacy(run) && isExpiredCache(tip.sample, time);
+      // The messages must have expired under both configurations, because `max_age` may have been changed.
+      const hasExpired =
+        !change.isMissing &&
+        !isLegacy(run) &&
+        [tip.sample, sample].every(({ config }) => isExpiredCache({ ...tip.sample, config }, time));
       const reason = change.isMissing ? missingReason : loss.reason;
       const point = this.findLastDataPoint();
       // A stream that continues the state from before a reset has been repaired, whatever it had in between.

@@ -2,7 +2,7 @@ import type { StreamInfo } from '../../model';
 import type { BackupResult, DeletedConsumers, FoundReset } from '../../results/runResults';
 import { countOf, joinFirstNames } from '../../util/text/format';
 import { isStreamSelected } from '../../util/streamSelection';
-import { optionName } from '../../util/userTerms';
+import { suggestExpectedResets } from '../repairPlan/suggestExpectedResets';
 
 const maxListedStreams = 5;
 
@@ -17,15 +17,6 @@ export function describeResets(resets: readonly FoundReset[] = []): string[] {
     ...serverChanges,
     'The backups from before the loss are kept until you restore the data or accept the loss.',
     ...suggestExpectedResets(resets.flatMap(({ stream, mayBeCleanup }) => (mayBeCleanup ? stream : []))),
-  ];
-}
-
-/** Returns the advice for losses that may be routine. It is not a step, because the option belongs in the user's own job. */
-export function suggestExpectedResets(streams: readonly string[]): string[] {
-  if (streams.length === 0) return [];
-  const names = joinFirstNames(streams, maxListedStreams);
-  return [
-    `If an application routinely deletes the messages of ${names}, accept the loss, and name ${streams.length === 1 ? 'the stream' : 'each stream'} in ${optionName('expectResets')} on every backup.`,
   ];
 }
 

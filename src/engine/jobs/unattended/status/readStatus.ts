@@ -26,8 +26,8 @@ import {
 } from '../../../util/streamSelection';
 import { countOf, joinNames } from '../../../util/text/format';
 import { isCommandLine } from '../../../util/userTerms';
-import { suggestExpectedResets } from '../../backup/describeLosses';
 import { copyStoreAdvice } from '../../repairPlan/planRepair';
+import { suggestExpectedResets } from '../../repairPlan/suggestExpectedResets';
 import { assessStream } from './assessStream';
 import type { BackupStatus, HeldSet, StreamFindings, StreamStatus } from './backupStatus';
 import { findOpenJobs } from './findOpenJobs';

@@ -53,6 +53,8 @@ async function readOtherBackups(
   { source, isRollback, safetyFolder }: RestoreRequest,
   signal: AbortSignal,
 ): Promise<Catalog | undefined> {
+  // A rollback passes no safety location while its stream is paused, and publishers must not wait for a catalog.
+  if (isRollback && safetyFolder === undefined) return undefined;
   const { set } = await identifySource(source);
   if (set === undefined) return undefined;
   const folder =
