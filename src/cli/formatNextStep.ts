@@ -257,12 +257,13 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
           'apply',
           step.source,
           ...repeatFlags(invocation.flags, ['stream', 'exclude', 'update-streams', 'recreate', ...placement]),
-          '--backup-first',
+          ...formatFlag('exclude', step.exclude),
+          ...formatFlag('backup-first', !step.withoutBackup),
           ...formatFlag('confirm', step.confirm),
           '--yes',
         ],
         archives: 'reads',
-        saves: 'records',
+        saves: step.withoutBackup ? 'records' : 'messages',
       };
     case 'recreate':
       return {

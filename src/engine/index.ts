@@ -113,6 +113,7 @@ export {
   createsEmptyStream,
   isSent,
   listLosingStreams,
+  listUnsavableStreams,
   listRecreatedStreams,
   withUpdateStreams,
   type ApplyRequest,

@@ -30,10 +30,15 @@ type StepAction =
   | { kind: 'removePeer'; stream: string; server: string }
   /** Turns a store directory into a backup set. Without `source`, the user specifies the directory. */
   | { kind: 'salvage'; source?: string }
-  /** Without `streams`, saves all streams. Without `directory`, the user specifies the folder. */
-  | { kind: 'saveConfiguration'; streams?: string[]; directory?: string }
+  /** Without `streams`, saves all streams. Without `directory`, the user specifies the folder. `added` limits the new files. */
+  | {
+      kind: 'saveConfiguration';
+      streams?: string[];
+      directory?: string;
+      added?: { stream: string; consumer?: string }[];
+    }
   /** Applies the plan that a dry run has shown, after backing up the streams in `confirm`, which lose messages. */
-  | { kind: 'applyPlan'; source: string; confirm: string[] }
+  | { kind: 'applyPlan'; source: string; confirm: string[]; exclude?: string[]; withoutBackup?: true }
   /** Plans a source again, with the recreation of the streams whose updates the server refuses. */
   | { kind: 'recreate'; source: string; streams: string[] }
   | { kind: 'showMessages' }

@@ -167,12 +167,11 @@ export function createServices(context: ExtensionContext): Services {
     runner,
     requests,
     settingsOf,
-    () => transfers.backupFolder(),
+    transfers,
     undoFolders,
     settings,
     backupSets,
     configurationFolders,
-    version,
   );
   const promotions = new Promotions(runner, transfers, settingsOf, context.globalState, (name) =>
     configurations.folderOf(name),

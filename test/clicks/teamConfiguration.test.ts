@@ -150,6 +150,54 @@ describe("a team's configuration in a workspace with two roots", () => {
     await vscode.screenshot('team-fewer-replicas');
   });
 
+  it('turns a stream into a work queue by recreating it, and undoes that', async () => {
+    const readOrders = async () => {
+      const { config, state } = await withClient(staging, (_, jsm) => jsm.streams.info('ORDERS'));
+      return [config.retention, state.messages];
+    };
+    const applyAndConfirm = async () => {
+      await locatePageButton(vscode, 'Apply (1)').click();
+      await vscode.answerDialog('Apply');
+      await vscode.waitForInputPrompt(/ORDERS will reject publishers while it is recreated/);
+      await vscode.screenshot('team-recreate-confirm');
+      await vscode.typeInput('ORDERS');
+      await locatePageButton(vscode, 'Undo').waitFor();
+    };
+    await withClient(staging, (nc) => nc.jetstream().publish('orders'));
+    write('shop/nats/orders.json', stream('ORDERS', { retention: 'workqueue' }));
+    await openAs('first', { staging });
+    await vscode.openFile('orders.json');
+    await lens('Apply to staging').click();
+    await locatePageButton(vscode, 'Recreate…').waitFor();
+    await vscode.screenshot('team-recreate-offer');
+    await locatePageButton(vscode, 'Recreate…').click();
+    await expectRightSides(stream('ORDERS', { retention: 'workqueue' }));
+    await applyAndConfirm();
+    await vscode.waitForNotification(/restart the clients/);
+    await vscode.screenshot('team-recreated');
+    assert.deepEqual(await readOrders(), ['workqueue', 1]);
+    await locatePageButton(vscode, 'Undo').click();
+    await applyAndConfirm();
+    assert.deepEqual(await readOrders(), ['limits', 1]);
+  });
+
+  it('completes a new, empty file with a stream that can be applied', async () => {
+    writeFileSync(folder('repo/shop/nats/mail.json'), '');
+    await openAs('first', { staging });
+    await vscode.openFile('orders.json');
+    await lens('Apply to staging').waitFor();
+    await vscode.openFile('mail.json');
+    await vscode.page.locator('.editor-instance .view-lines').click();
+    await vscode.page.keyboard.press('Control+Space');
+    const template = vscode.page.locator('.suggest-widget .monaco-list-row').filter({ hasText: 'NATS stream' });
+    await template.waitFor();
+    await vscode.screenshot('team-completion');
+    await template.click();
+    await lens('Apply to staging').click();
+    const mail = { name: 'MAIL', subjects: ['mail.>'] };
+    await applyAndCompare(mail);
+  });
+
   const lens = (title: string) => vscode.page.locator('.codelens-decoration a').filter({ hasText: title }).first();
   const git = (...args: string[]) => execFileSync('git', args, { cwd: folder('repo'), encoding: 'utf8' });
   const startServer = async () => cleanUp(await startNatsServer({ version }), (each) => each.stop()).url;

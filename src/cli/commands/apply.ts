@@ -14,6 +14,7 @@ import {
   listLosingStreams,
   listRecreatedStreams,
   offerRecreation,
+  listUnsavableStreams,
   planConfiguration,
   toDryRunResult,
   undoFolderOf,
@@ -29,7 +30,7 @@ import {
   findDefaultConfigurationSource,
   findSafetyLocation,
 } from '../locations';
-import { type Outcome } from '../output';
+import { isBrief, type Outcome } from '../output';
 import { usageError, type Invocation } from '../readArguments';
 import { readOverrides } from '../readOverrides';
 import { resolveBackupName, resolveWritableSettings, unnamedServer } from '../resolveConnection';
@@ -64,17 +65,18 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
     `Plan for ${plan.context} (${describeKnownServer(plan.server)}):`,
     ...(await warnOfOtherContext(source, plan.context)),
     ...dryRun.details,
-    ...describePlan(plan, backsUpFirst),
+    ...describePlan(plan, backsUpFirst, isBrief(invocation)),
   ];
   if (flags['dry-run']) return { ...dryRun, details: lines, result: toDryRunResult(plan) };
   const location = findSafetyLocation(invocation, await identifySource(source));
   if (toApply.some(({ action }) => action === 'update')) {
-    await assertUsableSafetyLocation(invocation, { location, context: settings.context }, recreated.length === 0);
+    const savesMessages = recreated.length > 0 || (backsUpFirst && losing.length > 0);
+    await assertUsableSafetyLocation(invocation, { location, context: settings.context }, !savesMessages);
   }
   if (toApply.length > 0) {
     const question = `Apply ${countOf(toApply.length, 'change')} to ${plan.context}?`;
     const alternatives = await describeNextSteps(invocation, collectSteps(toApply), ctx.signal);
-    const offersBackup = losing.length > 0 && !backsUpFirst;
+    const offersBackup = losing.length > listUnsavableStreams(plan).length && !backsUpFirst;
     const merged = recreated.filter((name) => !toApply.some(({ stream, deletes }) => stream === name && deletes));
     const approval = await approvePlan(
       invocation,
@@ -99,7 +101,7 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
   const report = assessApply(result);
   // Without changes, no plan was printed. The report has the reasons for refused items.
   const items = plan.items.filter(({ change }) => change.action !== 'refused');
-  const remarks = toApply.length > 0 ? [] : describePlan({ ...plan, items }, false);
+  const remarks = toApply.length > 0 ? [] : describePlan({ ...plan, items }, false, isBrief(invocation));
   return {
     ...report,
     details: [...remarks, ...report.details],

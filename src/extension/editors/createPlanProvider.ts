@@ -1,5 +1,11 @@
 import { workspace } from 'vscode';
-import { collectSteps, type ConfigurationPlan, type PlanAction, type PlannedChange } from '../../engine';
+import {
+  collectSteps,
+  listLosingStreams,
+  type ConfigurationPlan,
+  type PlanAction,
+  type PlannedChange,
+} from '../../engine';
 import { escapeInvisible } from '../../engine/helpers';
 import type { CommandNameIn } from '../commandSpecs';
 import { commandId } from '../ids';
@@ -9,7 +15,6 @@ import { createCommandTarget } from '../ui/commandTarget';
 import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
 import { toStepButtons } from '../ui/stepButtons';
-import { sumLossesByStream } from '../ui/texts/sumLossesByStream';
 import type { PageButton } from './page/pageLine';
 import type { PageProvider } from './page/pageTexts';
 import { renderPlan } from './planText';
@@ -47,9 +52,14 @@ function buildDecisionButtons(page: PlanPage): PageButton[] {
     ...createButton(page, t('Apply ({0})', changes.length), 'applyPlan'),
     isPrimary: true,
     // A plan that deletes messages has its own, stricter confirmation.
-    ...(sumLossesByStream(updates).length > 0 ? {} : buildClickConfirmation(page, changes)),
+    ...(listLosingStreams(plan).length > 0 ? {} : buildClickConfirmation(page, changes)),
   };
-  return [...(changes.length > 0 ? [apply] : []), createButton(page, t('Cancel'), 'cancelPlan')];
+  const canRecreate = plan.items.some(({ change }) => change.recreation === 'offered');
+  return [
+    ...(changes.length > 0 ? [apply] : []),
+    ...(canRecreate ? [createButton(page, t('Recreate…'), 'planRecreation')] : []),
+    createButton(page, t('Cancel'), 'cancelPlan'),
+  ];
 }
 
 /** Builds the dialog for changes that have warnings. For harmless changes, the click is the confirmation. */

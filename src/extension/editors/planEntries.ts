@@ -95,6 +95,9 @@ function renderEntryDetails({ part, change, error, differences }: PlanEntry): Pa
   const deletionStyle = part === 'update' || part === 'updated' ? 'error' : 'warning';
   return [
     ...(streamChosenBy === undefined ? [] : [styled('detail', `      ${streamChoiceNotes[streamChosenBy]}`)]),
+    ...(part === 'update' && change.recreation
+      ? [styled('warning', `      ⚠ ${t('RECREATES stream {0}.', change.stream)}`)]
+      : []),
     ...(explanation === undefined ? [] : [styled('error', `      ${withLocalTimes(explanation.message)}`)]),
     ...(deletes === undefined ? [] : [styled(deletionStyle, `      ⚠ ${describeDeletion(part, deletes)}`)]),
     ...warnings.map((text) => styled('warning', `      ⚠ ${withLocalTimes(text)}`)),

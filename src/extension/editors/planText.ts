@@ -196,10 +196,17 @@ function renderSafetyBackups(
   entries: readonly PlanEntry[],
   toRelativePath: (path: string) => string,
 ): PageLine[] {
-  const backups = new Map(result?.applied.flatMap(({ stream, savedIn }) => (savedIn ? [[stream, savedIn]] : [])));
-  if (backups.size === 0 && entries.some((entry) => entry.part === 'updated' && isDeleting(entry)))
-    return [styled('warning', t('The deleted messages cannot be brought back, unless an earlier backup has them.'))];
-  return [...backups].map(([stream, path]) => t('The messages of {0} are saved in {1}.', stream, toRelativePath(path)));
+  const saved = [...(result?.applied ?? []), ...(result?.recreated ?? [])];
+  const backups = new Map(saved.flatMap(({ stream, savedIn }) => (savedIn ? [[stream, savedIn]] : [])));
+  const lines = [...backups].map(([stream, path]) =>
+    t('The messages of {0} are saved in {1}.', stream, toRelativePath(path)),
+  );
+  if (!entries.some((entry) => entry.part === 'updated' && isDeleting(entry) && !backups.has(entry.change.stream)))
+    return lines;
+  return [
+    styled('warning', t('The deleted messages cannot be brought back, unless an earlier backup has them.')),
+    ...lines,
+  ];
 }
 
 function renderPlanWarning({ state, warning }: PlanPage): PageLine[] {

@@ -117,6 +117,20 @@ describe('configuration folders', () => {
       await prompts.type(/^Path/, relative('moved'));
       await moving;
       assert.deepEqual(readMapping(), { team: relative('moved') });
+      assert.equal((await save('green')).directory, green.path('config'), 'the API keeps its default');
+    });
+
+    it('adds only the file of a promoted consumer to the folder of the target', async () => {
+      await setMapping({ blue: relative('blue'), green: relative('green') });
+      mkdirSync(path('green'), { recursive: true });
+      const file = write('blue/mail.json', { stream_name: 'ORDERS', durable_name: 'MAIL' });
+      const running = prompts.run('applyToOtherContext', { source: file.fsPath });
+      await prompts.pick('green');
+      await pressPageButton('Apply (1)');
+      await running;
+      await prompts.notification(/^Update the files of green/, 'Save Configuration…');
+      await prompts.notification(/1 file written/);
+      assert.deepEqual(readdirSync(path('green')), ['stream_ORDERS_consumer_MAIL.json']);
     });
 
     it('adds only the chosen streams to a folder that has files', async () => {

@@ -14,7 +14,7 @@ export type SourceConfiguration = {
    */
   form: 'plain' | 'envelope' | 'backupJson' | 'archive' | 'manifest' | 'change';
   stream: string;
-  /** Lowercase hex SHA-256 of the file's text when it was read, from `sha256OfText`. Set only for `plain` files. */
+  /** Lowercase hex SHA-256 of the file's text when it was read, from `sha256OfText`. Set only for files that users edit. */
   sha256?: string;
   /** Warnings to show the user before the configuration is applied. */
   warnings?: string[];

@@ -1,4 +1,4 @@
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { diffConfigurations } from '../../config/fields/differences';
 import { entityKey } from '../../config/names/entityKey';
 import { ConfigurationError } from '../../config/text/configurationError';
@@ -55,7 +55,7 @@ function warnIfOverruled({ kind, form, file, config }: FoundConfiguration, used:
   if (fields.length === 0) return [];
   return [
     {
-      text: `${file} is ignored, because ${used.file} defines the same ${kind}. They differ in ${fields.join(', ')}. Keep only one of them in this folder.`,
+      text: `${file} is ignored, because ${used.file} defines the same ${kind}. They differ in ${fields.join(', ')}. Make your edits in ${basename(used.file)}.`,
     },
   ];
 }

@@ -82,7 +82,7 @@ function resolveStream(read: ParsedFile, streams: StreamFiles): FoundConfigurati
   const { file, parsed, sha256 } = read;
   const { form, line } = parsed;
   const lineField = line === undefined ? {} : { line };
-  const base = { file, form, ...(form === 'plain' ? { sha256 } : {}), ...lineField };
+  const base = { file, form, ...(form === 'envelope' ? {} : { sha256 }), ...lineField };
   if (parsed.kind === 'stream') {
     const { name: stream, config } = parsed;
     return { ...base, ...toWarnings(checkStreamFileName(read)), kind: 'stream', stream, config };

@@ -94,7 +94,7 @@ function formatValue(value: bigint, { unit, special }: IntegerMeaning): string {
     case 'sequence':
       return `sequence ${groupedDigits}`;
     default:
-      return `${groupedDigits} ${value === 1n ? unit.slice(0, -1) : unit}`;
+      return `${groupedDigits} ${value === 1n ? unit.replace(/ies$/, 'y').replace(/s$/, '') : unit}`;
   }
 }
 

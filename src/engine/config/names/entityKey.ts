@@ -18,5 +18,5 @@ export function entityKey({ stream, consumer }: EntityName): string {
 
 /** Returns the stream's name in a key from {@link entityKey}. */
 export function streamOfKey(key: string): string {
-  return key.split('\0', 1).join();
+  return key.split('\0')[0] ?? key;
 }

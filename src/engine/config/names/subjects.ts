@@ -54,8 +54,13 @@ export function filtersOverlap(one: readonly string[], other: readonly string[])
   return one.length === 0 || other.length === 0 || one.some((a) => other.some((b) => subjectsOverlap(a, b)));
 }
 
+/** Returns the patterns for the subjects that match both lists. */
+export function intersectFilters(one: readonly string[], other: readonly string[]): string[] {
+  return one.flatMap((a) => other.filter((b) => subjectsOverlap(a, b)).map((b) => intersectSubjects(a, b)));
+}
+
 /** Returns the pattern for exactly those subjects that match both patterns, which must overlap. */
-export function intersectSubjects(a: string, b: string): string {
+function intersectSubjects(a: string, b: string): string {
   const left = a.split('.');
   const right = b.split('.');
   const tokens = Array.from({ length: Math.max(left.length, right.length) }, (_, index) => {

@@ -3,7 +3,10 @@ import { consumerConfigOrder, streamConfigOrder, streamFields } from '../fields/
 
 /** Returns the name of the stream or consumer that an invalid configuration was meant to define, if it has one. */
 export function guessEntityName(text: string): { stream: string } | { stream?: string; consumer: string } | undefined {
-  const fields = scanTopLevelFields(text);
+  const outer = scanTopLevelFields(text);
+  // Saved stream info has the configuration in `config`.
+  const isInfo = outer.has('config') && outer.has('state');
+  const fields = isInfo ? scanTopLevelFields(text.replace(/^[^]*?"config"\s*:/, ''), true) : outer;
   const name = fields.get('durable_name') ?? fields.get('name');
   if (name === undefined) return undefined;
   const hasFieldOnlyIn = (order: object, other: object) =>
@@ -17,7 +20,7 @@ export function guessEntityName(text: string): { stream: string } | { stream?: s
 }
 
 /** Returns the lowercase names of the top-level properties, each with its value if that is a non-empty string. */
-function scanTopLevelFields(text: string): Map<string, string | undefined> {
+function scanTopLevelFields(text: string, isNested = false): Map<string, string | undefined> {
   const fields = new Map<string, string | undefined>();
   const scanner = createScanner(text, true);
   let depth = 0;
@@ -29,6 +32,7 @@ function scanTopLevelFields(text: string): Map<string, string | undefined> {
     if (first === '{' || first === '[') depth += 1;
     else if (first === '}' || first === ']') depth -= 1;
     else if (first === '"') lastString = scanner.getTokenValue();
+    if (depth === 0 && first === '}' && isNested) break;
     if (field !== undefined) fields.set(field, first === '"' && lastString !== '' ? lastString : undefined);
     field = first === ':' && depth === 1 ? lastString.toLowerCase() : undefined;
   }

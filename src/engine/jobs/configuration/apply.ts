@@ -28,6 +28,7 @@ import { describeFewerReplicas } from './plan/consequences';
 import {
   isSent,
   listLosingStreams,
+  listUnsavableStreams,
   type ApplyRequest,
   type ConfigurationPlan,
   type PlannedConfiguration,
@@ -133,6 +134,11 @@ async function backUpLosingStreams(
 ): Promise<Map<string, string>> {
   const backups = new Map<string, string>();
   if (!backUpFirst || safety === undefined) return backups;
+  const [unsavable] = listUnsavableStreams(plan);
+  if (unsavable !== undefined) {
+    const text = `The plan was not applied, because memory stream ${unsavable} cannot be backed up before nats-server 2.15. Apply it separately, without a backup.`;
+    throw new BackupError('notSupported', text);
+  }
   for (const stream of listLosingStreams(plan).filter((name) => confirmed.includes(name))) {
     try {
       backups.set(stream, await createSafetyBackup({ ...safety, settings }, stream, 'update', ctx));
@@ -168,7 +174,7 @@ async function returnSubjects(
           const text = `Stream ${stream} was updated but keeps ${list}, because stream ${receiver} was not applied.`;
           fail(item, new BackupError('changedMeanwhile', text));
         } catch (error) {
-          const text = `Messages on ${list} may no longer be stored, because stream ${receiver} was not applied and stream ${stream} could not listen on them again. ${messageOf(error)}`;
+          const text = `Messages on ${list} may no longer be stored, because stream ${receiver} was not applied and stream ${stream} could not take the subjects back. ${messageOf(error)}`;
           fail(item, new BackupError(toBackupError(error).code, text));
         }
       }

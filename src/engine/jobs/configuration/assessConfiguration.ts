@@ -8,14 +8,25 @@ import type {
   RestoreConfigurationResult,
   StreamChoice,
 } from '../../results/configurationResults';
+import { groupBy } from '../../util/groupBy';
 import { countOf, formatFirstNames } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
 import { createAssessment, toFindings, type Assessment, type Finding, type RunReport } from '../run/assessment';
-import { isSent, listLosingStreams, listRecreatedStreams, type ConfigurationPlan } from './plan/plan';
+import { describeKnownServer } from '../server/knownServer';
+import {
+  isSent,
+  listLosingStreams,
+  listRecreatedStreams,
+  listUnsavableStreams,
+  type ConfigurationPlan,
+} from './plan/plan';
 
 type NamedItem = Pick<PlannedChange, 'stream' | 'consumer'>;
 
 const maxListedNames = 20;
+/** Number of rows of 80 columns beyond which the heading of a plan scrolls away before its prompt. */
+const maxOutlineRows = 14;
+const maxRepeatedCautions = 3;
 
 const streamChoiceNotes: Readonly<Record<StreamChoice, string>> = {
   fileName: 'Its file is named after this stream.',
@@ -32,32 +43,72 @@ function labelOf({ stream, consumer }: NamedItem): string {
 
 /** Returns the lines of a configuration plan. Omits the unchanged streams and consumers that need no remark. */
 export function describePlannedChanges(changes: readonly PlannedChange[]): string[] {
-  const verbs = {
-    create: 'create',
-    update: 'update',
-    differs: 'leave different',
-    refused: 'cannot apply',
-    unchanged: 'keep',
+  return changes.filter(needsMention).flatMap((change) => {
+    const { streamChosenBy } = change;
+    const notes = [
+      ...(streamChosenBy ? [streamChoiceNotes[streamChosenBy]] : []),
+      ...listFields(change),
+      ...listCautions(change),
+    ];
+    return [`  ${verbOf(change)} ${labelOf(change)}`, ...notes.map((note) => `    ${note}`)];
+  });
+}
+
+/** Returns one line for all items with the same changes, and each caution once. A long plan ends with a summary. */
+function outlineChanges({ items, context, server }: ConfigurationPlan): string[] {
+  const changes = items.map(({ change }) => change).filter(needsMention);
+  const nameAll = (group: readonly NamedItem[]) =>
+    formatFirstNames(
+      group.map((each) => (each.consumer === undefined ? each.stream : labelOf(each))),
+      6,
+    );
+  const byVerb = [...groupBy(changes, verbOf)];
+  const rows = byVerb.flatMap(([verb, all]) =>
+    [...groupBy(all, (each) => listFields(each).join('; '))].map(
+      ([fields, group]) => `  ${verb} ${nameAll(group)}${fields && ` with ${fields}`}`,
+    ),
+  );
+  const groupCautions = (all: readonly PlannedChange[], list: typeof listCautions) => {
+    const notes = all.flatMap((change) => list(change).map((text) => ({ ...change, text })));
+    return [...groupBy(notes, ({ text }) => text)].map(([text, group]) => `${nameAll(group)}: ${text}`);
   };
-  return changes
-    .filter((each) => each.action !== 'unchanged' || each.warnings.length + each.changes.length > 0)
-    .flatMap((change) => {
-      const { kind, action, error, deletes, warnings, streamChosenBy, values = [] } = change;
-      const notes = [
-        ...(streamChosenBy === undefined ? [] : [streamChoiceNotes[streamChosenBy]]),
-        ...values.map((each) => `${each.field}: ${describeValue(kind, each)}`),
-        ...change.changes.map((each) => describeFieldChange(kind, each)),
-        ...(deletes === undefined
-          ? []
-          : [`Deletes ${deletes.exact ? '' : 'up to '}${countOf(deletes.messages, 'message')}: ${deletes.reason}`]),
-        ...(error === undefined ? [] : [error.message]),
-        ...warnings,
-      ];
-      return [
-        `  ${action === 'update' && change.recreation ? 'recreate' : verbs[action]} ${labelOf(change)}`,
-        ...notes.map((note) => `    ${note}`),
-      ];
-    });
+  const lines = [...rows, ...groupCautions(changes, listCautions)];
+  if (lines.reduce((sum, { length }) => sum + Math.ceil(length / 80), 0) <= maxOutlineRows) return lines;
+  const sent = items.filter(isSent).map(({ change }) => change);
+  const losing = sent.filter(({ deletes }) => deletes);
+  const deleted = losing.reduce((sum, { deletes }) => sum + (deletes?.messages ?? 0), 0);
+  const warnings = groupCautions(sent, (change) => change.warnings);
+  const omitted = warnings.length - maxRepeatedCautions;
+  return [
+    ...lines,
+    '',
+    `In total, for ${context} (${describeKnownServer(server)}): ${byVerb.map(([verb, { length }]) => `${verb} ${length}`).join(', ')}.`,
+    ...warnings.slice(0, maxRepeatedCautions),
+    ...(omitted > 0 ? [`The plan above has ${countOf(omitted, 'more warning')}.`] : []),
+    ...(deleted > 0 ? [`The plan deletes up to ${countOf(deleted, 'message')} of ${nameAll(losing)}.`] : []),
+  ];
+}
+
+function needsMention({ action, warnings, changes }: PlannedChange): boolean {
+  return action !== 'unchanged' || warnings.length + changes.length > 0;
+}
+
+function verbOf({ action, recreation }: PlannedChange): string {
+  const update = recreation ? 'recreate' : 'update';
+  return { create: 'create', update, differs: 'leave different', refused: 'cannot apply', unchanged: 'keep' }[action];
+}
+
+function listFields({ kind, values = [], changes }: PlannedChange): string[] {
+  return [
+    ...values.map((each) => `${each.field}: ${describeValue(kind, each)}`),
+    ...changes.map((each) => describeFieldChange(kind, each)),
+  ];
+}
+
+function listCautions({ deletes, error, warnings }: PlannedChange): string[] {
+  const deletion =
+    deletes && `Deletes ${deletes.exact ? '' : 'up to '}${countOf(deletes.messages, 'message')}: ${deletes.reason}`;
+  return [deletion ?? [], error?.message ?? [], warnings].flat();
 }
 
 function describeFieldChange(kind: PlannedChange['kind'], change: FieldChange): string {
@@ -69,18 +120,26 @@ function describeFieldChange(kind: PlannedChange['kind'], change: FieldChange): 
   return `${field}: ${values}${reason === undefined ? '' : ` (${reason})`}`;
 }
 
-/** Returns the lines of a whole plan, except for the problems and warnings of its files. */
-export function describePlan(plan: ConfigurationPlan, backsUpFirst: boolean): string[] {
+/** Returns the lines of a whole plan for the tool, except for the problems and warnings of its files. */
+export function describePlan(plan: ConfigurationPlan, backsUpFirst: boolean, isBrief = false): string[] {
   const { items, onlyOnServer = [], asked } = plan;
-  const lines = describePlannedChanges(items.map(({ change }) => change));
+  const lines = isBrief ? outlineChanges(plan) : describePlannedChanges(items.map(({ change }) => change));
   if (onlyOnServer.length > 0)
-    lines.push(`  only on the server, and kept: ${formatFirstNames(onlyOnServer.map(labelOf), maxListedNames)}`);
+    lines.push(
+      `  only on the server, and kept: ${formatFirstNames(onlyOnServer.map(labelOf), isBrief ? 3 : maxListedNames)}`,
+    );
   const unvalidated = items.filter((item) => isSent(item) && item.change.judgedBy === 'unknown');
   if (unvalidated.length > 0 && asked.unasked.length > 0) {
     lines.push(`The server has not validated ${countOf(unvalidated.length, 'change')}, so applying the plan may fail:`);
     lines.push(...asked.unasked.slice(0, 2).map((reason) => `  ${reason}`));
   }
   if (listLosingStreams(plan).length === 0) return lines;
+  const unsavable = formatFirstNames(listUnsavableStreams(plan), maxListedNames);
+  if (unsavable !== '')
+    return [
+      ...lines,
+      `The deleted messages of ${unsavable} cannot be brought back, because this server cannot back up memory streams. Apply those streams separately, without --backup-first.`,
+    ];
   const outlook = backsUpFirst
     ? 'The streams that lose messages are backed up first.'
     : 'Without --backup-first, the deleted messages cannot be brought back.';
@@ -114,8 +173,14 @@ export function offerRecreation({ items }: ConfigurationPlan, source: string): N
 /** Assesses a plan that was not applied. The details are the problems and warnings of its files. */
 export function assessDryRun(plan: ConfigurationPlan, source: string): RunReport {
   const { plan: changes, problems, warnings = [] } = toDryRunResult(plan);
-  const confirm = [...listLosingStreams(plan), ...listRecreatedStreams(plan)];
-  const apply: NextStep[] = confirm.length === 0 ? [] : [{ kind: 'applyPlan', source, confirm }];
+  const exclude = listUnsavableStreams(plan);
+  const confirm = [...listLosingStreams(plan), ...listRecreatedStreams(plan)].filter((name) => !exclude.includes(name));
+  const apply: NextStep[] = [];
+  if (confirm.length > 0) apply.push({ kind: 'applyPlan', source, confirm, ...(exclude.length > 0 && { exclude }) });
+  if (exclude.length > 0) {
+    const goal = `delete the messages of ${formatFirstNames(exclude, 3)} without a backup`;
+    apply.push({ kind: 'applyPlan', source, confirm: exclude, withoutBackup: true, goal });
+  }
   return {
     status: problems.length === 0 && changes.every(({ action }) => action !== 'refused') ? 'ok' : 'incomplete',
     details: [
@@ -171,7 +236,7 @@ export function assessApply(result: RestoreConfigurationResult): Assessment {
 function describeRecreation({ stream, savedIn = '', pausedSeconds = 0, warnings, error }: RecreatedStream): Finding[] {
   if (error !== undefined) return [];
   return [
-    ...toFindings('warning', [`Recreated ${stream}. Now restart the clients that consume or watch it.`, ...warnings]),
+    ...toFindings('warning', [`Recreated ${stream}, so restart the clients that consume or watch it.`, ...warnings]),
     ...toFindings('note', [
       `Its publishers were rejected for ${pausedSeconds.toFixed(1)} s. Its safety backup is ${savedIn}`,
     ]),

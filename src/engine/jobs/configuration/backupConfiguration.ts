@@ -50,6 +50,8 @@ export interface BackupConfigurationRequest extends ConsumerStreamChoices {
   streams?: string[];
   /** Streams and consumers that get no new file. If such a stream has no file, its consumers get no new file either. */
   omitted?: readonly EntityName[];
+  /** If present, only these streams and consumers get a new file, even if their stream is omitted. */
+  added?: readonly EntityName[] | undefined;
   /**
    * Files to remove, from `gone` of an earlier result. A file is kept if it has changed or if its stream or consumer exists
    * again. `true` removes every file whose stream or consumer does not exist, once the server has confirmed that.
@@ -118,8 +120,10 @@ export async function backupConfiguration(
     const server = { version: api.rules.version, clustered: api.clustered, ...(account && { account }) };
     const configs = new Map(streams.map(({ config }) => [config.name, config]));
     const omitted = new Set(request.omitted?.filter((each) => !existing.has(each)).map(entityKey));
+    const added = request.added && new Set(request.added.map(entityKey));
     const isOmitted = (entity: EntityName) =>
-      omitted.has(entityKey(entity)) || (omitted.has(entity.stream) && !existing.has(entity));
+      omitted.has(entityKey(entity)) ||
+      (!existing.has(entity) && (added ? !added.has(entityKey(entity)) : omitted.has(entity.stream)));
     const run: SaveRun = { files, existing, replaced, server, streams: configs, isOmitted, result };
     const named = await recordInferredStreams(run, consumers);
     await inParallel(live, maxConcurrentWrites, async (stream) => {
@@ -268,7 +272,10 @@ async function writeStreamFiles(
   const origin = streams.get(relatedStreamName({ kind: 'stream', config: info.config }) ?? '');
   for (const generated of files.generateFiles(info.config, configs)) {
     const { name: defaultName, consumer } = generated;
-    if (isOmitted({ stream, ...(consumer !== undefined && { consumer }) })) continue;
+    if (isOmitted({ stream, ...(consumer !== undefined && { consumer }) })) {
+      streamFile ||= defaultName;
+      continue;
+    }
     const related = consumer === undefined ? origin : info.config;
     try {
       if (consumer === undefined) streamFile = await existing.chooseStreamFile(stream, defaultName);

@@ -53,10 +53,8 @@ export class ExistingFiles {
     const collected = await inferConsumerStreams(await readFolderConfigurations(listing), hints);
     const { found, problems, archives, sets = [] } = collected;
     const backups = new Set([...sets, ...archives.map(({ path }) => dirname(path))]);
-    const archiveFolders = new Map<string, boolean>();
     const isOutsideBackups = ({ file }: { file: string }) => !isInBackup(file, folder, backups);
-    for (const each of found)
-      if (await belongsToArchive(each, archiveFolders)) existing.archiveFiles.add(existing.nameOf(each.file));
+    for (const each of found) if (await belongsToArchive(each)) existing.archiveFiles.add(existing.nameOf(each.file));
     const updatable = found
       .filter(
         ({ form, file }) =>
@@ -171,23 +169,13 @@ export class ExistingFiles {
   }
 }
 
-/**
- * Returns whether a file has the stream info that a backup saved next to its archive.
- *
- * @param archiveFolders Whether each folder that was already listed has an archive.
- */
-async function belongsToArchive(
-  { kind, form, file }: SourceConfiguration,
-  archiveFolders: Map<string, boolean>,
-): Promise<boolean> {
+/** Returns whether a file has the stream info that a backup saved next to its archive. */
+async function belongsToArchive({ kind, form, file }: SourceConfiguration): Promise<boolean> {
   if (kind !== 'stream' || form !== 'backupJson') return false;
-  if (basename(file) === backupJsonName) return true;
-  const folder = dirname(file);
-  if (!archiveFolders.has(folder)) {
-    const listing = await listFolder(folder);
-    archiveFolders.set(folder, listing.archives.length + listStandaloneArchives(listing).length > 0);
-  }
-  return archiveFolders.get(folder) === true;
+  const name = basename(file);
+  if (!isConfigurationFileName(name)) return name === backupJsonName;
+  const archives = listStandaloneArchives(await listFolder(dirname(file)));
+  return archives.some((archive) => archive.startsWith(name.replace(/json$/i, '')));
 }
 
 function isInBackup(file: string, folder: string, backups: ReadonlySet<string>): boolean {

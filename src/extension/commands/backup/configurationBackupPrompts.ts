@@ -24,6 +24,7 @@ import { createCommandAction, type NotificationAction } from '../../ui/notify';
 import { formatFieldValue } from '../../ui/texts/formatFieldValue';
 import type { BackupPrompts } from './backupPrompts';
 import type { FolderPrompts, FolderServices } from '../configurationFiles/folderPrompts';
+import { saveEdits } from '../configurationFiles/saveEdits';
 import { withConsumerStreams, type ConsumerStreams } from '../configurationFiles/withConsumerStreams';
 import type { SelectedContext, Selection } from '../options/selection';
 
@@ -71,6 +72,7 @@ export class ConfigurationBackupPrompts {
       if (directory === undefined) return;
       requests.push({ ...remaining, directory });
     }
+    const added = selection.step?.kind === 'saveConfiguration' ? selection.step.added : undefined;
     await runSequentially(requests, async (request, token) => {
       const confirmed = await this.confirmOverwrite(request, token);
       const omitted = confirmed && (await this.chooseOmitted(request, confirmed.pairs, token));
@@ -78,7 +80,7 @@ export class ConfigurationBackupPrompts {
       // The choice is stored only now, because the differences can reveal that the folder is another server's.
       if (this.hasKnownFolder(request.context))
         await this.services.configurationFolders.map(request.context, request.directory);
-      await this.write({ ...request, consumerStreams: confirmed.consumerStreams, omitted }, [], token);
+      await this.write({ ...request, consumerStreams: confirmed.consumerStreams, omitted, added }, [], token);
     });
   }
 
@@ -192,6 +194,7 @@ export class ConfigurationBackupPrompts {
   ): Promise<{ consumerStreams: ConsumerStreams; pairs: LiveComparison['pairs'] } | undefined> {
     const { comparisons } = this.services;
     if (!existsSync(directory)) return { consumerStreams: {}, pairs: [] };
+    await saveEdits([directory]);
     const scope = { context, source: directory, ...(streams && { streams }) };
     const compare = (consumerStreams: ConsumerStreams) =>
       comparisons.compareWithLive({ ...scope, consumerStreams }, token, false);

@@ -54,18 +54,27 @@ export class ConfigurationPrompts {
   ): Promise<RestoreConfigurationResult | undefined> {
     const request = await this.requests.resolve(start, purpose);
     if (request === undefined) return undefined;
-    const createPlan = (answers: ConsumerStreams, keepsPlacement = request.keepsPlacement === true) =>
+    const createPlan = (answers: ConsumerStreams, choices: Partial<typeof request> = {}) =>
       this.services.configurations.plan({
         ...request,
-        keepsPlacement,
+        ...choices,
         consumerStreams: { ...request.consumerStreams, ...answers },
       });
     const planned = await withConsumerStreams(createPlan);
     const keepsPlacement = planned && (await confirmKeptPlacement(planned.result));
     if (planned === undefined || keepsPlacement === undefined) return undefined;
-    const plan = keepsPlacement ? planned.result : await createPlan(planned.consumerStreams, false);
+    const placement = keepsPlacement ? {} : { keepsPlacement };
+    const plan = keepsPlacement ? planned.result : await createPlan(planned.consumerStreams, placement);
+    const planRecreation = async () => {
+      // Saves the edits that the user has made next to the rejected plan.
+      await this.requests.resolve(request, purpose);
+      return await createPlan(planned.consumerStreams, { ...placement, updateStreams: true, recreate: true });
+    };
     // If nothing of a backup is missing, the user can only have meant its differences.
-    const result = await this.showAndApplyPlan(plan.items.some(isSent) ? plan : withUpdateStreams(plan, true));
+    const result = await this.showAndApplyPlan(
+      plan.items.some(isSent) ? plan : withUpdateStreams(plan, true),
+      planRecreation,
+    );
     if (result === undefined) return undefined;
     // A plan cannot be applied after its files have changed, so the offers come last.
     offerToRecordStreams(planned.consumerStreams, this.services.notifier);
@@ -75,8 +84,7 @@ export class ConfigurationPrompts {
 
   /** Restores the configuration of the given streams and their consumers from a source that the user chooses. */
   async restoreForStreams(context: string, streams: string[]): Promise<RestoreConfigurationResult | undefined> {
-    const files = await this.requests.resolve({ ...emptySelection, contexts: [{ context, streams }] }, 'apply');
-    return files && (await this.review(files));
+    return await this.review({ ...emptySelection, contexts: [{ context, streams }] }, 'update');
   }
 
   /**
@@ -97,7 +105,11 @@ export class ConfigurationPrompts {
     const savedConfigurationPath = page.result?.saved;
     if (savedConfigurationPath === undefined)
       throw new BackupError('internal', t('Cannot undo this plan because the previous configuration was not saved.'));
-    await this.review({ context: page.plan.context, source: savedConfigurationPath });
+    await this.review({
+      context: page.plan.context,
+      source: savedConfigurationPath,
+      recreate: page.result?.recreated !== undefined,
+    });
   }
 
   /** Offers to save the changed streams in the target's own files, which would otherwise revert the change. */
@@ -107,11 +119,14 @@ export class ConfigurationPrompts {
     const streams = [...new Set(applied.map(({ stream }) => stream))];
     this.services.notifier.info(
       t('Update the files of {0} with this change?', context),
-      ...createStepActions([{ steps: [{ kind: 'saveConfiguration', streams }] }], context),
+      ...createStepActions([{ steps: [{ kind: 'saveConfiguration', streams, added: applied }] }], context),
     );
   }
 
-  private async showAndApplyPlan(plan: ConfigurationPlan): Promise<RestoreConfigurationResult | undefined> {
+  private async showAndApplyPlan(
+    plan: ConfigurationPlan,
+    planRecreation?: () => Promise<ConfigurationPlan>,
+  ): Promise<RestoreConfigurationResult | undefined> {
     const { context } = plan;
     const source = describePlanSource(plan);
     const hasRemarks = plan.problems.length > 0 || plan.warnings !== undefined;
@@ -134,12 +149,22 @@ export class ConfigurationPrompts {
     const { page, decision } = await this.services.plans.open(plan, warning);
     let currentDecision = await decision;
     while (currentDecision !== 'cancel') {
-      const approval = await this.confirmPlan(page.plan, source, warning);
+      if (currentDecision === 'recreate' && planRecreation) await this.replacePlan(page, planRecreation);
+      const approval = currentDecision === 'apply' ? await this.confirmPlan(page.plan, source, warning) : undefined;
       const result = approval && (await this.apply(approval.permit, approval.request, page.plan, page));
       if (result !== undefined && result.applied.length > 0) return result;
       currentDecision = await this.services.plans.decideAgain(page, result);
     }
     return undefined;
+  }
+
+  private async replacePlan(page: PlanPage, createPlan: () => Promise<ConfigurationPlan>): Promise<void> {
+    try {
+      page.plan = await createPlan();
+      await this.services.plans.showWithDiffs(page);
+    } catch (error) {
+      this.services.notifier.error(t('creating a plan'), error);
+    }
   }
 
   /**
@@ -199,6 +224,7 @@ export class ConfigurationPrompts {
 
   private reportResult(context: string, result: RestoreConfigurationResult, page: PlanPage): void {
     const actions: NotificationAction[] = [
+      ...createStepActions(result.failed, context),
       ...(result.saved === undefined || result.applied.length === 0
         ? []
         : [{ title: formatUndoTitle(result), run: () => this.undo(page) }]),

@@ -1,8 +1,8 @@
-import type { ConfigurationPlan } from '../../../engine';
+import { listLosingStreams, listRecreatedStreams, listUnsavableStreams, type ConfigurationPlan } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
 import { runPromptSteps, type Step } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
-import { countOf } from '../../ui/format';
+import { countOf, formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import { sumLossesByStream, type StreamLoss } from '../../ui/texts/sumLossesByStream';
@@ -12,7 +12,7 @@ const maxListedStreams = 10;
 
 /**
  * Offers a backup of the streams from which a plan deletes messages, and has the user type their names or their number.
- * Returns undefined if the user cancels.
+ * Recreated streams are confirmed in the same way. Returns undefined if the user cancels.
  *
  * @param source Display name of the plan's source.
  * @param warning A warning about the whole plan, which the dialog repeats.
@@ -24,17 +24,23 @@ export async function confirmMessageLoss(
 ): Promise<{ confirmed: string[]; backsUpFirst: boolean } | undefined> {
   const updates = plan.items.map(({ change }) => change).filter(({ action }) => action === 'update');
   const streamsAtRisk = sumLossesByStream(updates);
-  if (streamsAtRisk.length === 0) return { confirmed: [], backsUpFirst: false };
-  const backsUpFirst = await offerBackup(plan.context, source, streamsAtRisk, warning);
+  const losing = listLosingStreams(plan);
+  const confirmed = [...losing, ...listRecreatedStreams(plan)];
+  if (confirmed.length === 0) return { confirmed, backsUpFirst: false };
+  // A recreated stream always gets a safety backup.
+  const unprotected = streamsAtRisk.filter(({ stream }) => losing.includes(stream));
+  const backsUpFirst = losing.length > 0 && (await offerBackup(plan, source, unprotected, warning));
   if (backsUpFirst === undefined) return undefined;
-  const steps = buildConfirmationSteps(streamsAtRisk);
-  return (await runPromptSteps(t('Changes that delete messages in {0}', plan.context), () => steps))
-    ? { confirmed: streamsAtRisk.map(({ stream }) => stream), backsUpFirst }
-    : undefined;
+  const steps = buildConfirmationSteps(confirmed, streamsAtRisk);
+  const title =
+    losing.length > 0
+      ? t('Changes that delete messages in {0}', plan.context)
+      : t('Recreate streams in {0}', plan.context);
+  return (await runPromptSteps(title, () => steps)) ? { confirmed, backsUpFirst } : undefined;
 }
 
 async function offerBackup(
-  context: string,
+  plan: ConfigurationPlan,
   source: string,
   streamsAtRisk: readonly StreamLoss[],
   warning: string | undefined,
@@ -48,29 +54,50 @@ async function offerBackup(
   const others = streamsAtRisk.slice(maxListedStreams);
   if (others.length > 0)
     lines.push(t('… and {0}: {1}', countOf(others.length, 'more stream'), describeLoss(sumLosses(others))));
-  const question = t('Applying this plan will delete messages in {0}.', context);
+  const question = t('Applying this plan will delete messages in {0}.', plan.context);
+  const unsavable = listUnsavableStreams(plan);
   const detail = [
     ...(warning === undefined ? [] : [escapeInvisible(warning), '']),
     t('From {0}:', source),
     lines.join('\n'),
     '',
     t('Without a backup, the deleted messages cannot be brought back.'),
+    ...(unsavable.length === 0
+      ? []
+      : [t('This server cannot back up memory streams: {0}.', escapeInvisible(formatFirstNames(unsavable, 3)))]),
   ].join('\n');
-  const answer = await showModal('warning', question, detail, backUp, proceed);
+  const answer = await showModal(
+    'warning',
+    question,
+    detail,
+    ...(unsavable.length < streamsAtRisk.length ? [backUp] : []),
+    proceed,
+  );
   return answer === undefined ? undefined : answer === backUp;
 }
 
 /** Builds the steps in which the user types the confirmation. */
-function buildConfirmationSteps(streamsAtRisk: readonly StreamLoss[]): Step[] {
+function buildConfirmationSteps(streams: string[], streamsAtRisk: readonly StreamLoss[]): Step[] {
   const losses = new Map(streamsAtRisk.map((loss) => [loss.stream, describeLoss(loss)]));
   const formatPrompt = (stream: string) =>
-    t('{0} will lose {1}. Type the name of the stream to confirm.', escapeInvisible(stream), losses.get(stream) ?? '');
-  const totalLossText = t(
-    '{0} will lose {1}.',
-    countOf(streamsAtRisk.length, 'stream'),
-    describeLoss(sumLosses(streamsAtRisk)),
-  );
-  return createTypedConfirmationSteps([...losses.keys()], formatPrompt, totalLossText);
+    losses.has(stream)
+      ? t(
+          '{0} will lose {1}. Type the name of the stream to confirm.',
+          escapeInvisible(stream),
+          losses.get(stream) ?? '',
+        )
+      : t(
+          '{0} will reject publishers while it is recreated. Type the name of the stream to confirm.',
+          escapeInvisible(stream),
+        );
+  const others = streams.length - losses.size;
+  const totals = [
+    ...(losses.size > 0
+      ? [t('{0} will lose {1}.', countOf(losses.size, 'stream'), describeLoss(sumLosses(streamsAtRisk)))]
+      : []),
+    ...(others > 0 ? [t('{0} will be recreated with all messages.', countOf(others, 'stream'))] : []),
+  ];
+  return createTypedConfirmationSteps(streams, formatPrompt, totals.join(' '));
 }
 
 function sumLosses(losses: readonly StreamLoss[]): Pick<StreamLoss, 'messages' | 'exact'> {

@@ -1,18 +1,18 @@
 import { basename } from 'node:path';
-import { window, workspace } from 'vscode';
-import { BackupError, ConfigurationReader, type ConfigurationRequest } from '../../../engine';
-import { isWithin } from '../../../engine/helpers';
+import { window } from 'vscode';
+import { ConfigurationReader, type ConfigurationRequest } from '../../../engine';
 import type { Services } from '../../createServices';
 import { resemblesConfiguration } from '../../services/configuration/isConfigurationDocument';
 import type { ContextRequest } from '../../services/runs/runner';
 import { t } from '../../ui/l10n';
 import type { ContextMatchPrompts } from '../configurationFiles/contextMatchPrompts';
+import { saveEdits } from '../configurationFiles/saveEdits';
 import type { TargetPrompts } from '../configurationFiles/targetPrompts';
 import { emptySelection, getSingleContext, type Selection } from '../options/selection';
 import { chooseConfiguration } from './chooseConfiguration';
 
-/** `promote` applies files to another context than their own. */
-export type FilePurpose = 'diff' | 'apply' | 'promote';
+/** `promote` applies files to another context than their own. `update` includes updates even for a backup. */
+export type FilePurpose = 'diff' | 'apply' | 'update' | 'promote';
 
 /** The files of a diff or a plan, and their target. */
 export type FileScope = Omit<ContextRequest<ConfigurationRequest>, 'updateStreams'>;
@@ -46,7 +46,7 @@ export class FileRequests {
     const places = await Promise.all(paths.map((path) => fileContexts.of(path)));
     // A backup is usually applied to bring back what is missing, unless a diff or an advice has named its differences.
     if (places.some(({ isBackup }) => isBackup))
-      return { ...scope, updateStreams: !('sources' in origin) || origin.step !== undefined };
+      return { ...scope, updateStreams: purpose === 'update' || !('sources' in origin) || origin.step !== undefined };
     await saveEdits(scope.file === undefined ? paths : [scope.file]);
     const isForeign = places.some(({ owners }) => owners.length > 0 && !owners.includes(scope.context));
     const isPromotion = purpose === 'promote' && places.some(({ context }) => context !== scope.context);
@@ -60,7 +60,8 @@ export class FileRequests {
     if (first === undefined || !(await this.matches.matchOwners(paths))) return undefined;
     const title =
       purpose === 'diff' ? t('Diff configuration with which context?') : t('Apply configuration to which context?');
-    const implied = purpose === 'diff' ? await this.services.fileContexts.findContextByFolder(first.source) : undefined;
+    const byFolder = await Promise.all(paths.map((path) => this.services.fileContexts.findContextByFolder(path)));
+    const implied = purpose === 'diff' && new Set(byFolder).size === 1 ? byFolder[0] : undefined;
     const context =
       purpose === 'promote'
         ? await this.targets.chooseOther(paths, title)
@@ -106,13 +107,4 @@ function findActiveConfigurationFile(): string | undefined {
   if (document?.uri.scheme !== 'file') return undefined;
   const { fileName } = document;
   return /^stream_.*\.json$/.test(basename(fileName)) || resemblesConfiguration(document) ? fileName : undefined;
-}
-
-async function saveEdits(paths: readonly string[]): Promise<void> {
-  for (const document of workspace.textDocuments) {
-    const { isDirty, uri, fileName } = document;
-    const isRead = uri.scheme === 'file' && /\.json$/i.test(fileName) && paths.some((path) => isWithin(fileName, path));
-    if (isDirty && isRead && !(await document.save()) && document.isDirty)
-      throw new BackupError('fileAccess', t('Could not save {0}. Save or revert it, then try again.', fileName));
-  }
 }

@@ -22,6 +22,7 @@ export function createPlanCommands(
       await pages.setUpdateStreams(page, false);
       pages.decide(page, 'apply');
     }),
+    planRecreation: createPageCommand((page) => pages.decide(page, 'recreate')),
     cancelPlan: createPageCommand((page) => pages.decide(page, 'cancel')),
     showPlanDifferences: createPageCommand((page) => pages.showWithDiffs(page)),
     togglePlanUpdates: createPageCommand((page) => pages.setUpdateStreams(page, !page.plan.updateStreams)),

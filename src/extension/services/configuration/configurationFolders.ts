@@ -135,7 +135,8 @@ export class ConfigurationFolders implements Disposable {
    */
   findMapped(context: string, root?: WorkspaceFolder): string | undefined {
     this.assertUsable(context);
-    const mapped = this.listMapped().filter((entry) => entry.context === context);
+    // A personal match must not make a script write to the team's files.
+    const mapped = this.listMapped().filter((entry) => entry.name === context && entry.context === context);
     const existing = mapped.filter(({ path }) => existsSync(path));
     const candidates = existing.length > 0 ? existing : mapped;
     return (candidates.find((entry) => entry.root?.index === root?.index) ?? candidates[0])?.path;
@@ -144,6 +145,12 @@ export class ConfigurationFolders implements Disposable {
   /** Returns the reason why a context cannot be mapped to a folder, if there is one. */
   findObstacle(context: string, path: string): string | undefined {
     const others = this.listMapped().filter((entry) => entry.context !== context);
+    if (!this.isMapped(context) && others.some(({ name }) => name === context))
+      return t(
+        'In this workspace, {0} stands for your context {1}. Run Match Workspace Context first.',
+        context,
+        this.contextOf(context),
+      );
     const outer = others.find((entry) => isBelow(entry.path, path));
     return outer === undefined
       ? this.describeForeignContents(path, others)

@@ -23,7 +23,7 @@ import type { Settings } from '../settings';
 import type { RefreshRequests } from '../refreshRequests';
 import type { ContextRequest, Runner } from '../runs/runner';
 import type { BackupDestinations } from '../runs/undoFolders';
-import type { ResolveSettings } from '../runs/transfers';
+import type { ResolveSettings, Transfers } from '../runs/transfers';
 import type { ConfigurationFolders } from './configurationFolders';
 
 /**
@@ -31,20 +31,15 @@ import type { ConfigurationFolders } from './configurationFolders';
  * operation.
  */
 export class Configurations {
-  /**
-   * @param backupFolder Returns the absolute path of the backup folder, which is in the first workspace folder by
-   * default.
-   */
   constructor(
     private readonly runner: Runner,
     private readonly requests: RefreshRequests,
     private readonly resolve: ResolveSettings,
-    private readonly backupFolder: () => string,
+    private readonly transfers: Transfers,
     private readonly undoFolders: BackupDestinations,
     private readonly settings: Settings,
     private readonly backupSets: BackupSets,
     private readonly folders: ConfigurationFolders,
-    private readonly toolVersion: string,
   ) {}
 
   /**
@@ -53,7 +48,7 @@ export class Configurations {
    * @throws BackupError `invalidOption`
    */
   folderOf(context: string): string {
-    return this.folders.findMapped(context) ?? configurationFolderOf(this.backupFolder(), context);
+    return this.folders.findMapped(context) ?? configurationFolderOf(this.transfers.backupFolder(), context);
   }
 
   /**
@@ -146,21 +141,16 @@ export class Configurations {
       backupFolder === undefined
         ? await this.undoFolders.findOrDefault(context, anchors)
         : undoFolderOf(backupFolder, context);
-    const safety = {
-      safetyFolder: backupFolder ?? this.undoFolders.safetyFolder(),
-      parallel: this.settings.maxParallelTransfers(),
-      toolVersion: this.toolVersion,
-    };
-    const request = {
-      settings: await this.resolve(context),
-      confirmed,
-      undoFolder,
-      safety,
-      backUpFirst: backsUpFirst === true,
-    };
     const title = t('Applying configuration to {0}', context);
-    const result = await this.runner.run(title, (ctx) => applyConfiguration(request, plan, ctx), token);
-    this.requests.request({ context });
+    const result = await this.transfers.run(context, { title, token }, ({ settings, ...target }, ctx) => {
+      const safety = { ...target, safetyFolder: backupFolder ?? target.safetyFolder };
+      return applyConfiguration(
+        { settings, confirmed, undoFolder, safety, backUpFirst: backsUpFirst === true },
+        plan,
+        ctx,
+      );
+    });
+    this.requests.request({ context, ...(result.recreated && { hasChangedMessages: true }) });
     if (backsUpFirst || result.recreated) this.requests.request();
     return result;
   }

@@ -18,7 +18,7 @@ import { tabsOf } from './tabs';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 
 /** The user's decision on a plan. */
-type PlanDecision = 'apply' | 'cancel';
+type PlanDecision = 'apply' | 'recreate' | 'cancel';
 
 /** A plan document, which first awaits a decision and then shows the outcome. */
 export interface PlanPage extends ShownPlan {
@@ -113,7 +113,7 @@ export class PlanPages implements Disposable {
    * that has nothing to apply yet.
    */
   decide(page: PlanPage, decision: PlanDecision): void {
-    if (page.state !== 'open' || (decision !== 'cancel' && !hasChanges(page))) return;
+    if (page.state !== 'open' || (decision === 'apply' && !hasChanges(page))) return;
     this.setState(page, decision === 'cancel' ? 'cancelled' : 'decided');
     this.decisionResolvers.get(page.uri.query)?.(decision);
     this.decisionResolvers.delete(page.uri.query);

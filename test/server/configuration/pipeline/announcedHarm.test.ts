@@ -23,7 +23,7 @@ describe('applying an edit that deletes messages', () => {
 
   it('prints commands that back up, apply and bring the messages back @quick', async () => {
     await fill();
-    const dryRun = await plan(0);
+    const dryRun = await plan(0, '--directory', 'backups');
     assert.match(dryRun, /cannot be brought back[^]*--backup-first --confirm ORDERS/);
     const applied = await runInShell(findPrintedCommand(dryRun));
     assert.doesNotMatch(applied, /cannot be brought back/);
@@ -43,8 +43,37 @@ describe('applying an edit that deletes messages', () => {
 
   it('changes nothing if the backup fails', async () => {
     await fill({ storage: 'memory' });
-    await apply(1, '--confirm', 'ORDERS', '--backup-first');
+    const args = ['apply', 'nats', '--update-streams', '--yes', '--confirm', 'ORDERS', '--backup-first'];
+    assert.match((await run(2, ...args)).log, /no local backup location is known/);
+    assert.match((await run(1, ...args, '--directory', 'backups')).log, /plan was not applied.*cannot be backed up/);
     assert.equal(await count(), 20);
+  });
+
+  it('prints a command that works for a stream that cannot be backed up', async () => {
+    await fill({ storage: 'memory' });
+    const dryRun = await plan(0);
+    assert.match(dryRun, /cannot back up memory streams/);
+    await runInShell(findPrintedCommand(dryRun));
+    assert.equal(await count(), 5);
+  });
+
+  it('counts the messages of consumers that inherit an inactive_threshold', async () => {
+    write({ 'mail.json': { durable_name: 'mail', ack_policy: 'all' } });
+    await fill({ retention: 'interest' });
+    write({ 'orders.json': { ...orders, retention: 'interest', consumer_limits: { inactive_threshold: 60e9 } } });
+    assert.match(await apply(2), /Deletes up to 20 messages: later/);
+  });
+
+  it('counts the messages of two consumers that swap their filters', async () => {
+    const consumer = (name: string, subject: string) => ({ durable_name: name, filter_subject: `orders.${subject}` });
+    write({ 'a.json': consumer('A', 'old'), 'b.json': consumer('B', 'new') });
+    await fill({ retention: 'interest' });
+    write({
+      'orders.json': { ...orders, retention: 'interest' },
+      'a.json': consumer('A', 'new'),
+      'b.json': consumer('B', 'old'),
+    });
+    assert.match(await apply(2), /Deletes up to 20 messages/);
   });
 
   for (const [answer, outcome] of [
@@ -88,9 +117,11 @@ describe('moving a subject to another stream', () => {
   });
 
   const mistakes = {
-    'a rule refuses the receiver': { ...returns, num_replicas: 3 },
-    'the server refuses the receiver': { ...returns, max_age: 1 },
+    'a rule rejects the receiver': { ...returns, num_replicas: 3 },
+    'the server rejects the receiver': { ...returns, max_age: 1 },
     "the receiver's file has an invalid value": { ...returns, max_age: '7d' },
+    "the receiver's subject is invalid": { ...returns, subjects: ['orders..returned'] },
+    "the receiver's field is misspelled": { name: 'RETURNS', storage: 'file', subject: ['orders.returned'] },
     "the receiver's file is not JSON": '{ "name": "RETURNS", "subjects": [',
   };
   for (const [mistake, file] of Object.entries(mistakes)) {
@@ -101,7 +132,7 @@ describe('moving a subject to another stream', () => {
     });
   }
 
-  it('keeps each subject of a chain whose last receiver is refused', async () => {
+  it('keeps each subject of a chain whose last receiver is rejected', async () => {
     await withClient(url(), (_, jsm) => jsm.streams.add({ ...returns, subjects: ['refunds'] }));
     write({ 'returns.json': returns, 'refunds.json': { name: 'REFUNDS', subjects: ['refunds'], max_age: 1 } });
     await apply(1);

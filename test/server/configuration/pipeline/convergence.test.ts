@@ -29,7 +29,7 @@ eachRuleGeneration('after a successful apply, a drift check, a second apply and 
   });
   after(() => server.stop());
 
-  /** Applies a folder. Returns what is found afterward, or undefined if the apply did not succeed. */
+  /** Applies a folder. Returns what is found afterward, or undefined if the plan has rejected a file. */
   async function applyAndCompare(source: string, ctx: OperationContext): Promise<unknown[] | undefined> {
     const request = {
       settings: plainSettings(server.url),
@@ -39,7 +39,9 @@ eachRuleGeneration('after a successful apply, a drift check, a second apply and 
       undoFolder: temp('undo'),
     };
     const result = await applyConfiguration(request, await planConfiguration(request, ctx), ctx);
-    if (assessApply(result).status !== 'ok') return undefined;
+    if (result.problems.length > 0 || result.plan.some(({ action }) => action === 'refused')) return undefined;
+    const { status, details } = assessApply(result);
+    if (status !== 'ok') return details;
     const streams = [...new Set(result.plan.map(({ stream }) => stream))];
     const { pairs, problems } = await compareConfiguration(request, ctx);
     const { items } = await planConfiguration(request, ctx);
@@ -68,7 +70,9 @@ eachRuleGeneration('after a successful apply, a drift check, a second apply and 
     const writeConsumer = (config: ConsumerConfig) => write(`${name}_consumer_${config.durable_name}`, config);
     consumers.forEach(writeConsumer);
     let successes = 0;
-    for (const config of [from, ...(prepare ? [prepare] : []), to].filter((each) => isKnown(kind, each))) {
+    for (const config of [from, ...(prepare ? [prepare] : []), to].filter(
+      (each) => isKnown(kind, each) && isKnown('stream', stream),
+    )) {
       if (kind === 'stream') write(name, { ...stream, ...config });
       else writeConsumer({ durable_name: 'C', ack_policy: 'explicit', ...config });
       const { result } = await finishRun((ctx) => applyAndCompare(temp(name), ctx));

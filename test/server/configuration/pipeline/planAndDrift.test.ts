@@ -104,6 +104,12 @@ describe('the plan, drift and export of a folder', () => {
       });
     }
 
+    it('gets no second file while it is invalid', async () => {
+      write({ 'orders.json': info.replace('"max_age": 0', '"max_age": "7d"') });
+      await run(1, 'export', 'nats');
+      assert.deepEqual(readdirSync(folder('nats')), ['orders.json']);
+    });
+
     it('warns only if it disagrees with the plain file that wins', async () => {
       write({ 'orders.json': info, 'stream_ORDERS.json': orders });
       assert.doesNotMatch(await plan(0), /is ignored/);

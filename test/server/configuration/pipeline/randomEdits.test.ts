@@ -85,6 +85,11 @@ async function createCase(nc: NatsConnection, jsm: JetStreamManager, seed: numbe
       if (random.chancePercent(ackChance)) await message.ackAck();
   }
   if (random.chancePercent(15)) files.set(`stream_${name}_consumer_NEW`, randomConsumer(random, name, 'NEW'));
+  if (rareSeeds.includes(seed)) return files;
+  // A filter that was widened earlier matches messages that the consumer has already passed.
+  if (consumers.includes('A') && random.chancePercent(25))
+    await jsm.consumers.update(name, 'A', { filter_subject: `${name}.*` });
+  if (random.chancePercent(10)) files.set(`stream_${name}`, { ...files.get(`stream_${name}`), max_age: 100e6 });
   return files;
 }
 

@@ -86,7 +86,10 @@ describe('update rules for other server versions', () => {
       mirror,
       "Servers 2.12 and later cannot add or replace a stream's mirror (10055). Create a new stream as the mirror.",
     );
-    assert.equal(consumers, "Servers before 2.12.5 cannot change a stream's max_consumers. Keep the current value.");
+    assert.equal(
+      consumers,
+      "Servers before 2.12.5 cannot change a stream's max_consumers. The stream cannot be recreated, because a mirror cannot be paused. Keep the current value.",
+    );
   });
 });
 

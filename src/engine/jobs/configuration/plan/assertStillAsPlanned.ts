@@ -56,10 +56,10 @@ function assertLiveConfigUnchanged(item: PlannedConfiguration, current: JsonObje
   throw new BackupError('changedMeanwhile', text);
 }
 
-/** Checks that a plain, local configuration file has not been edited since the plan was created. */
+/** Checks that a local configuration file has not been edited since the plan was created. */
 async function assertFileUnchanged(item: PlannedConfiguration): Promise<void> {
-  const { form, file, sha256 } = item.source;
-  if (form !== 'plain' || sha256 === undefined || traitsOf(file).isMetered) return;
+  const { file, sha256 } = item.source;
+  if (sha256 === undefined || traitsOf(file).isMetered) return;
   const read = await readConfigurationFile(file);
   if ('parsed' in read && read.sha256 === sha256) return;
   const text = `${formatItemLabel(item)}: ${file} has changed since the plan was created. Create the plan again.`;
@@ -69,6 +69,8 @@ async function assertFileUnchanged(item: PlannedConfiguration): Promise<void> {
 function confirmationRequiredError(item: PlannedConfiguration, reason: string): BackupError {
   const text =
     `${formatItemLabel(item)} was not updated, because the update would delete messages (${reason}). ` +
-    `To proceed, confirm with the stream's name.`;
+    (item.change.deletes
+      ? `To proceed, confirm with the stream's name.`
+      : `The plan did not show this. Create it again, and confirm with the stream's name.`);
   return new BackupError('confirmationRequired', text, { option: 'confirm' });
 }

@@ -1,6 +1,6 @@
 import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
-import { integerField, stringField } from '../../../config/verdict/server/normalForm';
+import { integerField, objectField, stringField } from '../../../config/verdict/server/normalForm';
 import { findUncoveredSubjects } from '../../../config/verdict/server/subjectChecks';
 import { predictStoredStream, withStreamDefaults } from '../../../config/verdict/streams/storedStream';
 import { isCancelled, messageOf } from '../../../errors';
@@ -15,7 +15,7 @@ import { maxBigint, minBigint } from '../../../util/bigintBounds';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { countOf, formatBytes, formatDuration, groupDigits } from '../../../util/text/format';
 import { differsFromLive, type PlannedConfiguration } from './plan';
-import { findInterestLoss, hasAckedNothingFrom, hasLastingInterest, StreamInterest } from './streamInterest';
+import { findInterestLoss, hasLastingInterest, needsAllMessages, StreamInterest } from './streamInterest';
 
 /** Maximum number of streams queried for details concurrently. */
 const maxConcurrentStreams = 4;
@@ -132,7 +132,7 @@ async function countOrAssumeAll(
     return await count();
   } catch (error) {
     if (isCancelled(error)) throw error;
-    const reason = `up to ${countOf(all, 'message')} (the entire stream) may be deleted; counting failed: ${messageOf(error)}`;
+    const reason = `the entire stream may be affected, because counting failed: ${messageOf(error)}`;
     return { messages: all, exact: false, reason };
   }
 }
@@ -178,6 +178,7 @@ export async function countMessagesAtRisk(
       perSubject,
       perSubject && (await countRemovedByAckAll(change)),
       await countRemovedByInterest(change),
+      await countRemovedByInheritedThreshold(change),
       await countRemovedByWorkQueue(change),
     ];
     return combineCounts(
@@ -257,7 +258,7 @@ async function countRemovedByMaxAge({
   }
   const removed = await countMessagesBelow(api, info, low);
   if (removed.messages === 0) return undefined;
-  const reason = `max_age ${formatDuration(age)} is exceeded by ${removed.exact ? '' : 'up to '}${countOf(Math.min(removed.messages, messages), 'message')}`;
+  const reason = `max_age ${formatDuration(age)} is exceeded by ${removed.exact ? '' : 'up to '}${countOf(Math.min(removed.messages, messages), 'message')} now, and by more as they age`;
   return { ...removed, reason };
 }
 
@@ -281,12 +282,14 @@ async function countRemovedByInterest({
   }
   const consumers = (await api.listConsumers(info.config.name)).filter(hasLastingInterest);
   const unfiltered = consumers.filter(({ config }) => effectiveFiltersOf(config).includes('>'));
-  if (unfiltered.some((each) => hasAckedNothingFrom(info.state.firstSeq, each))) return undefined;
+  const { state } = await api.streamInfo(info.config.name);
+  if (unfiltered.some((each) => needsAllMessages(each, state.firstSeq, state.messages))) return undefined;
   const delivered = unfiltered.map(({ position }) => position.delivered.stream).reduce(minBigint, info.state.lastSeq);
   const bySequence = (await countMessagesBelow(api, info, delivered + 1n)).messages;
-  const bySubject = consumers.some((each) => hasAckedNothingFrom(info.state.firstSeq, each))
-    ? await (await StreamInterest.read(api, info, throwIfCanceled)).countUnprotected()
-    : messages;
+  const bySubject =
+    consumers.length > unfiltered.length
+      ? await (await StreamInterest.read(api, info, throwIfCanceled)).countUnprotected()
+      : messages;
   const bound = Math.min(bySequence, bySubject);
   const reason = 'with retention "interest", the messages that no consumer still needs are deleted';
   return bound === 0 ? undefined : { messages: bound, exact: false, reason };
@@ -347,6 +350,26 @@ async function countRemovedByAckAll({
     .reduce((sum, { position }) => sum + position.ackPending, 0);
   const reason = 'consumers with ack_policy "all" also release their earlier unacknowledged messages';
   return pending === 0 ? undefined : { messages: pending, exact: false, reason };
+}
+
+/** Returns an upper bound for the consumers of an interest stream that inherit `inactive_threshold` at the next restart. */
+async function countRemovedByInheritedThreshold({
+  api,
+  info,
+  before,
+  after,
+}: StreamUpdateContext): Promise<MessagesAtStake | undefined> {
+  const thresholdOf = (config: JsonObject) =>
+    config['retention'] === 'interest'
+      ? integerField(objectField(config, 'consumer_limits') ?? {}, 'inactive_threshold')
+      : 0n;
+  const threshold = thresholdOf(after);
+  if (threshold <= 0n || threshold === thresholdOf(before) || !isServerVersionAtLeast(api.rules.version, 10))
+    return undefined;
+  const consumers = await api.listConsumers(info.config.name);
+  if (consumers.every(({ config }) => integerField(config, 'inactive_threshold') > 0n)) return undefined;
+  const reason = `later, once its consumers have been inactive for ${formatDuration(threshold)} (consumer_limits), the server deletes them and their messages`;
+  return { messages: info.state.messages, exact: false, reason };
 }
 
 /** Returns the retention that consumers follow after an update. Before 2.12, they can keep "interest" until a restart. */

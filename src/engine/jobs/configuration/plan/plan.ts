@@ -4,6 +4,7 @@ import type { KnownBackups } from '../../../catalog/queries/findConsumerBackups'
 import type { ServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { PlainError } from '../../../errors';
 import type { ConnectionSettings, ConsumerConfig, StreamConfig } from '../../../model';
+import { serverRules } from '../../../nats/api/serverRules';
 import type { PlannedChange, RestoreConfigurationResult } from '../../../results/configurationResults';
 import type { KnownServer } from '../../server/knownServer';
 import type { ConfigurationSourceRequest } from '../read/readSource';
@@ -35,7 +36,7 @@ export interface ApplyRequest {
   /** Absolute path of the undo folder. Each run saves the previous configuration in a new subfolder. */
   undoFolder: string;
   /** The options of safety backups. Required for `backUpFirst`, and for a plan that recreates a stream. */
-  safety?: { safetyFolder: string; otherLocations?: string[]; parallel: number; toolVersion: string };
+  safety?: { safetyFolder: string; otherLocations?: readonly string[]; parallel: number; toolVersion: string };
   /** Whether the streams that lose messages get a safety backup before anything is sent. Default: false. */
   backUpFirst?: boolean;
 }
@@ -127,6 +128,13 @@ export function isSent({ change }: PlannedConfiguration): boolean {
 export function listLosingStreams(plan: ConfigurationPlan): string[] {
   const recreated = listRecreatedStreams(plan);
   return listStreams(plan, ({ stream, deletes }) => deletes !== undefined && !recreated.includes(stream));
+}
+
+/** Returns the streams that lose messages and cannot be backed up first: memory streams before 2.15. */
+export function listUnsavableStreams(plan: ConfigurationPlan): string[] {
+  if (serverRules(plan.serverVersion).supportsMemorySnapshots) return [];
+  const items = plan.items.filter(({ live, liveStream = live }) => liveStream?.['storage'] === 'memory');
+  return listLosingStreams({ ...plan, items });
 }
 
 export function listRecreatedStreams(plan: Pick<ConfigurationPlan, 'items'>): string[] {

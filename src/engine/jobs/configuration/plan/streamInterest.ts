@@ -1,5 +1,5 @@
 import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
-import { subjectsOverlap } from '../../../config/names/subjects';
+import { intersectFilters, subjectsOverlap } from '../../../config/names/subjects';
 import { predictStoredConsumer } from '../../../config/verdict/consumers/storedConsumer';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { integerField } from '../../../config/verdict/server/normalForm';
@@ -15,7 +15,7 @@ import { formatDuration } from '../../../util/text/format';
 interface InterestLoss {
   /** Returns whether the consumer loses interest in this subject. */
   losesSubject: (subject: string) => boolean;
-  /** Filters that remain after the update. Empty if the server will delete the consumer. */
+  /** Subjects that match both before and after the update. A new subject protects nothing, because the update may fail. */
   remainingFilters: string[];
   reason: string;
 }
@@ -46,8 +46,19 @@ export class StreamInterest {
     throwIfCanceled();
     const consumers = await api.listConsumers(config.name);
     const totals = await countMessagesBySubject(api, info, throwIfCanceled);
+    const keyOf = (each: ConsumerInfo) => effectiveFiltersOf(each.config).join(' ');
+    const filters = new AccountStreams(
+      [...new Set(consumers.map(keyOf))].map((key) => consumerAsStream(key, key.split(' '))),
+    );
+    const matching = new Map<string, number>();
+    await mapYielding(totals, ([subject, total]) => {
+      for (const key of filters.findOverlappingStreams({ name: '', subjects: [subject] }))
+        matching.set(key, (matching.get(key) ?? 0) + total);
+    });
     const consumersWithoutAcks = consumers
-      .filter((each) => hasLastingInterest(each) && hasAckedNothingFrom(state.firstSeq, each))
+      .filter(
+        (each) => hasLastingInterest(each) && needsAllMessages(each, state.firstSeq, matching.get(keyOf(each)) ?? 0),
+      )
       .map(({ name }) => name);
     return new StreamInterest(
       totals,
@@ -120,7 +131,7 @@ export function findInterestLoss(
   const reason = `consumer ${name} will match only ${remainingFilters.join(', ')}, and no other consumer needs the messages that it no longer matches`;
   return {
     losesSubject: (subject) => matchesAny(before)(subject) && !matchesAny(remainingFilters)(subject),
-    remainingFilters,
+    remainingFilters: intersectFilters(before, remainingFilters),
     reason,
   };
 }
@@ -142,11 +153,15 @@ export function hasLastingInterest({ config, position }: ConsumerInfo): boolean 
   return Boolean(config.durable_name) && integerField(config, 'inactive_threshold') <= 0n;
 }
 
-/** Returns whether a consumer still needs every message that matches its filter, starting at a sequence. */
-export function hasAckedNothingFrom(first: bigint, { config, position }: ConsumerInfo): boolean {
-  const { delivered, ackFloor, ackPending } = position;
-  const policy = config['deliver_policy'];
-  // The other policies skip messages, which the ack floor does not show.
-  if (policy !== 'all') return policy !== 'last_per_subject' && delivered.stream < first;
-  return ackFloor.stream < first && delivered.consumer - ackFloor.consumer === BigInt(ackPending);
+/**
+ * Returns whether a consumer still needs every message that matches its filter. Its ack floor does not show the messages
+ * that its deliver policy or an earlier filter has skipped.
+ *
+ * @param matching Number of those messages. Count them after reading the consumer, so that new ones cannot hide a gap.
+ */
+export function needsAllMessages({ config, position }: ConsumerInfo, firstSeq: bigint, matching: number): boolean {
+  const { delivered, ackPending, pending = 0 } = position;
+  return (
+    (config['deliver_policy'] !== 'last_per_subject' && delivered.stream < firstSeq) || ackPending + pending >= matching
+  );
 }

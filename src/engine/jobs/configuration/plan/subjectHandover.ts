@@ -1,4 +1,5 @@
-import { effectiveSubjects, intersectSubjects, subjectsOverlap } from '../../../config/names/subjects';
+import { fieldAt } from '../../../config/fields/knownFields';
+import { effectiveSubjects, intersectFilters } from '../../../config/names/subjects';
 import { AccountStreams, subjectConfigOf } from '../../../config/verdict/server/accountStreams';
 import { findUncoveredSubjects } from '../../../config/verdict/server/subjectChecks';
 import { BackupError, toPlainError } from '../../../errors';
@@ -8,7 +9,7 @@ import { isSent, toRefusedItem, type PlannedConfiguration } from './plan';
 
 /**
  * Returns, as refused items, the stream updates that would leave a moved subject without a stream: because the stream
- * that receives it is refused, or because an invalid file may define that stream.
+ * that receives it is rejected, or because a file with a mistake may define that stream.
  */
 export async function findUnsafeReleases(
   items: readonly PlannedConfiguration[],
@@ -16,21 +17,33 @@ export async function findUnsafeReleases(
 ): Promise<PlannedConfiguration[]> {
   const streams = items.filter(({ change }) => change.kind === 'stream');
   const refused = streams.filter(({ change }) => change.action === 'refused');
-  if (refused.length === 0 && invalidFile === undefined) return [];
+  const doubtfulFile = invalidFile ?? streams.find(mayHaveMistakenSubjects)?.change.file;
+  if (refused.length === 0 && doubtfulFile === undefined) return [];
   const findRefused = await indexReceivers(refused);
   const findAccepted = await indexReceivers(streams.filter(isSent));
   const withheld = await mapYielding(streams.filter(isSent), (item) => {
     const received = findAccepted(item).flatMap(({ subjects }) => subjects);
     for (const { stream, subjects } of findRefused(item)) {
       const lost = findUncoveredSubjects(subjects, received);
-      if (lost.length > 0)
-        return withhold(item, lost, `stream ${stream}, which cannot be applied. Correct that stream`);
+      if (lost.length > 0) return withhold(item, lost, `Correct stream ${stream} first, which cannot be applied.`);
     }
     const dropped = findUncoveredSubjects(listReleasedSubjects(item), received);
-    if (invalidFile === undefined || dropped.length === 0) return [];
-    return withhold(item, dropped, `a stream in ${invalidFile}, which cannot be read. Correct or remove that file`);
+    if (doubtfulFile === undefined || dropped.length === 0) return [];
+    return withhold(item, dropped, `Correct or remove ${doubtfulFile} first, which may define the receiving stream.`);
   });
   return withheld.flat();
+}
+
+/** Returns whether a stream may be meant to have other subjects, because they are rejected or their field is misspelled. */
+function mayHaveMistakenSubjects({ change: { action, changes }, live, wanted }: PlannedConfiguration): boolean {
+  const hasUnknownField = Object.keys(wanted).some((field) => fieldAt('stream', field) === undefined);
+  // A server before 2.12 ignores an unknown field, and creates the stream with its name as the subject.
+  if (action !== 'refused') return action === 'create' && hasUnknownField && wanted['subjects'] === undefined;
+  return (
+    live === undefined ||
+    hasUnknownField ||
+    changes.some(({ field, verdict }) => field === 'subjects' && verdict === 'refused')
+  );
 }
 
 /** Returns a function that lists the subjects which an update hands over to each of the given streams. */
@@ -42,9 +55,7 @@ export async function indexReceivers(
     const released = listReleasedSubjects(update);
     if (released.length === 0) return [];
     return index.findOverlappingStreams({ name: update.change.stream, subjects: released }).map((stream) => {
-      const shared = subjectsOf(index.find(stream)).flatMap((subject) =>
-        released.filter((each) => subjectsOverlap(each, subject)).map((each) => intersectSubjects(each, subject)),
-      );
+      const shared = intersectFilters(subjectsOf(index.find(stream)), released);
       return { stream, subjects: findUncoveredSubjects(shared, subjectsOf(update.wanted)) };
     });
   };
@@ -59,7 +70,7 @@ function subjectsOf(config: JsonObject | undefined): string[] {
   return config === undefined ? [] : effectiveSubjects(subjectConfigOf(config));
 }
 
-function withhold(item: PlannedConfiguration, subjects: string[], receiver: string): PlannedConfiguration {
-  const text = `Stream ${item.change.stream} is not updated, because no stream would store ${subjects.join(', ')}. These messages may be meant for ${receiver} first.`;
+function withhold(item: PlannedConfiguration, subjects: string[], advice: string): PlannedConfiguration {
+  const text = `Stream ${item.change.stream} is not updated, because no stream would store ${subjects.join(', ')}. ${advice}`;
   return toRefusedItem(item, toPlainError(new BackupError('notSupported', text)));
 }
