@@ -252,11 +252,12 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
       };
     case 'applyPlan':
       return {
-        goal: `back up ${describeStreams(step.confirm, 'the streams that lose messages')} and apply this plan`,
+        goal: `back up ${describeStreams(step.confirm, 'the streams that lose messages')} and apply all changes`,
         words: [
           'apply',
           step.source,
-          ...repeatFlags(invocation.flags, ['stream', 'exclude', 'update-streams', 'recreate', ...placement]),
+          ...repeatFlags(invocation.flags, ['stream', 'exclude', 'recreate', ...placement]),
+          '--update-streams',
           ...formatFlag('exclude', step.exclude),
           ...formatFlag('backup-first', !step.withoutBackup),
           ...formatFlag('confirm', step.confirm),

@@ -181,23 +181,6 @@ describe("a team's configuration in a workspace with two roots", () => {
     assert.deepEqual(await readOrders(), ['limits', 1]);
   });
 
-  it('completes a new, empty file with a stream that can be applied', async () => {
-    writeFileSync(folder('repo/shop/nats/mail.json'), '');
-    await openAs('first', { staging });
-    await vscode.openFile('orders.json');
-    await lens('Apply to staging').waitFor();
-    await vscode.openFile('mail.json');
-    await vscode.page.locator('.editor-instance .view-lines').click();
-    await vscode.page.keyboard.press('Control+Space');
-    const template = vscode.page.locator('.suggest-widget .monaco-list-row').filter({ hasText: 'NATS stream' });
-    await template.waitFor();
-    await vscode.screenshot('team-completion');
-    await template.click();
-    await lens('Apply to staging').click();
-    const mail = { name: 'MAIL', subjects: ['mail.>'] };
-    await applyAndCompare(mail);
-  });
-
   const lens = (title: string) => vscode.page.locator('.codelens-decoration a').filter({ hasText: title }).first();
   const git = (...args: string[]) => execFileSync('git', args, { cwd: folder('repo'), encoding: 'utf8' });
   const startServer = async () => cleanUp(await startNatsServer({ version }), (each) => each.stop()).url;

@@ -18,6 +18,7 @@ import {
   listLosingStreams,
   listRecreatedStreams,
   listUnsavableStreams,
+  withUpdateStreams,
   type ConfigurationPlan,
 } from './plan/plan';
 
@@ -173,8 +174,11 @@ export function offerRecreation({ items }: ConfigurationPlan, source: string): N
 /** Assesses a plan that was not applied. The details are the problems and warnings of its files. */
 export function assessDryRun(plan: ConfigurationPlan, source: string): RunReport {
   const { plan: changes, problems, warnings = [] } = toDryRunResult(plan);
-  const exclude = listUnsavableStreams(plan);
-  const confirm = [...listLosingStreams(plan), ...listRecreatedStreams(plan)].filter((name) => !exclude.includes(name));
+  const updating = withUpdateStreams(plan, true);
+  const exclude = listUnsavableStreams(updating);
+  const confirm = [...listLosingStreams(updating), ...listRecreatedStreams(updating)].filter(
+    (name) => !exclude.includes(name),
+  );
   const apply: NextStep[] = [];
   if (confirm.length > 0) apply.push({ kind: 'applyPlan', source, confirm, ...(exclude.length > 0 && { exclude }) });
   if (exclude.length > 0) {

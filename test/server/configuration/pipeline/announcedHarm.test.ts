@@ -23,8 +23,9 @@ describe('applying an edit that deletes messages', () => {
 
   it('prints commands that back up, apply and bring the messages back @quick', async () => {
     await fill();
-    const dryRun = await plan(0, '--directory', 'backups');
-    assert.match(dryRun, /cannot be brought back[^]*--backup-first --confirm ORDERS/);
+    const { out: dryRun } = await run(0, 'apply', 'nats', '--dry-run', '--directory', 'backups');
+    assert.match(await plan(0), /cannot be brought back/);
+    assert.match(dryRun, /--backup-first --confirm ORDERS/);
     const applied = await runInShell(findPrintedCommand(dryRun));
     assert.doesNotMatch(applied, /cannot be brought back/);
     assert.equal(await count(), 5);

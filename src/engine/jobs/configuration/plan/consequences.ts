@@ -37,6 +37,11 @@ export function describeConsequences(
   const current = withStreamDefaults(info.config, server.version);
   return [
     ...describeSourceConsequences(current, desired, server, liveStreams),
+    ...(current['storage'] === 'file' && desired['storage'] === 'memory'
+      ? [
+          'With memory storage, the stream loses its messages when all of its servers are down at the same time, even for a restart.',
+        ]
+      : []),
     ...describeRemovedSubjects(current, desired),
     ...describeFullStream(current, desired, info),
     ...describeInheritedThreshold(current, desired, server),
