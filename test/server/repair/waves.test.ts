@@ -115,7 +115,7 @@ function createBarrier(pattern: RegExp): (text: string) => Promise<void> | undef
 const pauseRequest = /STREAM\.UPDATE\.S\d [^]*"name":"S\d".*_JETSTREAM_BACKUP_PAUSED_/;
 const isUpload = (text: string) => text.search(uploadRequest) >= 0;
 
-for (const { version, replicas } of swapServers) {
+for (const { version, replicas } of swapServers.filter((each) => each.replicas === 1 || each.version !== '2.10.29')) {
   const tag = version === '2.15.2' || (version === '2.14.9' && replicas === 1) ? '' : ' @matrix';
   describe(`the repair of several small streams on ${describeServers(version, replicas)}${tag}`, () => {
     const site = useWaveSite(version, replicas);
@@ -245,6 +245,16 @@ describe('a repair in a cluster', () => {
       const { streams } = site.jsm();
       return attempts === 1 ? streams.add({ name: 'LATE', subjects: ['S1._fence'] }) : streams.delete('LATE');
     });
+    await site.assertStreams();
+  });
+});
+
+describe('a repair in a cluster of nats-server 2.10.29', () => {
+  const site = useWaveSite('2.10.29', 3);
+
+  it('swaps one stream at a time', async () => {
+    await site.recreateAll();
+    assert.deepEqual([...(await site.repair(0)).fenceCounts.values()], [1, 1, 1, 1]);
     await site.assertStreams();
   });
 });

@@ -61,6 +61,9 @@ export async function runWave(
       lock = new ServerLock(api, ctx).createHandle(`The restore of stream ${names[0]}`, () => undefined);
       await lock.acquire();
       const current = await api.listStreams();
+      await api.detectLeaderVersions(current.streams);
+      // An overloaded 2.10.29 cluster rejected updates of fences during a wave, and reported an upload as empty.
+      if (api.clustered && !api.rules.scalesDeclaredConsumers) return undefined;
       return areStillSmall(names, current) && (await hasRoomForAll(api, streams)) ? current : undefined;
     }).catch(() => undefined);
     if (listing === undefined) return undefined;
