@@ -22,6 +22,8 @@ const maxSettleDelays = 20;
 
 /** Maximum number of times that a client may undo the pause before the fence is raised. */
 const maxSwapAttempts = 50;
+/** Maximum number of times that the pause starts, if such an update takes effect only afterward. */
+const maxPauseAttempts = 3;
 
 /**
  * Maximum number of updates that a cluster may reject for overlapping subjects. A fence's own leader confirms that it is lowered,
@@ -92,10 +94,20 @@ export class IntakePause {
   async start(api: JetStreamApi): Promise<void> {
     if (this.startTime !== undefined) return;
     this.startTime = performance.now();
-    if (acceptsPublishes(this.original)) await this.swapBehindFence(api);
-    if (this.state === 'paused') await this.awaitQueuedMessages(api);
+    for (let attempt = 1; attempt <= maxPauseAttempts && acceptsPublishes(this.original); attempt += 1) {
+      await this.swapBehindFence(api);
+      if (this.state !== 'paused') break;
+      await this.awaitQueuedMessages(api);
+      if (!(await this.wasUndoneLate(api))) break;
+    }
     const { refuse } = this.options;
     if (refuse !== undefined && this.warnings.length > 0) throw refuse(this.warnings.join(' '));
+  }
+
+  /** A cluster can apply a client's update after the fence was raised, if its meta leader accepted the update before that. */
+  private async wasUndoneLate(api: JetStreamApi): Promise<boolean> {
+    if (!api.clustered || this.raiseFence === undefined) return false;
+    return isSameConfig((await api.streamInfo(this.original.name)).config, this.original);
   }
 
   private async awaitQueuedMessages(api: JetStreamApi): Promise<void> {
