@@ -65,7 +65,8 @@ export function summarizeRestore(
       ? t('{0}, and set aside up to {1}.', withoutFinalPeriod(outcome), setAside)
       : outcome;
   const reported = buildHeadline(problems, conclusion, opening, ...details);
-  const headline = appended ? t('{0}; now restart the clients.', withoutFinalPeriod(reported)) : reported;
+  const headline =
+    appended && conclusion === undefined ? t('{0}; now restart the clients.', withoutFinalPeriod(reported)) : reported;
   return { text, headline, needsAttention: needsAttention(assessment) };
 }
 
