@@ -34,6 +34,7 @@ export function compareWithServer(
     return { changes: [], drift: [], overridden: [], needsUpdate: false };
   const context: RuleContext = {
     ...server,
+    skipsIneffectiveUpdate: true,
     streams: server.streams ?? new AccountStreams(related === undefined ? [] : [related]),
     ...(kind === 'consumer' && related && { stream: related }),
   };
@@ -47,7 +48,7 @@ export function compareWithServer(
   const overridden = differences.filter(({ field, verdict }) => verdict === 'ignored' && !isUnknown(field));
   const needsUpdate = differences.some(({ verdict }) => verdict !== 'ignored');
   return {
-    changes: needsUpdate ? evaluated : differences,
+    changes: evaluated,
     drift: differences.filter((change) => !overridden.includes(change)),
     overridden,
     needsUpdate,

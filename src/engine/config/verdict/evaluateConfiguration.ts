@@ -132,6 +132,7 @@ function evaluateChanges(
   ];
   // If nothing changes, no request is sent, so no rule can be violated.
   if (requested.length === 0 && !isCreate) return [];
+  if (server.skipsIneffectiveUpdate && requested.every(({ verdict }) => verdict === 'ignored')) return requested;
   const violations =
     typeErrors.length > 0 ? typeErrors : findViolations(kind, isCreate ? undefined : before, stored.checked, server);
   // The rules are certain only for the server versions that they were verified against.

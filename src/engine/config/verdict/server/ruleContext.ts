@@ -20,6 +20,8 @@ export type ServerValidation =
 
 /** The server state that the configuration rules depend on. */
 export interface RuleContext {
+  /** Whether an update is not sent if the server would ignore all of its changes. It then violates no rule. */
+  skipsIneffectiveUpdate?: true;
   /** Version string as reported by the server. */
   version: string;
   /** Whether the server is part of a cluster. */
