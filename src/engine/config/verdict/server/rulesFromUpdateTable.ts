@@ -33,7 +33,7 @@ export function createFixedFieldViolation(
   if (server.recreates) return undefined;
   return createViolation(
     field,
-    `${restriction} Applying its file can recreate the stream, with its messages and consumer positions.`,
+    `${restriction} Recreating the stream can change it, and keeps the messages and consumer positions.`,
   );
 }
 
