@@ -95,6 +95,14 @@ for (const version of natsServerVersions)
         await site.run(0, 'status');
       });
 
+      it('stay open if the stream returns with a longer max_age', async () => {
+        await restartAfterExpiry();
+        await backUp();
+        await createCache(3_600_000, 2);
+        await backUp();
+        await site.run(7, 'status');
+      });
+
       it('include messages that had not expired', async () => {
         await createCache(200_000, 30);
         await backUp();

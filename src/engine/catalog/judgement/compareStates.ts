@@ -47,8 +47,10 @@ export function findLoss(stream: string, older: StreamSample, state: TimedState)
   const loss = findRemoval(stream, older, state);
   if (newer.messages === 0 || BigInt(newer.firstSeq) >= BigInt(older.firstSeq)) return loss;
   const reason = `its first sequence moved back from ${older.firstSeq} to ${newer.firstSeq}`;
+  const isRecreated =
+    newer.created !== older.created && Date.parse(newer.created ?? '') > Date.parse(older.lastTime ?? '');
   // After a crash, a server revives messages that a per-subject limit or a bucket's purge marker had removed.
-  const mayBeRevived = isBucket(stream, newer) || numberOf(older.config['max_msgs_per_subject']) > 0;
+  const mayBeRevived = isBucket(stream, newer) || (numberOf(older.config['max_msgs_per_subject']) > 0 && !isRecreated);
   return mayBeRevived ? (loss ?? { kind: 'partialLoss', reason }) : { kind: 'reset', reason };
 }
 
@@ -56,7 +58,12 @@ export function findLoss(stream: string, older: StreamSample, state: TimedState)
  * Returns whether a state is that of a memory stream whose messages have all exceeded `max_age` at a time. A restart
  * empties such a stream, but removes nothing that its backup could bring back.
  */
-export function isExpiredCache({ isInMemory, config, messages, lastTime }: StreamSample, time: number): boolean {
+export function isExpiredCache(older: StreamSample, newer: StreamSample, time: number): boolean {
+  // The messages must have expired under both configurations, because `max_age` may have been changed.
+  return [older, newer].every(({ config }) => haveAllExpired({ ...older, config }, time));
+}
+
+function haveAllExpired({ isInMemory, config, messages, lastTime }: StreamSample, time: number): boolean {
   const maxAgeMs = numberOf(config['max_age']) / 1e6;
   if (!isInMemory || maxAgeMs <= 0) return false;
   // A message with the TTL `never` outlives `max_age`.

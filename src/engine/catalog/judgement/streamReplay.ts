@@ -188,8 +188,8 @@ export class StreamReplay {
   private hasReturned({ era: { points, hadMessages }, findings }: Ending, state: TimedState | undefined): boolean {
     if (!hadMessages) return true;
     const last = points.findLast(isDataRestorePoint);
-    if (last !== undefined && isExpiredCache(last.sample, findings[0].seenAt)) return true;
     if (last === undefined || state === undefined) return false;
+    if (!last.consumers && isExpiredCache(last.sample, state.sample, findings[0].seenAt)) return true;
     return hasSurvived(last, state.sample) && findLoss(this.stream, last.sample, state) === undefined;
   }
 
@@ -364,11 +364,7 @@ export class StreamReplay {
     const isIntended = change.isConfirmed === true || isLastBackup || this.current.isWrittenOff === true;
     const loss = isIntended || tip === undefined ? undefined : find(stream, tip.sample, state);
     if (tip !== undefined && loss !== undefined) {
-      // The messages must have expired under both configurations, because `max_age` may have been changed.
-      const hasExpired =
-        !change.isMissing &&
-        !isLegacy(run) &&
-        [tip.sample, sample].every(({ config }) => isExpiredCache({ ...tip.sample, config }, time));
+      const hasExpired = !change.isMissing && !isLegacy(run) && isExpiredCache(tip.sample, sample, time);
       const reason = change.isMissing ? missingReason : loss.reason;
       const point = this.findLastDataPoint();
       // A stream that continues the state from before a reset has been repaired, whatever it had in between.
