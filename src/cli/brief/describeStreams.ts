@@ -78,14 +78,7 @@ export function formatAgeOf(times: readonly string[]): string {
   return formatAge(times.reduce((age, time) => Math.max(age, Date.now() - Date.parse(time)), 0));
 }
 
-/**
- * Returns a step whose command line stays short. A long list of names becomes a placeholder, unless a pattern means the same.
- *
- * @param lossCount Number of all streams with an open loss. Undefined if only some streams were checked.
- */
-export function shortenStep(step: NextStep, lossCount: number | undefined): NextStep {
-  if (!('streams' in step) || step.streams === undefined) return step;
-  const { length } = step.streams;
-  if (step.kind === 'acceptLoss' && length > 2 && length === lossCount) return { ...step, streams: ['*'] };
-  return length > maxNames ? { ...step, streams: ['<STREAM>'] } : step;
+/** Replaces a long list of names with a placeholder. A pattern could also accept a loss that the user has not seen. */
+export function shortenStep(step: NextStep): NextStep {
+  return 'streams' in step && (step.streams?.length ?? 0) > maxNames ? { ...step, streams: ['<STREAM>'] } : step;
 }

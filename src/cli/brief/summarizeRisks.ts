@@ -48,7 +48,7 @@ export function summarizeRisks(
   const { status } = assessment;
   const summary = (status === 'incomplete' ? undefined : lines.pop()) ?? assessment.summary;
   const allSteps = [...steps, ...(assessment.steps ?? [])];
-  return { status, details: lines, summary, steps: allSteps.map((step) => shortenStep(step, groups.losses.length)) };
+  return { status, details: lines, summary, steps: allSteps.map(shortenStep) };
 }
 
 function describeAvailability({ offline, withoutQuorum, degraded }: RiskGroups): string[] {

@@ -5,12 +5,8 @@ import { describeByKind, describeGroup, describeLosses, formatAgeOf, shortenStep
 /** The kinds of notes that are worded from their figures. */
 const groupedKinds: readonly StreamNote['kind'][] = ['reset', 'tooOld', 'noBackup', 'failed', 'interrupted'];
 
-/**
- * Returns the short form of a status check.
- *
- * @param hasSelection Whether only some streams were checked.
- */
-export function summarizeStatus(checked: CheckedStatus, hasSelection: boolean): RunReport {
+/** Returns the short form of a status check. */
+export function summarizeStatus(checked: CheckedStatus): RunReport {
   const { status, result, streamNotes, locationNotes, losses, steps = [] } = checked;
   const select = (kind: StreamNote['kind']) => streamNotes.flatMap((note) => (note.kind === kind ? note.stream : []));
   const age = formatAgeOf(streamNotes.flatMap(({ takenAt }) => takenAt ?? []));
@@ -39,9 +35,7 @@ export function summarizeStatus(checked: CheckedStatus, hasSelection: boolean): 
     status,
     details,
     summary: status === 'reset' ? describeOtherStreams(checked) : checked.summary,
-    steps: steps
-      .filter((step) => step.kind !== 'resolve' || !interrupted.includes(step.stream))
-      .map((step) => shortenStep(step, hasSelection ? undefined : losses.length)),
+    steps: steps.filter((step) => step.kind !== 'resolve' || !interrupted.includes(step.stream)).map(shortenStep),
   };
 }
 
@@ -50,7 +44,7 @@ function describeFailures({ streamNotes, result }: CheckedStatus): string[] {
   const failures = streamNotes.filter(({ kind }) => kind === 'failed');
   if (result.failedRuns.length === 0) return describeByKind(failures);
   const streams = failures.map(({ stream }) => stream);
-  return describeGroup(streams, 'failed in the last backup');
+  return describeGroup(streams, 'failed in the last backup (--verbose has the reasons)');
 }
 
 /** An open loss always holds sets, and its steps release them. */

@@ -19,8 +19,7 @@ export async function runStatus(invocation: Invocation, ctx: OperationContext): 
   const checked = await checkStatus(request, ctx.signal);
   if (!('result' in checked)) return checked;
   const { result } = checked;
-  const hasSelection = streams !== undefined || exclude !== undefined;
-  const outcome = { ...(isBrief(invocation) ? summarizeStatus(checked, hasSelection) : checked), result };
+  const outcome = { ...(isBrief(invocation) ? summarizeStatus(checked) : checked), result };
   for (const text of result.warnings) printLog(invocation, 'warning', text);
   const isEmpty = result.streams.length === 0;
   const names = isEmpty ? (await describeBackupNames(location, request.context)).trim() : '';

@@ -79,7 +79,14 @@ function explainStream(
   const { name, verdict, why, repair, isPaused, consumersAhead } = stream;
   const isPlainLoss = verdict === 'behindBackup' && !hasUnusualLoss(stream) && !findMirrorAhead(stream, streamsByName);
   const isGrouped = verdict === 'healthy' || isPlainLoss || stream.isOffline || lacksServer(stream);
-  const kind = [verdict, repair?.reason, isPaused && 'paused', consumersAhead && 'consumerAhead']
+  const kind = [
+    verdict,
+    repair?.reason,
+    isPaused && 'paused',
+    consumersAhead && 'consumerAhead',
+    stream.differing?.length && 'differing',
+    stream.peers.some(({ silent }) => silent) && 'silent',
+  ]
     .filter(Boolean)
     .join(' ');
   return [

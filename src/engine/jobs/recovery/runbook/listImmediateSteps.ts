@@ -16,8 +16,14 @@ export function listImmediateSteps(report: RecoveryReport, runbook: readonly Run
   const { streams, onlyInBackups = [] } = report;
   const awaitsServers =
     runbook.some(({ kind }) => kind === 'startServers') || streams.some(({ isOffline }) => isOffline);
+  // A responding stream whose mirror has more than its backup waits for no server.
+  const promoted = streams.flatMap(({ name, verdict, isOffline }) =>
+    verdict === 'restoreFromMirror' && !isOffline ? name : [],
+  );
+  const isDeferred = ({ kind, phase }: RunbookStep) =>
+    awaitsServers && phase === 'ifGone' && !(kind === 'fromMirror' && promoted.length > 0);
   const instructions = runbook.filter(
-    ({ kind, phase }) => kind !== 'compare' && kind !== 'evacuate' && !(awaitsServers && phase === 'ifGone'),
+    (step) => step.kind !== 'compare' && step.kind !== 'evacuate' && !isDeferred(step),
   );
   const all = instructions.flatMap(({ commands = [] }) => commands.flatMap((each) => toNextSteps(each, report)));
   const repaired = new Set(
@@ -27,7 +33,7 @@ export function listImmediateSteps(report: RecoveryReport, runbook: readonly Run
     step.kind === 'repair' && step.streams?.every((name) => repaired.has(name));
   const accepted = all.flatMap((step) => (step.kind === 'acceptLoss' ? step.streams : []));
   const steps = all.filter((step) => step.kind !== 'acceptLoss' && !isDefaultRepair(step));
-  if (repaired.size > 0) steps.unshift({ kind: 'repair' });
+  if (repaired.size > 0) steps.splice(promoted.length > 0 ? steps.length : 0, 0, { kind: 'repair' });
   if (accepted.length > 0) steps.push({ kind: 'acceptLoss', streams: accepted });
   return { instructions, steps, awaitsServers };
 }
