@@ -48,6 +48,9 @@ jobs:
           if-no-files-found: error
       # Without scripts, npm packs the bundle that was tested.
       - run: npm pack --ignore-scripts
+      - name: Run the tool from its tarball, outside the checkout
+        working-directory: ${{ runner.temp }}
+        run: npx --yes --offline --package "$GITHUB_WORKSPACE"/jetstream-backup-*.tgz jetstream-backup --version
       - uses: actions/upload-artifact@v4
         with:
           name: tarball
@@ -60,14 +63,14 @@ jobs:
     with:
       vsix-artifact: vsix
 
-  # One job per marketplace, so that a failed upload can be rerun separately.
+  # One job per destination, so that a failed upload can be rerun separately.
   marketplace:
     name: Visual Studio Marketplace
     needs: full
     runs-on: ubuntu-latest
     timeout-minutes: 15
     environment: marketplaces
-    # Only this job may request an OpenID Connect token, which it exchanges for a short-lived Marketplace token.
+    # The job exchanges its OpenID Connect token for a short-lived Marketplace token.
     permissions:
       id-token: write
     steps:
@@ -105,8 +108,32 @@ jobs:
         env:
           OVSX_PAT: ${{ secrets.OVSX_PAT }}
 
+  npm:
+    needs: full
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    environment: marketplaces
+    permissions:
+      id-token: write
+    steps:
+      # Trusted publishing needs npm 11.5.1 or later, which comes with Node 24.
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - uses: actions/download-artifact@v4
+        with:
+          name: tarball
+      # The first version is published by hand, so the job accepts that npm already has this very file.
+      - run: |
+          tarball=$(echo ./jetstream-backup-*.tgz)
+          version=$(tar -xOf "$tarball" package/package.json | jq -r .version)
+          published=$(npm view "jetstream-backup@$version" dist.shasum || true)
+          if [ "$published" != "$(sha1sum "$tarball" | cut -d ' ' -f 1)" ]; then
+            npm publish "$tarball" --ignore-scripts --tag ${{ inputs.channel == 'pre-release' && 'next' || 'latest' }}
+          fi
+
   tag:
-    needs: [marketplace, open-vsx]
+    needs: [marketplace, open-vsx, npm]
     runs-on: ubuntu-latest
     timeout-minutes: 5
     permissions:
