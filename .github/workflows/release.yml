@@ -50,7 +50,7 @@ jobs:
       - run: npm pack --ignore-scripts
       - name: Run the tool from its tarball, outside the checkout
         working-directory: ${{ runner.temp }}
-        run: npx --yes --offline --package "$GITHUB_WORKSPACE"/jetstream-backup-*.tgz jetstream-backup --version
+        run: npx --yes --offline "file:$(echo "$GITHUB_WORKSPACE"/jetstream-backup-*.tgz)" --version
       - uses: actions/upload-artifact@v4
         with:
           name: tarball
