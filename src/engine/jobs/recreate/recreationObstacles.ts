@@ -25,6 +25,7 @@ export function findRecreationObstacle(
   const displaced = [...archived.keys()].find((name) => !kept.has(name));
   return [
     findConcurrentUpdate(live, upload),
+    findSeal(live, upload),
     findGrowthPastLimit(live, upload),
     displaced && `Consumer ${displaced} overlaps another one, which a work queue does not allow.`,
     ...consumers.map((consumer) => {
@@ -49,6 +50,12 @@ export async function findSourcingObstacle(api: JetStreamApi, upload: PlannedUpl
 function findConcurrentUpdate(live: StreamConfig, { source }: PlannedUpload): string | undefined {
   const [change] = diffConfigurations(withoutServerMetadata(live), withoutServerMetadata(source.config));
   return change && `Its ${change.field} has changed since the plan was created. Create the plan again.`;
+}
+
+/** A sealed stream is uploaded open and without a fence, so it would not be rolled back if it differs. */
+function findSeal(live: StreamConfig, { config }: PlannedUpload): string | undefined {
+  if (config.sealed !== true) return undefined;
+  return `A sealed stream cannot be closed for its checks.${live.sealed ? '' : ' Seal it in a later edit.'}`;
 }
 
 /** File storage counts more bytes for each message than memory storage. */

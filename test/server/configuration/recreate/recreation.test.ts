@@ -120,6 +120,17 @@ describe('the recreation of a stream', () => {
       () => connect((_, jsm) => jsm.streams.update('ORDERS', { sealed: true } as object)),
       /disable a stream's sealed/,
     ],
+    'a stream that the same edit seals': [
+      () => site.edit({ stream: { sealed: true }, consumer: { max_waiting: 7 } }),
+      /cannot apply stream ORDERS[^]*Seal it in a later edit/,
+    ],
+    'a sealed stream that stays sealed': [
+      async () => {
+        await connect((_, jsm) => jsm.streams.update('ORDERS', { sealed: true } as object));
+        await site.edit({ consumer: { max_waiting: 7 } });
+      },
+      /A sealed stream cannot be closed/,
+    ],
     'a pending acknowledgment that would be dropped': [
       async () => {
         await connect((nc) => nc.jetstream().pull('ORDERS', 'worker'));
