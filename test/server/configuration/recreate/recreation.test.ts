@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, DeliverPolicy, headers, StorageType } from 'nats';
 import { useRecreationSite } from '../../../support/application/useRecreationSite';
@@ -82,6 +82,13 @@ describe('the recreation of a stream', () => {
     writeFileSync(join(site.files(), 'stream_ORDERS_consumer_audit.json'), JSON.stringify(audit));
     await site.run(0, ...site.command());
     assert.equal((await connect((_, jsm) => jsm.consumers.info('ORDERS', 'audit'))).num_pending, 30);
+  });
+
+  it('announces only an upper bound for an interest stream without consumers', async () => {
+    await site.edit({ stream: { retention: 'interest', persist_mode: 'async' } });
+    rmSync(join(site.files(), 'stream_ORDERS_consumer_worker.json'));
+    await connect((_, jsm) => jsm.consumers.delete('ORDERS', 'worker'));
+    assert.match((await site.run(0, ...site.command(), '--dry-run')).out, /Deletes up to 30 messages/);
   });
 
   it('is rolled back if a consumer does not keep its position', async () => {

@@ -44,7 +44,10 @@ export async function annotateMessagesAtRisk(
     throwIfAborted(signal, `Counting messages in stream ${stream}`);
     await yielder.yieldIfDue();
     const deletes = await countMessagesAtRisk(api, info, item.wanted, signal);
-    return deletes === undefined ? item : { ...item, change: { ...item.change, deletes } };
+    if (deletes === undefined) return item;
+    // A restore can keep messages that an update deletes, such as those in an interest stream without consumers.
+    const exact = deletes.exact && item.change.recreation === undefined;
+    return { ...item, change: { ...item.change, deletes: { ...deletes, exact } } };
   });
   return await annotateInterestLosses(api, counted, streams, signal);
 }
