@@ -1,6 +1,7 @@
 import { describeValue, formatChangedValues } from '../../config/fields/describeField';
 import { collectSteps, createSafetyMergeStep, stepsFieldOf, type NextStep } from '../../nextStep';
 import type {
+  AppliedChange,
   BackupConfigurationResult,
   FieldChange,
   PlannedChange,
@@ -249,11 +250,10 @@ function describeRecreation({ stream, savedIn = '', pausedSeconds = 0, warnings,
 
 /** States how to undo the updates, and whether that includes the messages that they have deleted. */
 function describeUndo({ plan, applied, saved, recreated = [] }: RestoreConfigurationResult): Finding[] {
-  const deleting = new Set(
-    plan.filter(({ stream, deletes }) => deletes && !recreated.some((each) => each.stream === stream)).map(labelOf),
-  );
+  const deleting = new Set(plan.filter(({ deletes }) => deletes).map(labelOf));
+  const findBackup = (item: AppliedChange) => (recreated.find(({ stream }) => stream === item.stream) ?? item).savedIn;
   const backups = new Map(
-    applied.filter((item) => deleting.has(labelOf(item))).map((item) => [item.stream, item.savedIn]),
+    applied.filter((item) => deleting.has(labelOf(item))).map((item) => [item.stream, findBackup(item)]),
   );
   if (saved === undefined) return [];
   if (backups.size === 0) return toFindings('note', [`To undo the updates, apply ${saved}`]);

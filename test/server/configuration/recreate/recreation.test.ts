@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { AckPolicy, DeliverPolicy, headers, StorageType } from 'nats';
 import { useRecreationSite } from '../../../support/application/useRecreationSite';
 import { backlog, history } from '../../../support/application/useSwapSite';
+import { findPrintedCommand } from '../../../support/cli/useConfigurationTool';
 import { eventually } from '../../../support/eventually';
 import { withClient } from '../../../support/streams/sampleStreams';
 
@@ -89,6 +90,15 @@ describe('the recreation of a stream', () => {
     rmSync(join(site.files(), 'stream_ORDERS_consumer_worker.json'));
     await connect((_, jsm) => jsm.consumers.delete('ORDERS', 'worker'));
     assert.match((await site.run(0, ...site.command(), '--dry-run')).out, /Deletes up to 30 messages/);
+  });
+
+  it('prints a command that brings back the messages that the same edit deletes', async () => {
+    await site.edit({ stream: { max_msgs: 5 }, consumer: { max_waiting: 7 } });
+    const { out } = await site.run(0, ...site.command());
+    assert.doesNotMatch(out, /To undo/);
+    await site.run(0, 'apply', /configuration, apply (\S+)/.exec(out)?.[1] ?? '', '--update-streams', '--recreate');
+    await site.tool.run(0, ...findPrintedCommand(out).split(' ').slice(1), '--yes', '--confirm', 'ORDERS');
+    assert.equal((await site.readInfo()).state.messages, 30);
   });
 
   it('is rolled back if a consumer does not keep its position', async () => {
