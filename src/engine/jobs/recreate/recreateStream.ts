@@ -33,6 +33,8 @@ export async function recreateStream(
   };
   const source = { stream, kind: 'replace' as const, recreatedAs: recreation.config, update };
   const result = await replaceWithArchive(request, source, ctx).finally(() => discardRestorePlan(latest));
+  // The live stream would have lost its expired messages too, unless the plan has announced their deletion.
+  delete result.expired;
   const { status, findings, details } = assessRestore(target.settings.context, { streams: [result], seconds: 0 });
   const { savedIn, pausedSeconds } = result.replaced ?? {};
   const facts = {

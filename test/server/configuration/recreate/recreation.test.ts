@@ -101,6 +101,17 @@ describe('the recreation of a stream', () => {
     assert.equal((await site.readInfo()).state.messages, 30);
   });
 
+  it('does not report the ordinary expiry of a busy stream', async () => {
+    const limits = { max_age: 1e9, duplicate_window: 1e9 };
+    await connect((_, jsm) => jsm.streams.update('ORDERS', limits));
+    await site.startApplication('only retries');
+    await eventually(async () => assert.ok((await site.readInfo()).state.first_seq > 31));
+    await site.edit({ stream: limits, consumer: { max_waiting: 7 } });
+    const { out, log } = await site.run(0, ...site.command());
+    assert.match(out, /Its safety backup is/);
+    assert.doesNotMatch(out + log, /expired/);
+  });
+
   it('is rolled back if a consumer does not keep its position', async () => {
     const disturb = () => connect((_, jsm) => jsm.consumers.delete('ORDERS', 'worker'));
     const { code, out } = await site.start(site.command(), (step) =>

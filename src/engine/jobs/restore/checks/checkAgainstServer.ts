@@ -63,7 +63,7 @@ export async function checkAgainstServer(
     ...buildReappearingMessageWarnings(config, summary, server.rules),
     ...buildStateMismatchWarnings(summary, state, predictLimitRemovals(limitedArchive)),
     ...(summary.oddMessages === undefined ? [] : [`The archive ${describeMalformedMessages(summary.oddMessages)}`]),
-    ...limitWarnings,
+    ...(stream.isRecreation ? [] : limitWarnings),
     ...relaxed.map(describeRelaxedLimit),
     ...describeLaterEffects(stream, server),
   ];

@@ -25,6 +25,8 @@ export interface StreamToRestore {
   state: StreamState;
   /** Consumers that are missing from the archive and are created after the restore. */
   missingConsumers: readonly ConsumerSnapshot[];
+  /** Whether the archive holds the live stream's own messages. The plan of the edit counts what its limits remove. */
+  isRecreation?: boolean;
 }
 
 /** Information about the target server that the checks use before the upload starts. */

@@ -343,7 +343,7 @@ async function planStream(
     if (live !== undefined && request.existing === 'replace-empty') throw streamNotEmptyError(live);
     if (exists) throw new BackupError('streamExists', `Stream ${name} already exists`, { serverCode: 10058 });
     const toRestore = { config, summary, state: toStreamState(source.state), missingConsumers };
-    const check = await checkAgainstServer(toRestore, server);
+    const check = await checkAgainstServer({ ...toRestore, isRecreation: request.isRecreation === true }, server);
     checkMaxAge(config, source.config, summary, server.now.getTime());
     const savedErrorMessage = source.manifestEntry?.error?.message;
     const incompleteWarnings =
