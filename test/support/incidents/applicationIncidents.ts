@@ -81,6 +81,20 @@ export const applicationIncidents: Incident[] = [
     check: assertKeepsNews,
   },
   {
+    title: 'a drained interest stream that loses its subscriber again before the next backup',
+    async arrange(site) {
+      await recreateDrainedStream(site, 0);
+      assert.equal((await site.run('repair --yes')).exitCode, 0);
+      await site.wipe();
+      await site.create('NEWS', 0, interest);
+    },
+    start: 'repair --yes',
+    exits: 0,
+    paste: [],
+    contents: { NEWS: '' },
+    check: assertKeepsNews,
+  },
+  {
     title: 'an unused stream that a new release has recreated with more of everything',
     setup: ['cluster'],
     async arrange(site) {
@@ -254,6 +268,22 @@ export const applicationIncidents: Incident[] = [
     paste: [],
     contents: { ORDERS: '16-42' },
     pending: 27,
+  },
+  {
+    title: 'a stream that is recreated just after a queue was restored and has finished its jobs',
+    async arrange(site) {
+      await site.create('JOBS', 5, workQueue);
+      await site.backUp();
+      await site.wipe();
+      assert.equal((await site.run('repair --yes --stream JOBS')).exitCode, 0);
+      await site.create('ORDERS', 1);
+      await site.consume(5, 'JOBS');
+      await site.publish('JOBS', 1);
+    },
+    start: repairAll,
+    exits: 0,
+    paste: [],
+    contents: { ORDERS: '1-41', JOBS: '6-6' },
   },
   {
     title: 'a purged stream that allows schedules but holds none',

@@ -1,10 +1,11 @@
 import type { Catalog } from '../../catalog/catalog';
-import { findRewind, hasMessageOf } from '../../catalog/judgement/compareStates';
+import { findRewind, hasMessageOf, type TimedState } from '../../catalog/judgement/compareStates';
 import { mayBeSameDeployment } from '../../catalog/judgement/deployment';
+import type { StreamObservation } from '../../catalog/judgement/records';
 import { listRegularPoints, type StreamHistory } from '../../catalog/judgement/streamHistory';
 import type { LiveAccount } from '../../catalog/liveState';
 import type { DataRestorePoint, RestorePoint } from '../../catalog/restorePoint';
-import { toLiveSample, type StreamSample } from '../../catalog/streamSample';
+import { decodeSample, toLiveSample, type StreamSample } from '../../catalog/streamSample';
 import { dayMs } from '../../util/dayMs';
 
 /** Time within which an application is assumed to create all its streams. */
@@ -45,9 +46,14 @@ export function findRecreation(catalog: Catalog, stream: string, live: LiveAccou
     if (!catalog.isGood(point)) continue;
     if (point.sample.created !== next.sample.created) {
       if (!hasStartedEmpty(point.sample, next.sample)) return undefined;
-      const settledAt = findLastDecisionTime(catalog, history, point, live);
+      const decisions = listDecisions(catalog, stream, live);
+      const settledAt = findLastDecisionTime(history, decisions);
       const created = Date.parse(next.sample.created ?? '');
-      if (wasWiped(catalog, live, point, { created, settledAt })) return { point, isCertain: true };
+      const isDrained = point.sample.messages === 0;
+      if (isDrained && isRewoundSince(decisions.at(-1), next)) return { point, isCertain: true };
+      // The restore itself may have given the stream its creation time, and the backlog may be finished by now.
+      const mayBeRestored = !isDrained && decisions.some(({ isRestored, time }) => isRestored && time > point.time);
+      if (wasWiped(catalog, live, point, { created, settledAt })) return { point, isCertain: !mayBeRestored };
       const isCertain = next.sample.lastSeq === '0' || hasRewound(point.sample, next.sample);
       return settledAt > point.time ? undefined : { point, isCertain };
     }
@@ -56,21 +62,28 @@ export function findRecreation(catalog: Catalog, stream: string, live: LiveAccou
   return undefined;
 }
 
-/** Returns the time at which the user last restored, changed or accepted a stream, or 0. */
-function findLastDecisionTime(
-  catalog: Catalog,
-  history: StreamHistory,
-  { stream }: DataRestorePoint,
-  live: LiveAccount,
-): number {
-  const changes = (catalog.evidence.observations.get(stream) ?? []).filter(
-    ({ target, isConfirmed, isRestored, isAccepted }) =>
-      (isConfirmed || isRestored || isAccepted) &&
-      (target === undefined || mayBeSameDeployment(target, live.deployment)),
-  );
+/** Returns the states in which the user has restored, changed or accepted a stream, oldest first. */
+function listDecisions({ evidence }: Catalog, stream: string, live: LiveAccount): StreamObservation[] {
+  return (evidence.observations.get(stream) ?? [])
+    .filter(
+      ({ target, isConfirmed, isRestored, isAccepted }) =>
+        (isConfirmed || isRestored || isAccepted) &&
+        (target === undefined || mayBeSameDeployment(target, live.deployment)),
+    )
+    .sort((a, b) => a.time - b.time);
+}
+
+/** Returns whether a stream has lost the state that a restore or a merge gave it. */
+function isRewoundSince(decision: StreamObservation | undefined, { sample, time }: TimedState): boolean {
+  if (decision?.sample === undefined || decision.time >= time) return false;
+  return Boolean(decision.isRestored ?? decision.merge) && hasRewound(decodeSample(decision.sample), sample);
+}
+
+/** Returns the time of the user's last decision about a stream, or 0. */
+function findLastDecisionTime(history: StreamHistory, decisions: readonly StreamObservation[]): number {
   // The loss of a stream without messages counts as repaired as soon as the stream exists again.
   const closed = [...history.acceptedResets, ...history.repairedResets.filter(({ hadMessages }) => hadMessages)];
-  return Math.max(0, ...changes.map(({ time }) => time), ...closed.map(({ seenAt }) => seenAt));
+  return Math.max(0, ...decisions.map(({ time }) => time), ...closed.map(({ seenAt }) => seenAt));
 }
 
 /** Returns whether a stream was created together with another one that has an open loss, and has not been saved for a merge since. */
