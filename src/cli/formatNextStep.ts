@@ -195,7 +195,9 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
       ];
       return {
         goal: `restore consumer ${consumer} of ${stream}`,
-        ...(until === undefined ? restoreFrom(source, options) : { words: ['restore', ...options] }),
+        ...(until === undefined || source !== undefined
+          ? restoreFrom(source, options)
+          : { words: ['restore', ...options] }),
         saves: 'records',
       };
     }

@@ -16,7 +16,7 @@ export interface RepairResult extends RestoreResult {
   gaps: string[];
   /** The unfinished operations on selected streams. Such a stream is left out. */
   unfinished: Advice[];
-  /** The consumers and messages that are missing, but may have been deleted on purpose. Absent if there are none. */
+  /** The consumers, settings and messages that are missing, but may have been removed on purpose. Absent if there are none. */
   absences?: Absence[];
   /** One sentence for each interrupted operation that the repair ended first. Absent if there was none. */
   finished?: string[];

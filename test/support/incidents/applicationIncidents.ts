@@ -159,6 +159,27 @@ export const applicationIncidents: Incident[] = [
     },
   },
   {
+    title: 'a drained queue that was recreated with its consumer and default settings',
+    async arrange(site) {
+      await site.create('JOBS', 5, { ...workQueue, subjects: ['JOBS', 'second'], max_age: hour });
+      await site.consume(5, 'JOBS');
+      await site.backUp();
+      await site.wipe();
+      await site.create('JOBS', 1, workQueue);
+      await site.consume(0, 'JOBS');
+    },
+    start: 'repair --yes',
+    exits: 0,
+    paste: [{ matching: 'apply', exits: 0 }],
+    contents: { JOBS: '6-6' },
+    prints: [/JOBS was created again.*max_age/],
+    async check(site) {
+      const { subjects, max_age } = await readConfig(site, 'JOBS');
+      assert.deepEqual([subjects, max_age], [['JOBS', 'second'], hour]);
+      await assertNeedsNoRepair(site);
+    },
+  },
+  {
     title: 'a stream that was recreated with a limit below its backup',
     async arrange(site) {
       await site.backUp();
@@ -246,6 +267,22 @@ export const applicationIncidents: Incident[] = [
     },
   },
   {
+    title: 'a stream that is recreated just after a queue was restored and has finished its jobs',
+    async arrange(site) {
+      await site.create('JOBS', 5, workQueue);
+      await site.backUp();
+      await site.wipe();
+      assert.equal((await site.run('repair --yes --stream JOBS')).exitCode, 0);
+      await site.create('ORDERS', 1);
+      await site.consume(5, 'JOBS');
+      await site.publish('JOBS', 1);
+    },
+    start: repairAll,
+    exits: 0,
+    paste: [],
+    contents: { ORDERS: '1-41', JOBS: '6-6' },
+  },
+  {
     title: 'a queue that may have been recreated or restored',
     arrange: (site) => outrunQueue(site, () => site.wipe()),
     start: repairAll,
@@ -268,22 +305,6 @@ export const applicationIncidents: Incident[] = [
     paste: [],
     contents: { ORDERS: '16-42' },
     pending: 27,
-  },
-  {
-    title: 'a stream that is recreated just after a queue was restored and has finished its jobs',
-    async arrange(site) {
-      await site.create('JOBS', 5, workQueue);
-      await site.backUp();
-      await site.wipe();
-      assert.equal((await site.run('repair --yes --stream JOBS')).exitCode, 0);
-      await site.create('ORDERS', 1);
-      await site.consume(5, 'JOBS');
-      await site.publish('JOBS', 1);
-    },
-    start: repairAll,
-    exits: 0,
-    paste: [],
-    contents: { ORDERS: '1-41', JOBS: '6-6' },
   },
   {
     title: 'a purged stream that allows schedules but holds none',

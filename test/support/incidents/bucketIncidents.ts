@@ -57,6 +57,30 @@ export const bucketIncidents: Incident[] = [
     check: async (site) => assert.deepEqual(await readRevisions(site), [1]),
   },
   {
+    title: 'a recreated bucket that is merged in place, and lacks a setting and a consumer',
+    setup: ['encrypted'],
+    async arrange(site) {
+      await site.create('KV_CONFIG', 25, { max_msgs_per_subject: 5 });
+      await site.consume(20, 'KV_CONFIG');
+      await site.backUp();
+      await site.wipe();
+      await site.create('KV_CONFIG', 1);
+    },
+    start: 'repair --yes',
+    exits: 0,
+    paste: [
+      { matching: '--consumer billing', exits: 0 },
+      { matching: 'apply', isFromStart: true, exits: 0 },
+    ],
+    contents: { KV_CONFIG: '1-26' },
+    prints: [/KV_CONFIG: It keeps its current settings.*max_msgs_per_subject/],
+    async check(site) {
+      const { config } = await site.connect((jsm) => jsm.streams.info('KV_CONFIG'));
+      const consumer = await site.connect((jsm) => jsm.consumers.info('KV_CONFIG', 'billing'));
+      assert.deepEqual([config.max_msgs_per_subject, consumer.num_pending], [5, 26]);
+    },
+  },
+  {
     title: 'a recreated bucket whose defaults the operator rejects in the plan',
     setup: ['cluster'],
     async arrange(site) {

@@ -1,28 +1,32 @@
-/** The consumers and messages that a server lacks compared with its backups, although the states of its streams show no loss. */
+/** The consumers, settings and messages that a server lacks compared with its backups, although the states of its streams show no loss. */
 import { ManifestCache } from '../../backupSet/manifest/manifestCache';
 import { listSavedConsumers } from '../../backupSet/manifest/savedConsumers';
 import type { Catalog } from '../../catalog/catalog';
 import { findRewind } from '../../catalog/judgement/compareStates';
 import { listRegularPoints } from '../../catalog/judgement/streamHistory';
-import type { LiveAccount } from '../../catalog/liveState';
+import { expectsResets, type LiveAccount } from '../../catalog/liveState';
 import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
 import type { DataRestorePoint } from '../../catalog/restorePoint';
 import { toLiveSample } from '../../catalog/streamSample';
 import { isCancelled, messageOf } from '../../errors';
 import type { ConnectionSettings, StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { NextStep } from '../../nextStep';
 import type { StreamRepair } from '../../results/recoveryResults';
 import type { Absence } from '../../results/repairResults';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { inParallel } from '../../util/async/inParallel';
+import { groupBy } from '../../util/groupBy';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { countOf, joinFirstNames } from '../../util/text/format';
 import { isMqttStream } from '../repairPlan/decideMqttRepair';
 import { findRecreation, hasStartedEmpty, listMissingConsumers } from '../repairPlan/findRecreation';
 import { createConsumerStep } from '../repairPlan/listRepairSteps';
 import { planRestore } from '../restore/plan/planRestore';
+import { compareSettings } from '../restore/plan/recreatedStreams';
 import { discardRestorePlan } from '../restore/plan/restorePlan';
 import type { OperationContext } from '../run/operationContext';
+import { openBackup } from '../source/openBackup';
 
 /** Number of a stream's latest backups that are searched for deleted consumers. The last one may have run after the deletion. */
 const searchedBackupCount = 2;
@@ -102,6 +106,42 @@ export class MissingConsumers {
       return new Map();
     }
   }
+}
+
+/**
+ * Lists the settings in which recreated streams differ from their backups, if they have lost nothing else. The others get
+ * that list from their repair.
+ */
+export async function listLostSettings(
+  api: JetStreamApi,
+  { catalog, live, plan }: { catalog: Catalog; live: LiveAccount; plan: readonly StreamRepair[] },
+  selection: StreamSelection,
+  signal: AbortSignal,
+): Promise<Absence[]> {
+  const planned = new Set(plan.flatMap(({ name, reason }) => (reason === 'intact' ? [] : name)));
+  const points = await mapYielding(catalog.histories, ([name, history]) => {
+    const isCompared = isStreamSelected(name, selection) && !planned.has(name) && !isMqttStream(name);
+    const point = isCompared ? findRecreation(catalog, name, live)?.point : undefined;
+    return point === undefined || expectsResets(name, history) ? [] : point;
+  });
+  const absences: Absence[] = [];
+  for (const [source, group] of groupBy(points.flat(), ({ set }) => set.directory)) {
+    const names = new Set(group.map(({ stream }) => stream));
+    const saved = await openBackup(source)
+      .inspect([...names], signal)
+      .catch(ignoreUnreadable);
+    for (const { name: stream, config } of saved?.streams ?? []) {
+      const current = live.streams.get(stream)?.config;
+      if (!names.has(stream) || config === undefined || current === undefined) continue;
+      const { list, canApply } = compareSettings(current, config, api);
+      if (list === '') continue;
+      const text = `${stream} was created again, and the settings of its backup differ (${list}).`;
+      const goal = `give ${stream} and its consumers the settings of its backup`;
+      const steps: NextStep[] = [{ kind: 'applyConfiguration', source, streams: [stream], goal }];
+      absences.push({ stream, text, ...(canApply && { steps }) });
+    }
+  }
+  return absences;
 }
 
 /**

@@ -13,7 +13,7 @@ import type { OperationContext } from '../run/operationContext';
 import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import { readLiveAccount } from '../server/knownServer';
 import { withApi } from '../server/withApi';
-import { countAbsentMessages, MissingConsumers } from './absences';
+import { countAbsentMessages, listLostSettings, MissingConsumers } from './absences';
 
 export interface ComparisonRequest extends RepairOptions {
   settings: ConnectionSettings;
@@ -60,7 +60,11 @@ export async function compareWithBackups(request: ComparisonRequest, ctx: Operat
     });
     const absences = request.isFollowUp
       ? []
-      : [...(await consumers.listDeleted(plan)), ...(await countAbsentMessages(settings, plan, live, ctx))];
+      : [
+          ...(await consumers.listDeleted(plan)),
+          ...(await listLostSettings(api, { catalog, live, plan }, selection, ctx.signal)),
+          ...(await countAbsentMessages(settings, plan, live, ctx)),
+        ];
     const points = new Map(plan.flatMap(({ name, backup }) => (backup === undefined ? [] : [[name, backup]])));
     return {
       catalog,

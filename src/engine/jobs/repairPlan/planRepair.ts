@@ -101,7 +101,7 @@ function toStreamRepair(
     ...(loss && { loss }),
     ...(presence.kind === 'unresponsive' && presence.offlineReason !== undefined && { isKeptOffline: true }),
     ...(info && findMergeObstacle(info.config) !== undefined && { isUnmergeable: true }),
-    ...(isRecreated && !isInPlace && { isRecreated }),
+    ...(isRecreated && { isRecreated }),
     ...(isMerging && kept.length > 0 && { keptBackups: kept.map(toVerifiedBackup) }),
     cautions: isInPlace
       ? [...cautions, { kind: 'inPlace', text: describeMergeInPlace('its merge was not confirmed') }]

@@ -96,20 +96,31 @@ function withDifferingSettings(
   planned: PlannedStream,
   live: StreamConfig,
   { overrides }: RestoreRequest,
-  { rules: { version }, clustered }: JetStreamApi,
+  api: JetStreamApi,
 ): PlannedStream {
   const { merge, upload, emptyOriginal } = planned;
   const result = upload?.config ?? live;
   const other = merge?.source.config ?? (emptyOriginal && { ...live, ...pickExtendedFields(result) });
   if (other === undefined) return planned;
-  const changes = findEffectiveChanges('stream', result, withOverrides(other, overrides), { version, clustered });
-  if (changes.length === 0) return planned;
-  const list = changes.map((change) => `${change.field}: ${formatChangedValues('stream', change)}`).join('; ');
-  const canApply = changes.every(({ verdict }) => verdict !== 'refused');
+  const { list, canApply } = compareSettings(result, withOverrides(other, overrides), api);
+  if (list === '') return planned;
   const text = merge
     ? `It keeps its current settings. Those of its backup differ (${list}).`
     : `It gets the settings of its backup. Those of the recreated stream differ (${list}).`;
   return withAdvice({ ...planned, ...(canApply && { displacedConfig: withOverrides(other, overrides) }) }, { text });
+}
+
+/** Returns a text that lists the settings in which two configurations differ, and whether an update can apply `other`. */
+export function compareSettings(
+  current: StreamConfig,
+  other: StreamConfig,
+  { rules: { version }, clustered }: JetStreamApi,
+): { list: string; canApply: boolean } {
+  const changes = findEffectiveChanges('stream', current, other, { version, clustered });
+  return {
+    list: changes.map((change) => `${change.field}: ${formatChangedValues('stream', change)}`).join('; '),
+    canApply: changes.every(({ verdict }) => verdict !== 'refused'),
+  };
 }
 
 function withDroppedSubjects(planned: PlannedStream, live: StreamConfig): PlannedStream {

@@ -104,7 +104,7 @@ export interface RestoreRequest {
   /** Whether the restore repairs a loss, so that it must survive an application that is running. Default: false. */
   isRepair?: boolean;
   /** The findings of the repair plan for each stream, by its name. */
-  repairs?: ReadonlyMap<string, Pick<StreamRepair, 'isRecreated' | 'keptBackups'>> | undefined;
+  repairs?: ReadonlyMap<string, Partial<Pick<StreamRepair, 'isRecreated' | 'keptBackups' | 'cautions'>>> | undefined;
   /** Whether a stream is replaced with its own backup, only to change fields that no update can. Default: false. */
   isRecreation?: boolean;
   /** Consumer configurations for the only restored stream. See `ArchiveChanges.consumers`. */

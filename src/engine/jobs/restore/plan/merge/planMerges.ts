@@ -2,8 +2,10 @@ import { mergeRefusedError } from '../../../../archive/merge/mergeInput';
 import type { SourceStream } from '../../../../backupSet/read/source';
 import { encodeArchiveSample } from '../../../../catalog/streamSample';
 import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../../../config/names/pausedSubject';
+import { isUsersDurableConsumer } from '../../../../config/names/serverOwned';
 import { BackupError, isCancelled, isDamageCode, toBackupError } from '../../../../errors';
-import type { ArchiveSummary, Bucket, StreamConfig, StreamInfo } from '../../../../model';
+import type { ArchiveSummary, Bucket, ConsumerSnapshot, StreamConfig, StreamInfo } from '../../../../model';
+import { joinFirstNames } from '../../../../util/text/format';
 import { findMergeObstacle } from '../../../repairPlan/findMergeObstacle';
 import { describeMergeInPlace } from '../../../repairPlan/planRepair';
 import type { OperationContext } from '../../../run/operationContext';
@@ -81,7 +83,8 @@ async function planMerge(
   const { repairs, liveBackup } = planning.request;
   const bucket = findBucket(live.config);
   if (bucket === undefined || liveBackup !== undefined) return await planStream(source, live, planning, ctx);
-  if (bucket.kind !== 'kv' || !repairs?.get(source.name)?.isRecreated)
+  const { isRecreated, cautions = [] } = repairs?.get(source.name) ?? {};
+  if (bucket.kind !== 'kv' || !isRecreated || cautions.some(({ kind }) => kind === 'inPlace'))
     return await planBucket(source, live, bucket, planning, ctx);
   return await planStream(source, live, planning, ctx).catch(async (thrown: unknown) => {
     const { code, message } = toBackupError(thrown);
@@ -152,7 +155,26 @@ async function planBucket(
   const { entries, report, warnings } = await findMissingEntries(request, planning, source, bucket, ctx);
   const merge = buildPlannedMerge(source, found.summary, { report, live, entries }, planning);
   const notes = [...describeMergeSource(source, found.summary), ...describeBucketMerge(merge), ...warnings];
-  return withoutUpload(entries.length === 0 ? 'skip' : 'merge', merge, notes);
+  const planned = withoutUpload(entries.length === 0 ? 'skip' : 'merge', merge, notes);
+  if (!request.repairs?.get(source.name)?.isRecreated) return planned;
+  return await withLostConsumers(planned, [...found.summary.consumers, ...source.missingConsumers], planning);
+}
+
+/** Lists the durable consumers that a recreated bucket lacks. Its entries get new revisions, so their positions do not apply. */
+async function withLostConsumers(
+  planned: PlannedStream,
+  saved: readonly ConsumerSnapshot[],
+  { api, backup }: MergePlanning,
+): Promise<PlannedStream> {
+  const { name: stream } = planned;
+  const durable = saved.filter(({ config }) => isUsersDurableConsumer(config)).map(({ name }) => name);
+  const existing = new Set(durable.length === 0 ? [] : await api.listConsumerNames(stream));
+  const lost = durable.filter((name) => !existing.has(name));
+  if (lost.length === 0) return planned;
+  return withAdvice(planned, {
+    text: `A merge in place does not bring back these consumers: ${joinFirstNames(lost, 10)}.`,
+    steps: lost.map((consumer) => ({ kind: 'restoreConsumer', stream, consumer, source: backup.path, until: '0' })),
+  });
 }
 
 async function verifyMergeSource(
