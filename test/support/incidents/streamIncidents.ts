@@ -1,5 +1,5 @@
 import { RetentionPolicy, StorageType } from 'nats';
-import type { Incident } from './incident';
+import { repairAll, type Incident } from './incident';
 
 const workQueue = { retention: RetentionPolicy.Workqueue };
 const inMemory = { storage: StorageType.Memory };
@@ -328,5 +328,15 @@ export const streamIncidents: Incident[] = [
     start: 'assess',
     paste: [{ exits: 0 }],
     contents: { JOBS: '1-25' },
+  },
+  {
+    title: 'an expected purge that the operator undoes after the repair of another stream',
+    async arrange(site) {
+      await site.backUp('--expect-resets EVENTS');
+      await site.purge('EVENTS');
+      await site.purge('ORDERS');
+    },
+    start: repairAll,
+    paste: [{ exits: 0 }],
   },
 ];

@@ -66,11 +66,8 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
       ? `Nothing was changed, because no selected stream in ${context} needs a repair${leftOut.some(({ reason }) => reason !== 'intact') ? ' by default' : ''}.`
       : 'Nothing was changed.';
   const assessment = createAssessment(status, [work ?? idle, conclusion].filter(Boolean).join(' '), findings);
-  const postponed = streams.flatMap(({ name, error }) => (error?.code === 'postponed' ? name : []));
   const furtherSteps = [
-    ...(postponed.length === 0
-      ? []
-      : [{ ...createRepairStep({ streams: postponed }), goal: 'repair the queues afterward' }]),
+    ...listPostponedSteps(result),
     ...offerReplacement(streams),
     ...leftOut.slice(0, maxListedStreams).flatMap(listRepairSteps),
     ...listAcceptanceSteps(remaining),
@@ -80,6 +77,14 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
     ...(preview && { details: [...preview, ...[...unfinished, ...absences].map(({ text }) => text)] }),
     steps: collectSteps([assessment, { steps: furtherSteps }]),
   };
+}
+
+function listPostponedSteps({ plan, streams }: RepairResult): NextStep[] {
+  const postponed = streams.flatMap(({ name, error }) => (error?.code === 'postponed' ? name : []));
+  if (postponed.length === 0) return [];
+  const isReplaced = plan.some(({ name, action }) => action === 'replace' && postponed.includes(name));
+  const goal = 'repair the queues afterward';
+  return [{ ...createRepairStep({ streams: postponed }), ...(isReplaced && { existing: 'replace' }), goal }];
 }
 
 /** Returns one line for each reason why a plan leaves streams as they are. An account can have thousands of deleted ones. */

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import type { NextStep } from '../../nextStep';
 import type { StreamRepair, VerifiedBackup } from '../../results/recoveryResults';
 import { bucketOf } from '../../util/bucketNames';
-import { mqttStreams } from './decideMqttRepair';
+import { isMqttStream, mqttStreams } from './decideMqttRepair';
 
 const maxPartialLossSteps = 5;
 
@@ -17,6 +17,11 @@ export function listRepairSteps({ name, actionIfNamed, reason, backup, configura
       { kind: 'applyConfiguration', source: configuration, streams: [name], goal: `create ${name} without messages` },
     ];
   if (actionIfNamed === 'replace') return [{ kind: 'repair', streams: [name], existing: 'replace' }];
+  // Once the other losses are repaired, the purge no longer counts as a loss, and a repair would only compare the stream.
+  if (reason === 'expectedReset' && actionIfNamed === 'merge' && backup !== undefined) {
+    const goal = `undo the expected purge of ${name}`;
+    return [{ kind: 'restore', source: backup.directory, streams: [name], existing: 'merge', goal }];
+  }
   if (actionIfNamed !== 'none') return [{ kind: 'repair', streams: [name] }];
   if (reason === 'unresponsive') return [{ kind: 'assess' }];
   return backup === undefined || reason === 'intact' ? [] : listAlternativesToMerge(name, backup);
@@ -36,8 +41,9 @@ export function listAlternativesToMerge(stream: string, { directory }: VerifiedB
   ];
 }
 
-/** Returns a merge, or else a copy, for each offered backup that has further messages. */
+/** Returns a merge, or else a copy, for each offered backup that has further messages. An MQTT stream gets neither. */
 export function listOfferSteps({ name, offers, isUnmergeable }: StreamRepair): NextStep[] {
+  if (isMqttStream(name)) return [];
   return offers
     .filter(({ kind }) => kind !== 'regular')
     .flatMap(({ backup }): NextStep[] => {

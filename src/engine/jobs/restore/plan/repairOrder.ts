@@ -1,6 +1,7 @@
 import { originStreamNamesOf } from '../../../config/names/origins';
 import { subjectsOverlap } from '../../../config/names/subjects';
 import { bucketOf } from '../../../util/bucketNames';
+import { isMqttStream } from '../../repairPlan/decideMqttRepair';
 import { listDurableConsumers } from './planClosedSwap';
 import type { PlannedStream } from './restorePlan';
 
@@ -45,6 +46,8 @@ export function listFreedSubjects({ exists, knownConfig, upload }: PlannedStream
 }
 
 function groupOf({ name, upload, knownConfig }: PlannedStream): RepairStage['group'] {
+  // Some MQTT streams are queues, and the others must be postponed with them.
+  if (isMqttStream(name)) return 'queues';
   if (((upload?.config ?? knownConfig)?.retention ?? 'limits') !== 'limits') return 'queues';
   return upload === undefined || bucketOf(name) || listDurableConsumers(upload).length === 0 ? 'state' : 'consumed';
 }
