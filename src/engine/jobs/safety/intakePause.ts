@@ -133,6 +133,8 @@ export class IntakePause {
   }
 
   private async swapSubjects(api: JetStreamApi): Promise<void> {
+    // The rejection of a repeated swap does not undo the earlier one.
+    const wasOpen = this.state === 'open';
     this.state = 'unconfirmed';
     try {
       await api.updateStream(withoutServerMetadata(this.config));
@@ -140,8 +142,8 @@ export class IntakePause {
     } catch (thrown) {
       const { code, serverCode } = toBackupError(thrown);
       const isRejected = code === 'permissionDenied' || serverCode !== undefined;
-      if (isRejected) this.state = 'open';
-      if (!isRejected || code === 'streamNotFound' || unavailableCodes.has(serverCode)) throw thrown;
+      if (isRejected) this.state = wasOpen ? 'open' : 'paused';
+      if (!isRejected || !wasOpen || code === 'streamNotFound' || unavailableCodes.has(serverCode)) throw thrown;
       this.warnings.push(describeSubjectSwapRejection(this.original.name, { code: serverCode ?? code }));
     }
   }
