@@ -80,6 +80,7 @@ describe('a swap that another process finds unfinished', () => {
   for (const [step, payloads] of [
     ['before the deletion', history],
     ['after the comparison', [...history, ...backlog]],
+    ['before the fence is deleted', [...history, ...backlog]],
   ] as const) {
     it(`is reopened without its record if it was killed ${step}`, async () => {
       await site.kill([...mergeCommand, ...onOtherMachine()], step);
@@ -106,6 +107,19 @@ describe('a swap that another process finds unfinished', () => {
     await withClient(site.url(), (_, jsm) => jsm.streams.deleteMessage('ORDERS', 3));
     await site.run(3, 'repair');
     assert.notDeepEqual((await site.readInfo()).config.subjects, ['ORDERS.*']);
+  });
+
+  it('names its safety backup if a client has recreated the stream behind the lowered fence', async () => {
+    await site.kill([...mergeCommand, ...onOtherMachine()], 'before the opening');
+    await deleteStream(site.url(), 'ORDERS');
+    await withClient(site.url(), (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['ORDERS.*'] }));
+    const before = await readAccount();
+    const { out } = await site.run(3, 'restore', '--resolve', 'finish');
+    assert.match(out, /Stream ORDERS may lack messages.* Its safety backup is \S+other/);
+    assert.deepEqual(await readAccount(), before);
+    await site.run(0, 'repair', ...onOtherMachine());
+    assert.deepEqual(await readOrders(), [...history, ...backlog]);
+    await site.assertOpen();
   });
 
   it('is repaired again without its record if it was restoring a missing stream', async () => {

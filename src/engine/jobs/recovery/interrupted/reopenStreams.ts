@@ -55,9 +55,7 @@ export async function reopenStreams(request: ReopenRequest, ctx: OperationContex
       const { stream } = fence.state;
       try {
         await watches[index];
-        const action = await chooseAction(api, fence, ctx.signal);
-        if (action === undefined) results.push({ stream, outcome: 'closed', text: describeMissingBackup(fence) });
-        else plans.push({ fence, action });
+        plans.push({ fence, action: await chooseAction(api, fence, ctx.signal) });
       } catch (error) {
         if (isCancelled(error)) throw error;
         results.push({ stream, outcome: 'closed', text: messageOf(error) });
@@ -110,21 +108,23 @@ async function findUnrecordedFences(
   );
 }
 
-async function chooseAction(
-  api: JetStreamApi,
-  fence: FoundFence,
-  signal: AbortSignal,
-): Promise<Reopening['action'] | undefined> {
+/** @throws BackupError if the stream does not respond, or if its messages may be only in the safety backup. */
+async function chooseAction(api: JetStreamApi, fence: FoundFence, signal: AbortSignal): Promise<Reopening['action']> {
   const { stream, phase, closed, safetyBackup } = fence.state;
   const found = await awaitStreamLeader(api, stream, signal);
   if (isUnreachable(found) && (phase !== 'uploading' || !guardsUpload(fence))) throw unavailableStreamError(stream);
   if (found.kind === 'available') {
     const { info } = found;
-    if (closed && info.config.subjects?.includes(closed.pausedSubject) && hasVerifiedState(info, closed)) return 'open';
-    if (!hasPlaceholderSubject(info.config) && (!isRaised(fence) || safetyBackup === undefined)) return 'removeFence';
-    if (!isClosedUpload(info)) return undefined;
+    const isIntact = closed !== undefined && hasVerifiedState(info, closed);
+    if (isIntact && info.config.subjects?.includes(closed.pausedSubject)) return 'open';
+    if (!hasPlaceholderSubject(info.config)) {
+      if (safetyBackup === undefined || (isIntact && !isRaised(fence))) return 'removeFence';
+      throw unverifiedStreamError(fence);
+    }
+    if (!isClosedUpload(info)) throw missingBackupError(fence);
   }
-  return safetyBackup === undefined ? 'discard' : undefined;
+  if (safetyBackup !== undefined) throw missingBackupError(fence);
+  return 'discard';
 }
 
 /** The unchanged heartbeat of the fence identifies the server, and shows that no other process has acted since the plan. */
@@ -141,8 +141,7 @@ async function reopen(
       await deleteClosedUpload({ target, stream, fence, assertOwner: (api) => taken.assertOwned(api) }, ctx);
     if (plan.action === 'open' && closed !== undefined) {
       await withApi(target, ctx.signal, async (api) => {
-        if ((await chooseAction(api, plan.fence, ctx.signal)) !== 'open')
-          throw new BackupError('changedMeanwhile', describeMissingBackup(plan.fence));
+        if ((await chooseAction(api, plan.fence, ctx.signal)) !== 'open') throw missingBackupError(plan.fence);
         await taken.lower(api);
         await restoreOriginalSubjects(api, closed.config, closed.pausedSubject);
       });
@@ -170,11 +169,20 @@ function describeAction({ fence: { state }, action }: Reopening): string {
     : `end the operation on ${state.stream}, which is open`;
 }
 
-function describeMissingBackup(fence: FoundFence): string {
+function missingBackupError(fence: FoundFence): BackupError {
   const { stream } = fence.state;
-  return (
+  const text =
     `Stream ${stream} stays closed, because its messages may be only in a safety backup that this location lacks. ` +
     `${describeFence(fence)} Resolve the operation with that backup's location. If the location is lost, delete the ` +
-    `streams ${stream} and ${fence.config.name} with the NATS CLI, and repair from the last backup.`
-  );
+    `streams ${stream} and ${fence.config.name} with the NATS CLI, and repair from the last backup.`;
+  return new BackupError('notSupported', text);
+}
+
+/** The stream is open and may have acknowledged messages, so the advice must not be to delete it. */
+function unverifiedStreamError(fence: FoundFence): BackupError {
+  const text =
+    `Stream ${fence.state.stream} may lack messages that are only in a safety backup that this location lacks. ` +
+    `${describeFence(fence)} Resolve the operation with that backup's location. If the location is lost, delete the ` +
+    `stream ${fence.config.name} with the NATS CLI, and repair from the last backup.`;
+  return new BackupError('notSupported', text);
 }
