@@ -9,6 +9,7 @@ import {
   swapServers,
   useSwapSite,
 } from '../../../support/application/useSwapSite';
+import { eventually } from '../../../support/eventually';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 /** The cases of the full tier: for each habit, the servers and the stream on which it does the most harm. */
@@ -87,4 +88,27 @@ describe('a plain restore', () => {
       assert.match(out, new RegExp(`consumer worker: start is the ${end} of the stream`));
     });
   }
+});
+
+describe('a repair on a cluster of nats-server 2.10.29', () => {
+  const site = useSwapSite('2.10.29', 3);
+
+  it('uploads a stream again if a client has reset its consumer', async () => {
+    await site.loseBacklog();
+    await deleteStream(site.url(), 'ORDERS');
+    const reset = () =>
+      withClient(site.url(), async (_, jsm) => {
+        const { config } = await eventually(() => jsm.consumers.info('ORDERS', 'worker'));
+        await jsm.consumers.delete('ORDERS', 'worker');
+        await jsm.consumers.add('ORDERS', config);
+      });
+    const { code, out, log } = await site.start(['repair', '--stream', 'ORDERS'], (step) =>
+      step === 'before the comparison' ? reset() : undefined,
+    ).ended;
+    assert.equal(code, 0, out + log);
+    assert.match(out, /It was uploaded again/);
+    const app = await site.startApplication('only retries');
+    assert.deepEqual(await app.listUndelivered(backlog), []);
+    await site.assertOpen();
+  });
 });
