@@ -82,6 +82,7 @@ export const applicationIncidents: Incident[] = [
   },
   {
     title: 'a drained interest stream that loses its subscriber again before the next backup',
+    setup: ['cluster'],
     async arrange(site) {
       await recreateDrainedStream(site, 0);
       assert.equal((await site.run('repair --yes')).exitCode, 0);
@@ -160,6 +161,7 @@ export const applicationIncidents: Incident[] = [
   },
   {
     title: 'a drained queue that was recreated with its consumer and default settings',
+    setup: ['cluster'],
     async arrange(site) {
       await site.create('JOBS', 5, { ...workQueue, subjects: ['JOBS', 'second'], max_age: hour });
       await site.consume(5, 'JOBS');
