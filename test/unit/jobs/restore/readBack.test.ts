@@ -4,8 +4,12 @@ import {
   compareConsumers,
   compareConsumerStart,
   findRestartedConsumers,
+  findSkippingConsumers,
 } from '../../../../src/engine/jobs/restore/upload/compareConsumers';
+import { compareRestoredStream } from '../../../../src/engine/jobs/restore/upload/compareRestoredStream';
 import type { ConsumerInfo, StreamInfo } from '../../../../src/engine/model';
+import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
+import { toStreamState } from '../../../../src/engine/nats/api/replies';
 
 describe('compareStart for a recreated consumer with a filter and start sequence 200', () => {
   const consumerAt = (consumer: bigint, stream: bigint) =>
@@ -71,5 +75,68 @@ describe('findRestartedConsumers for a consumer that had finished the last 10 of
 
   it('accepts new messages and their redeliveries', () => {
     assert.deepEqual([isRestarted(10n, 100n), isRestarted(15n, 105n), isRestarted(500n, 105n)], [false, false, false]);
+  });
+});
+
+describe('findSkippingConsumers for a consumer that had finished sequences 11 to 20 of 30', () => {
+  const consumerAt = (consumer: bigint, stream: bigint) =>
+    ({
+      name: 'C',
+      config: { durable_name: 'C', deliver_policy: 'new' },
+      position: { delivered: { consumer, stream }, ackFloor: { consumer, stream }, ackPending: 0 },
+    }) as unknown as ConsumerInfo;
+  const summary = { consumers: [consumerAt(10n, 20n)], messages: 30, firstSeq: 1n, lastSeq: 30n };
+  const hasSkipped = (deliveries: bigint, seq: bigint, config = {}, firstSeq = 1n) =>
+    findSkippingConsumers({ summary, config } as unknown as PlannedUpload, [consumerAt(deliveries, seq)], firstSeq)
+      .length > 0;
+
+  it('reports it if its count has started again', () => {
+    assert.deepEqual([hasSkipped(5n, 35n), hasSkipped(15n, 45n)], [true, true]);
+  });
+
+  it('reports it if its saved count has risen only by the new messages', () => {
+    assert.ok(hasSkipped(15n, 35n));
+  });
+
+  it('reports it if a limit has removed no message of its backlog', () => {
+    assert.ok(hasSkipped(15n, 45n, { max_age: 1e12 }, 21n));
+  });
+
+  it('accepts it during and after its backlog', () => {
+    assert.deepEqual([hasSkipped(11n, 21n), hasSkipped(20n, 30n), hasSkipped(25n, 35n)], [false, false, false]);
+  });
+
+  it('accepts it if the stream can lack the messages that it has passed', () => {
+    assert.ok(!hasSkipped(15n, 35n, { max_age: 1e12 }, 31n));
+    for (const config of [{ max_msgs_per_subject: 1 }, { allow_msg_ttl: true }, { mirror: { name: 'ORIGIN' } }])
+      assert.ok(!hasSkipped(15n, 35n, config));
+  });
+});
+
+describe('compareRestoredStream for a consumer that has been used since the restore', () => {
+  const consumerAt = (consumer: bigint, stream: bigint) => ({
+    name: 'C',
+    config: { durable_name: 'C' },
+    position: { delivered: { consumer, stream }, ackFloor: { consumer, stream }, ackPending: 0 },
+  });
+  const announced = { messages: 30, bytes: 900, first_seq: 1, last_seq: 30, consumer_count: 1 };
+  const state = toStreamState(announced);
+  const config = { name: 'S' };
+  const upload = {
+    config,
+    source: { state: announced, missingConsumers: [] },
+    summary: { ...state, exact: true, consumers: [consumerAt(20n, 20n)] },
+  } as unknown as PlannedUpload;
+  async function listDifferences(seq: bigint) {
+    const read = () => Promise.resolve({ config, state });
+    const listConsumers = () => Promise.resolve([consumerAt(21n, seq)]);
+    const api = { rules: {}, streamInfo: read, findStream: read, listConsumers } as unknown as JetStreamApi;
+    const expected = { messages: 30, bytes: 900, firstSeq: '1', lastSeq: '30', consumers: 1 };
+    const reply = { state, clockAhead: 0, recoveryStartTime: performance.now() };
+    return (await compareRestoredStream(api, expected, upload, reply)).differences.map(({ what }) => what);
+  }
+
+  it('reports a difference only if it is ahead of its stream', async () => {
+    assert.deepEqual([await listDifferences(21n), await listDifferences(31n)], [[], ['consumer C: position']]);
   });
 });

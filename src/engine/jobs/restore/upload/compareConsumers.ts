@@ -124,40 +124,49 @@ export function findRestartedConsumers(
 
 /**
  * Returns a difference, by name, for each durable consumer that has passed its backlog without delivering it. A client that
- * creates a consumer before the server has restored it makes it start from its deliver policy, with a delivery count of zero.
+ * creates a consumer before the server has restored it makes it start from its deliver policy. Its delivery count then starts
+ * at zero, or on a 2.10 cluster at the saved count.
+ *
+ * @param liveFirstSeq The first sequence of the restored stream.
  */
 export function findSkippingConsumers(
   { summary, config: stream }: Pick<PlannedUpload, 'summary' | 'config'>,
   consumers: readonly ConsumerInfo[],
+  liveFirstSeq: bigint,
 ): [string, Difference][] {
   const { firstSeq, lastSeq, messages } = summary;
   const positions = new Map(consumers.map(({ name, position }) => [name, position.delivered]));
-  const keepsAll =
-    limitFields.every((field) => limitOf(stream, field) === Infinity) &&
-    !stream['allow_rollup_hdrs'] &&
-    !stream['allow_msg_ttl'];
+  const hasLimits = limitFields.some((field) => limitOf(stream, field) !== Infinity);
+  const canHaveGaps =
+    limitOf(stream, 'max_msgs_per_subject') !== Infinity ||
+    Boolean(stream.mirror ?? (stream['allow_rollup_hdrs'] || stream['allow_msg_ttl']));
   return summary.consumers.flatMap(
     ({ name, config, position: { delivered: saved, ackFloor } }): [string, Difference][] => {
       const { consumer: count = 0n, stream: seq = 0n } = positions.get(name) ?? {};
       if (count === 0n || seq <= saved.stream || hasResettablePolicy(config) || !isUsersDurableConsumer(config))
         return [];
       // A server restarts the count itself if the ack floor is before the first message.
-      const hasLostCount = count < saved.consumer && saved.stream < lastSeq && ackFloor.stream >= firstSeq - 1n;
+      const keepsCount = ackFloor.stream >= firstSeq - 1n;
+      const hasLostCount = keepsCount && count < saved.consumer && saved.stream < lastSeq;
       const hadBacklog =
         filterSubjectsOf(config).length === 0 && messages > Math.max(0, Number(saved.stream - firstSeq) + 1);
-      if (!hasLostCount && !(keepsAll && hadBacklog && count <= seq - lastSeq)) return [];
-      return [
-        [
-          name,
-          {
-            what: `consumer ${name}: start`,
-            expected: `after sequence ${saved.stream}`,
-            actual: 'the end of the stream',
-          },
-        ],
-      ];
+      // The other limits remove the oldest messages first.
+      const keepsBacklog =
+        !canHaveGaps && (!hasLimits || liveFirstSeq <= firstSeq || liveFirstSeq <= saved.stream + 1n);
+      const hasOnlyNewMessages = count - (keepsCount ? ackFloor.consumer : 0n) <= seq - lastSeq;
+      return hasLostCount || (hadBacklog && keepsBacklog && hasOnlyNewMessages)
+        ? [[name, describeSkip(name, saved.stream)]]
+        : [];
     },
   );
+}
+
+export function describeSkip(consumer: string, savedSeq: bigint): Difference {
+  return {
+    what: `consumer ${consumer}: start`,
+    expected: `after sequence ${savedSeq}`,
+    actual: 'the end of the stream',
+  };
 }
 
 /** Returns the durable consumers to which the restore has given another start or storage. */

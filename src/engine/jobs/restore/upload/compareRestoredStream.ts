@@ -16,13 +16,14 @@ import type { ChangedConsumer } from '../plan/effects/consumerRecreation';
 import type { PlannedUpload } from '../plan/restorePlan';
 import {
   compareConsumers,
+  describeSkip,
   findChangedConsumers,
   findRestartedConsumers,
   findSkippingConsumers,
 } from './compareConsumers';
 import { createRestoredInfoReader } from './createRestoredInfoReader';
 import { diffValues } from './diffValues';
-import { findWaitingConsumers } from './findWaitingConsumers';
+import { findConsumersPastBacklog, findWaitingConsumers } from './findWaitingConsumers';
 import { explainMessageDifference, findRollup, type RestoredStream } from './messageCauses';
 
 /**
@@ -151,14 +152,22 @@ async function readAndCompareOnce(
     Date.now() + reply.clockAhead,
     await findWaitingConsumers(api, info, summary.consumers, listed),
   );
-  const moved = [...findRestartedConsumers(summary, listed, state.firstSeq), ...findSkippingConsumers(upload, listed)];
+  const moved = [
+    ...findRestartedConsumers(summary, listed, state.firstSeq),
+    ...findSkippingConsumers(upload, listed, state.firstSeq),
+  ];
   for (const [name, difference] of moved) if (!restarts.has(name)) restarts.set(name, difference);
   const ahead = (await findConsumersAhead(api, info, listed)).flatMap(({ name, deliveredSeq, lastSeq }) =>
     diffValues(`consumer ${name}: position`, `at most ${lastSeq}`, deliveredSeq),
   );
-  comparison.differences.push(...differences, ...restarts.values(), ...ahead);
+  const archived = new Set(summary.consumers.map(({ name }) => name));
+  const candidates = listed.filter(({ name }) => archived.has(name) && !restarts.has(name));
+  const skips = (await findConsumersPastBacklog(api, info, summary.lastSeq, candidates)).map(({ name, position }) =>
+    describeSkip(name, position.delivered.stream),
+  );
+  comparison.differences.push(...differences, ...restarts.values(), ...skips, ...ahead);
   comparison.explained.push(...explained);
-  return { comparison: { ...comparison, earlyConsumers }, unsettled };
+  return { comparison: { ...comparison, earlyConsumers }, unsettled: unsettled + skips.length };
 }
 
 /**
