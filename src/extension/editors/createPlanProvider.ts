@@ -41,7 +41,7 @@ export function createPlanProvider(pages: PlanPages): PageProvider {
 /** Builds the buttons that apply, cancel or undo a plan. */
 function buildDecisionButtons(page: PlanPage): PageButton[] {
   const { plan, state, result } = page;
-  if (state === 'applied' && result?.saved !== undefined) {
+  if (state === 'applied' && result?.saved !== undefined && result.applied.length > 0) {
     const hasCreations = result.applied.some(({ action }) => action === 'create');
     return [createButton(page, hasCreations ? t('Undo Updates') : t('Undo'), 'undoPlan')];
   }

@@ -156,7 +156,9 @@ function describePlanState({ state, result }: PlanPage, entries: readonly PlanEn
     case 'cancelled':
       return result === undefined ? t('Canceled. Nothing was sent.') : t('Canceled. Nothing was changed.');
     case 'applied':
-      return t('Applied: {0}.', formatCounts(entries));
+      return result?.applied.length === 0
+        ? t('Not applied: {0}.', formatCounts(entries))
+        : t('Applied: {0}.', formatCounts(entries));
   }
 }
 

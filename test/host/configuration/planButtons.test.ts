@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { AckPolicy } from 'nats';
 import { commands, Range, TabInputText, Uri, ViewColumn, window, workspace, WorkspaceEdit } from 'vscode';
 import { uriSchemes } from '../../../src/extension/ids';
 import { tabsOf } from '../../../src/extension/services/documents/tabs';
@@ -61,6 +62,24 @@ describe('the buttons of a plan', () => {
     await pressPageButton('Apply (1)', undoPlan);
     await waitForText(undoPlan, /Applied: 1 updated/);
     assert.equal((await sample.readOrders()).config.max_msgs, -1);
+  });
+
+  it('offer neither a retry nor an undo after a failed recreation, which may have changed the stream', async () => {
+    sample.editFile('stream_EVENTS.json', '"limits"', '"workqueue"');
+    const running = clickLens('Apply to planned', Uri.file(sample.path('config', 'stream_EVENTS.json')));
+    const plan = await findDocument(uriSchemes.plan);
+    await pressPageButton('Recreate…', plan);
+    await waitForDiff(plan);
+    // A work queue cannot have this consumer.
+    await withClient(sample.url(), (_, jsm) =>
+      jsm.consumers.add('EVENTS', { durable_name: 'LATE', ack_policy: AckPolicy.None }),
+    );
+    await pressPageButton('Apply (1)', plan);
+    await prompts.type(/^EVENTS will reject publishers/, 'EVENTS');
+    await prompts.notification(/^The recreation of EVENTS in planned failed\./);
+    await running;
+    await waitForText(plan, /Not applied: 1 failed\./);
+    assert.doesNotMatch((await workspace.openTextDocument(plan)).getText(), /Undo|Apply/);
   });
 
   it('are in one row', async () => {

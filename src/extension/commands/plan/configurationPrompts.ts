@@ -115,7 +115,7 @@ export class ConfigurationPrompts {
   /** Offers to save the changed streams in the target's own files, which would otherwise revert the change. */
   private offerToUpdateFiles({ context, source }: FileScope, { applied }: RestoreConfigurationResult): void {
     const folders = this.services.configurationFolders.of(context).filter((folder) => existsSync(folder));
-    if (folders.length === 0 || folders.some((folder) => isWithin(source, folder))) return;
+    if (applied.length === 0 || folders.length === 0 || folders.some((folder) => isWithin(source, folder))) return;
     const streams = [...new Set(applied.map(({ stream }) => stream))];
     this.services.notifier.info(
       t('Update the files of {0} with this change?', context),
@@ -152,7 +152,7 @@ export class ConfigurationPrompts {
       if (currentDecision === 'recreate' && planRecreation) await this.replacePlan(page, planRecreation);
       const approval = currentDecision === 'apply' ? await this.confirmPlan(page.plan, source, warning) : undefined;
       const result = approval && (await this.apply(approval.permit, approval.request, page.plan, page));
-      if (result !== undefined && result.applied.length > 0) return result;
+      if (result !== undefined && mayHaveChangedServer(result)) return result;
       currentDecision = await this.services.plans.decideAgain(page, result);
     }
     return undefined;
@@ -217,7 +217,7 @@ export class ConfigurationPrompts {
       this.services.notifier.error(t('applying a plan'), error);
       return undefined;
     }
-    if (result.applied.length > 0) this.services.plans.markApplied(page, result);
+    if (mayHaveChangedServer(result)) this.services.plans.markApplied(page, result);
     this.reportResult(permit.context, result, page);
     return result;
   }
@@ -232,6 +232,11 @@ export class ConfigurationPrompts {
     ];
     this.services.notifier.report(summarizeAppliedPlan(context, result), ...actions);
   }
+}
+
+/** A failed recreation applies nothing, but may have paused, rolled back or deleted its stream. */
+function mayHaveChangedServer({ applied, recreated }: RestoreConfigurationResult): boolean {
+  return applied.length > 0 || recreated !== undefined;
 }
 
 /** Prompts if the files have other replicas or placement than the target. Returns whether to keep the target's. */
@@ -256,7 +261,8 @@ function formatUndoTitle({ applied }: RestoreConfigurationResult): string {
 
 /** Summarizes what was created and updated, which fields the server stored differently, and the causes of failures. */
 function summarizeAppliedPlan(context: string, result: RestoreConfigurationResult): Summary {
-  const { applied } = result;
+  const { applied, recreated = [] } = result;
+  const unfinished = recreated.flatMap(({ stream, error }) => (error === undefined ? [] : stream));
   const created = applied.filter(({ action }) => action === 'create').length;
   const updated = applied.length - created;
   const skipped = result.plan.filter(({ action }) => action === 'differs').length;
@@ -267,8 +273,8 @@ function summarizeAppliedPlan(context: string, result: RestoreConfigurationResul
   ];
   return summarizeJudgement(
     assessApply(result),
-    applied.length === 0
-      ? t('Nothing was changed in {0}.', context)
-      : t('Configuration of {0}: {1}.', context, countTexts.filter((part) => part !== '').join(', ')),
+    unfinished.length > 0 && t('The recreation of {0} in {1} failed.', formatFirstNames(unfinished, 3), context),
+    !mayHaveChangedServer(result) && t('Nothing was changed in {0}.', context),
+    applied.length > 0 && t('Configuration of {0}: {1}.', context, countTexts.filter((part) => part !== '').join(', ')),
   );
 }
