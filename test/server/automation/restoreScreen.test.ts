@@ -101,6 +101,15 @@ describe('a repair or restore on a terminal of 80 columns', () => {
       );
     });
 
+    it('states the reuse of sequences once before and once after a replace', async () => {
+      await runApplication('second', 25);
+      const streams = ['AUDIT', 'EVENTS'].flatMap((name) => ['--stream', name, '--confirm', name]);
+      const { rows, text } = await answer(0, ['restore', '--existing', 'replace', ...streams], { '[y/N]': 'y' });
+      assert.ok(rows.length < 24, text);
+      assert.match(text, /^Sequences are used again[^]*--next-sequence[^]*\[y\/N\][^]*^Sequences are used again/m);
+      assert.equal(text.match(/silently/g)?.length, 2, text);
+    });
+
     it('keeps the deletion of consumers next to the prompt if the warnings are long', async () => {
       await runApplication('second', 5);
       await withClient(server.url, async (_, jsm) => {

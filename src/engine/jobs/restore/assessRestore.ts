@@ -227,7 +227,9 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
     })),
     ...toFindings('error', [notCompared]),
     ...(replaced === undefined ? [] : [{ ...findOriginal(stream, replaced, formatPath), ...adviseOnOriginal(result) }]),
-    ...toFindings('warning', [replaced?.reusedSequences && describeReusedSequences(stream, replaced.reusedSequences)]),
+    ...toFindings('warning', [replaced?.reusedSequences && describeReusedSequences(stream, replaced.reusedSequences)], {
+      brief: 'Sequences are used again, so connected clients can silently miss messages.',
+    }),
     ...toFindings('urgent', [...(replaced?.warnings ?? []), leftover]),
     ...toFindings('urgent', result.nextSteps, stepsFieldOf([result])),
   ];

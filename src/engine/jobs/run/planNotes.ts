@@ -1,4 +1,5 @@
 /** The routine warnings of a plan as data, so that a front end can state each once for all streams. */
+import { isCommandLine } from '../../util/userTerms';
 
 /**
  * The sentence that stands for all notes of a kind, in the order of display. Together with a plan's actions and figures, it
@@ -10,6 +11,10 @@ export const noteSummaries = {
   skipped: 'Consumers move forward, and skip unacknowledged messages.',
   overwritten: 'Older or damaged bucket entries are saved and then overwritten.',
   newerRemoved: 'Messages that are newer than the backup will be deleted from the server.',
+  get reused() {
+    const option = isCommandLine() ? '--next-sequence' : 'the next sequence';
+    return `Sequences are used again, so connected clients can silently miss messages, and an outdated compare-and-set can succeed. To prevent that, set ${option} to auto.`;
+  },
   deletedReturn: 'Messages that were deleted or processed since the backup return too.',
   renumbered: 'Kept messages get new sequences, so consumers and mirrors can get them again.',
   newRevisions: 'Bucket entries return without history, even those removed on purpose.',

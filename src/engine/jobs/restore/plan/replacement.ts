@@ -13,7 +13,7 @@ import { describeConsumerChanges } from './effects/consumerChanges';
 import { countOlderMessages, describeMessagesLost, findNewerMessages } from './effects/messagesLost';
 import { planEmptyReplacement } from './emptyReplacement';
 import { rejectPlannedStream, type PlannedStream, type PlannedUpload, type RestoreRequest } from './restorePlan';
-import { toWarningFields, warningsOf } from '../../run/planNotes';
+import { toWarningFields, warningsOf, type PlanNote } from '../../run/planNotes';
 
 /** Splits the listed streams into those that a backup replaces and those that are kept. */
 export function partitionReplacedStreams(
@@ -139,12 +139,11 @@ function describeUnknownEnd(): string {
   );
 }
 
-function warnOfReusedSequences({ state }: StreamInfo, { config, summary }: PlannedUpload): string[] {
+function warnOfReusedSequences({ state }: StreamInfo, { config, summary }: PlannedUpload): PlanNote[] {
   const reused = findReusedSequences(config, { restored: summary.lastSeq, live: state.lastSeq });
   if (reused === undefined) return [];
-  return [
-    `${describeReusedSequences(config.name, reused)} To prevent that, set ${optionName('nextSequence')} to auto.`,
-  ];
+  const text = `${describeReusedSequences(config.name, reused)} To prevent that, set ${optionName('nextSequence')} to auto.`;
+  return [{ kind: 'reused', text }];
 }
 
 /** Returns whether the servers that hold the existing stream are enough for the new configuration. */
