@@ -99,12 +99,15 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
   };
   const result = await applyConfiguration(applyRequest, plan, ctx);
   const report = assessApply(result);
+  const details = isBrief(invocation)
+    ? new Set(report.findings.map(({ brief, text }) => brief ?? text))
+    : report.details;
   // Without changes, no plan was printed. The report has the reasons for refused items.
   const items = plan.items.filter(({ change }) => change.action !== 'refused');
   const remarks = toApply.length > 0 ? [] : describePlan({ ...plan, items }, false, isBrief(invocation));
   return {
     ...report,
-    details: [...remarks, ...report.details],
+    details: [...remarks, ...details],
     steps: [...(report.steps ?? []), ...offerRecreation(plan, source)],
     result,
   };

@@ -9,6 +9,7 @@ import type {
   RestoreConfigurationResult,
   StreamChoice,
 } from '../../results/configurationResults';
+import { parentOf } from '../../storage/address';
 import { groupBy } from '../../util/groupBy';
 import { countOf, formatFirstNames } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
@@ -212,7 +213,7 @@ export function assessApply(result: RestoreConfigurationResult): Assessment {
   const gaps = [...problems.map(({ message }) => message), ...failed.map(({ error }) => error.message), ...altered];
   const findings = [
     ...toFindings('error', [...new Set(gaps)], stepsFieldOf([...problems, ...recreated.map(({ error }) => error)])),
-    ...recreated.flatMap(describeRecreation),
+    ...recreated.flatMap((each) => describeRecreation(each, recreated.length > 1)),
     ...toFindings(
       'warning',
       applied.map(({ warning }) => warning),
@@ -238,13 +239,24 @@ export function assessApply(result: RestoreConfigurationResult): Assessment {
   );
 }
 
-function describeRecreation({ stream, savedIn = '', pausedSeconds = 0, warnings, error }: RecreatedStream): Finding[] {
+function describeRecreation(
+  { stream, savedIn = '', pausedSeconds = 0, warnings, error }: RecreatedStream,
+  isOneOfSeveral: boolean,
+): Finding[] {
   if (error !== undefined) return [];
+  const orBrief = (brief: string) => (isOneOfSeveral ? { brief } : {});
   return [
-    ...toFindings('warning', [`Recreated ${stream}, so restart the clients that consume or watch it.`, ...warnings]),
-    ...toFindings('note', [
-      `Its publishers were rejected for ${pausedSeconds.toFixed(1)} s. Its safety backup is ${savedIn}`,
-    ]),
+    ...toFindings(
+      'warning',
+      [`Recreated ${stream}, so restart the clients that consume or watch it.`],
+      orBrief('Restart the clients that consume or watch the recreated streams.'),
+    ),
+    ...toFindings('warning', warnings),
+    ...toFindings(
+      'note',
+      [`Its publishers were rejected for ${pausedSeconds.toFixed(1)} s. Its safety backup is ${savedIn}`],
+      orBrief(`Their safety backups are in ${parentOf(savedIn)}`),
+    ),
   ];
 }
 

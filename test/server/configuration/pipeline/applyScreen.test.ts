@@ -28,6 +28,17 @@ describe('apply on a terminal of 80 columns and 24 rows', () => {
     }
   });
 
+  it('fits the recreation of six streams', async () => {
+    writeStreams(6, () => ({}));
+    await tool.apply(0);
+    writeStreams(6, () => ({ retention: 'workqueue' }));
+    const confirm = Array.from({ length: 6 }, (_, index) => `--confirm=ORDERS_${index}`);
+    const args = ['apply', 'nats', '--update-streams', '--recreate', '--safety-directory', tool.folder(), ...confirm];
+    const { rows } = await answerOnTerminal(tool, args, { '[y/N]': 'y' });
+    assert.ok(rows.length < 24, rows.join('\n'));
+    assert.match(rows.join('\n'), /^Restart the clients[^]*^Their safety backups[^]*updated 6 of 6/m);
+  });
+
   it('has the target, the totals and the cautions of 300 streams next to the prompt', async () => {
     writeStreams(3, () => ({}));
     await tool.apply(0);
