@@ -210,7 +210,9 @@ export function assessApply(result: RestoreConfigurationResult): Assessment {
         `The server stored ${JSON.stringify(returned)} instead of ${JSON.stringify(sent)} for ${field} of ${labelOf(item)}.`,
     ),
   );
-  const gaps = [...problems.map(({ message }) => message), ...failed.map(({ error }) => error.message), ...altered];
+  // A failed recreation comes first, because a notification shows only the first error, and the stream may be gone.
+  const errors = [...recreated.flatMap(({ error }) => error ?? []), ...problems, ...failed.map(({ error }) => error)];
+  const gaps = [...errors.map(({ message }) => message), ...altered];
   const findings = [
     ...toFindings('error', [...new Set(gaps)], stepsFieldOf([...problems, ...recreated.map(({ error }) => error)])),
     ...recreated.flatMap((each) => describeRecreation(each, recreated.length > 1)),
