@@ -243,7 +243,8 @@ export const commandTable = {
     summary: 'Check that the backups are recent and good',
     description:
       'Exits with a non-zero code if a backup is too old, failed or damaged, or if a stream lost messages (a reset). Needs no server.',
-    flags: [...selection, 'max-age', 'accept-reset', 'metrics-file'],
+    flags: [...selection, 'max-age', 'accept-reset', 'metrics-file', 'safety-directory'],
+    flagHelp: { 'safety-directory': 'Folder in which to look for interrupted operations (default: --directory)' },
     examples: [
       'status --directory /mnt/backups --name prod --max-age 26h --metrics-file jetstream.prom',
       'status --context prod --accept-reset ORDERS',

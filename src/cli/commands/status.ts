@@ -1,5 +1,6 @@
 import { checkStatus, type OperationContext } from '../../engine';
 import { summarizeStatus } from '../brief/summarizeStatus';
+import { findSafetyLocation } from '../locations';
 import { isBrief, printLog, type Outcome } from '../output';
 import { readDuration, resolveLocalPath, type Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
@@ -9,6 +10,7 @@ export async function runStatus(invocation: Invocation, ctx: OperationContext): 
   const { 'max-age': maxAge, 'metrics-file': metricsFile, 'accept-reset': acceptResets } = flags;
   const request = {
     location,
+    safetyFolder: findSafetyLocation(invocation),
     streams,
     exclude,
     acceptResets,

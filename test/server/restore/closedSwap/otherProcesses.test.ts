@@ -48,6 +48,14 @@ describe('a swap that another process finds unfinished', () => {
     await tool.run(0, 'status', ...site.location());
   });
 
+  it('makes status exit with 3 if its record is in the specified safety folder, and print a repair that finds it', async () => {
+    await site.kill([...mergeCommand, ...onOtherMachine()], 'before the upload');
+    const { out } = await tool.run(3, 'status', ...site.location(), ...onOtherMachine());
+    assert.match(out, /jetstream-backup repair .*--safety-directory \S+other/);
+    await site.run(0, 'repair', '--confirm', '*', ...onOtherMachine());
+    await tool.run(0, 'status', ...site.location(), ...onOtherMachine());
+  });
+
   it('cannot be dismissed while its upload is closed', async () => {
     await site.kill(mergeCommand, 'before the comparison');
     await site.run(1, 'restore', '--resolve', 'dismiss');

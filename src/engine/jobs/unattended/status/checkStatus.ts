@@ -18,17 +18,17 @@ export interface CheckedStatus extends RunReport, StreamFindings {
   locationNotes: string[];
 }
 
+interface CheckRequest extends StatusRequest {
+  /** Absolute path of the metrics file, which is also written if the check fails. */
+  metricsFile?: string | undefined;
+  /** Absolute path of the folder that holds the records of unfinished operations. Default: `location`. */
+  safetyFolder?: string;
+}
+
 type StatusOutcome = CheckedStatus | (RunReport & { error: PlainError });
 
-/**
- * Checks a context's backups and reports their status. Never throws.
- *
- * @param request Its `metricsFile` is an absolute path, and is also written if the check fails.
- */
-export async function checkStatus(
-  request: StatusRequest & { metricsFile?: string | undefined },
-  signal?: AbortSignal,
-): Promise<StatusOutcome> {
+/** Checks a context's backups and reports their status. Never throws. */
+export async function checkStatus(request: CheckRequest, signal?: AbortSignal): Promise<StatusOutcome> {
   const outcome: StatusOutcome = await readStatus(request, signal)
     .then(addDiskState)
     .then((status) => reportWithOperations(status, request))
@@ -51,11 +51,11 @@ async function addDiskState<Status extends BackupStatus>(status: Status): Promis
 
 async function reportWithOperations(
   { streamNotes: backupNotes, losses, ...status }: BackupStatus & StreamFindings,
-  request: StatusRequest,
+  request: CheckRequest,
 ): Promise<StatusOutcome> {
-  const warningsByStream = await findOperationWarnings(request.location, request.context);
+  const { safetyFolder: location = request.location, context } = request;
+  const warningsByStream = await findOperationWarnings(location, context);
   const warnings = [...warningsByStream.values()].flat();
-  const { location, context } = request;
   const abandoned = (await findOperations(location)).operations.filter(
     (each) => each.context === context && isStreamSelected(each.stream, request) && mayHaveLeftStreamClosed(each),
   );
