@@ -6,7 +6,7 @@ import type { StreamObservation } from '../../catalog/judgement/records';
 import type { StreamHistory } from '../../catalog/judgement/streamHistory';
 import { findNewerSafetyBackup } from '../../catalog/queries/findNewerSafetyBackup';
 import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from '../../catalog/restorePoint';
-import { decodeSample, toLiveSample } from '../../catalog/streamSample';
+import { decodeSample, toLiveSample, type StreamSample } from '../../catalog/streamSample';
 import type { StreamInfo } from '../../model';
 import type { RepairOffer } from '../../results/recoveryResults';
 import { countOf } from '../../util/text/format';
@@ -32,7 +32,7 @@ export function listOffers(
   if (base !== undefined) {
     for (const other of listBeforeOtherLosses(history, base)) offer('otherLoss', other, describeOtherLoss(other, base));
     const safety = findNewerSafetyBackup(catalog, history, base);
-    if (safety !== undefined && !isStillLive(safety, base, live, catalog.input.now))
+    if (safety !== undefined && !isStillLive(catalog, safety, base, live))
       offer('safety', safety, `The safety backup from ${describeNewerMessages(safety)}`);
     if (base !== point) {
       const text = `A salvaged set is used, because it continues the backup from ${toVerifiedBackup(base).startedAt}, which has only ${countMessages(base)}.`;
@@ -58,8 +58,7 @@ export function listKeptPoints(
   if (base === undefined || point !== base) return [];
   const isOwn = ({ target }: StreamObservation) =>
     target === undefined || [base.set.verdict?.deployment, live].some((each) => mayBeSameDeployment(target, each));
-  const observations = (catalog.evidence.observations.get(base.stream) ?? []).toSorted((a, b) => a.time - b.time);
-  const own = observations.filter(isOwn);
+  const own = listObservations(catalog, base.stream).filter(isOwn);
   // The restore of a missing stream closes its loss before any safety backup is merged.
   const lossTime = resets.at(-1)?.seenAt ?? own.findLast(({ isRestored }) => isRestored)?.time ?? 0;
   // The state before a confirmed change is recorded first.
@@ -71,7 +70,7 @@ export function listKeptPoints(
   return points.filter(isDataRestorePoint).filter((safety) => {
     if (safety.set.safety !== 'replace' || safety.time <= Math.max(base.time, discardTime)) return false;
     if (!catalog.isGood(safety) || returned.some((merged) => isRestoreOf(safety.sample, merged))) return false;
-    const change = observations.find(({ time, isConfirmed }) => isConfirmed && time >= safety.time);
+    const change = findGuardedChange(catalog, safety);
     const wasMerged = change?.merge !== undefined && change.time < lossTime && isOwn(change);
     return wasMerged && findPointWithNewerMessages([safety], base) !== undefined;
   });
@@ -83,16 +82,32 @@ export function toKeptOffer(point: DataRestorePoint): RepairOffer {
   return { kind: 'kept', backup, text };
 }
 
-/** Returns whether a stream continues its safety backup instead of the lost state, as after a repair that was rolled back. */
+function listObservations({ evidence }: Catalog, stream: string): StreamObservation[] {
+  return (evidence.observations.get(stream) ?? []).toSorted((a, b) => a.time - b.time);
+}
+
+/** Returns the result of the change for which a safety backup was taken. */
+function findGuardedChange(catalog: Catalog, safety: DataRestorePoint): StreamObservation | undefined {
+  return listObservations(catalog, safety.stream).find(({ time, isConfirmed }) => isConfirmed && time >= safety.time);
+}
+
+/**
+ * Returns whether a stream still has the messages of its safety backup. It then continues either the merge that kept them, or
+ * that backup instead of the lost state, as after a repair that was rolled back.
+ */
 function isStillLive(
+  catalog: Catalog,
   safety: DataRestorePoint,
   lost: DataRestorePoint,
   live: StreamInfo | undefined,
-  time: number,
 ): boolean {
   if (live === undefined) return false;
   const sample = toLiveSample(live);
-  return !hasMessageOf(lost.sample, sample) && findLoss(safety.stream, safety.sample, { sample, time }) === undefined;
+  const continues = (older: StreamSample) =>
+    findLoss(safety.stream, older, { sample, time: catalog.input.now }) === undefined;
+  const change = findGuardedChange(catalog, safety);
+  if (change?.merge !== undefined && change.sample !== undefined) return continues(decodeSample(change.sample));
+  return !hasMessageOf(lost.sample, sample) && continues(safety.sample);
 }
 
 /** Returns the last good restore point before each loss that `chosen` does not repair, newest first. */
