@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
-import { AckPolicy, type NatsConnection, type StreamConfig } from 'nats';
+import { AckPolicy, type KV, type KvEntry, type NatsConnection, type QueuedIterator, type StreamConfig } from 'nats';
 import { readPayloads } from '../engine/replaceRun';
 import { eventually } from '../eventually';
 import { connectTestClient } from '../servers/testClient';
@@ -14,8 +14,8 @@ const pullOptions = { expires: 1000, idle_heartbeat: 500 };
 const revisionsPerKey = 10;
 
 /**
- * An application that stays connected while a test restores its streams. It uses only the NATS client, and never
- * restarts a reader.
+ * An application that stays connected while a test restores its streams. It uses only the NATS client, and
+ * restarts a reader only after an error.
  *
  * - ORDERS has a publisher that retries with message IDs, the durable consumer `worker`, and an ordered consumer.
  * - KV_STATE has a writer that uses compare-and-set, and a watcher.
@@ -133,11 +133,7 @@ export class TestApplication {
     const ledger = this.ledgers.KV_STATE;
     const kv = await this.nc.jetstream({ timeout: 5000 }).views.kv('STATE');
     const record = ledger.addReader('watcher');
-    const watcher = await kv.watch();
-    this.readers.push(watcher);
-    void (async () => {
-      for await (const entry of watcher) record(entry.string());
-    })();
+    void this.keepWatching(kv, await kv.watch(), record);
     const compareAndSet = async (payload: string) => {
       const key = `key${Math.floor(ledger.acknowledged.length / revisionsPerKey)}`;
       const current = await kv.get(key);
@@ -146,6 +142,31 @@ export class TestApplication {
       return await kv.put(key, payload, { previousSeq: current?.revision ?? 0 });
     };
     this.writers.push(this.keepWriting(ledger, 'value', compareAndSet));
+  }
+
+  /**
+   * Records the values of a watcher. nats.js ends it with an error if the stream is missing when its heartbeats have failed for
+   * ten seconds (`_resetOrderedConsumer`). It then continues after the last revision that it received.
+   */
+  private async keepWatching(
+    kv: KV,
+    watcher: QueuedIterator<KvEntry>,
+    record: (payload: string) => void,
+    revision = 0,
+  ): Promise<void> {
+    this.readers.push(watcher);
+    try {
+      for await (const entry of watcher) {
+        record(entry.string());
+        revision = entry.revision;
+      }
+    } catch (error) {
+      assert.match(String(error), /unable to recreate ordered consumer/);
+      const next = await eventually(async () =>
+        this.state === 'closed' ? undefined : await kv.watch({ resumeFromRevision: revision + 1 }),
+      );
+      if (next !== undefined) await this.keepWatching(kv, next, record, revision);
+    }
   }
 
   /** Writes one message after another, and retries each until it is acknowledged. */
