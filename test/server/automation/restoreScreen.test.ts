@@ -69,7 +69,7 @@ describe('a repair or restore on a terminal of 80 columns', () => {
         'No existing message is removed. For details, add --verbose.',
         'Messages that were deleted or processed since the backup return too.',
         'Kept messages get new sequences, so consumers and mirrors can get them again.',
-        'Bucket entries return without history, even those removed on purpose.',
+        'Entries merged in place return without history, even those removed on purpose.',
         'Streams are paused: publishers get errors, and plain NATS messages are dropped.',
         'Do not create or delete streams until the end, or the server can crash.',
         'First stop the clients of billing on ORDERS.',

@@ -105,7 +105,10 @@ export function offerReplacement(
   selection?: StreamSelection,
 ): NextStep[] {
   const streams = merges.flatMap(({ name, merged }) => (merged && countSuperseded(merged) > 0 ? name : []));
-  const goal = 'get the backed-up values instead of the newer ones, which move to a safety backup';
+  const goal =
+    selection !== undefined && streams.length < merges.length
+      ? 'get the backed-up values instead, and remove the newer messages of all these streams'
+      : 'get the backed-up values instead of the newer ones, which move to a safety backup';
   return streams.length === 0 ? [] : [{ ...createRepairStep(selection ?? { streams }), existing: 'replace', goal }];
 }
 

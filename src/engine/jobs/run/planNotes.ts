@@ -17,7 +17,7 @@ export const noteSummaries = {
   },
   deletedReturn: 'Messages that were deleted or processed since the backup return too.',
   renumbered: 'Kept messages get new sequences, so consumers and mirrors can get them again.',
-  newRevisions: 'Bucket entries return without history, even those removed on purpose.',
+  newRevisions: 'Entries merged in place return without history, even those removed on purpose.',
   rewound: 'Rewound consumers deliver acknowledged messages again.',
   reset: 'Consumers return to their backed-up positions, and may repeat messages.',
   owed: undefined,
