@@ -68,15 +68,20 @@ export class DeclaringApplication {
       ...this.ledger.listLost(this.deliveries),
       ...others.filter((payload) => !this.deliveries.includes(payload)),
     ];
-    await eventually(async () => {
-      if (listMissing().length === 0) return;
+    const isDrained = async () => {
       const { state } = await jsm.streams.info(stream.name);
       const { num_ack_pending, delivered } = await jsm.consumers.info(stream.name, consumer.durable_name);
-      assert.ok(
-        num_ack_pending === 0 && delivered.stream_seq >= state.last_seq,
-        `undelivered: ${listMissing().join()}`,
-      );
-    });
+      return num_ack_pending === 0 && delivered.stream_seq >= state.last_seq;
+    };
+    // The timeout applies to each advance, because the worker handles a long backlog one message at a time.
+    for (let isDone = false; !isDone;) {
+      const { length } = listMissing();
+      isDone = await eventually(async () => {
+        if (listMissing().length === 0 || (await isDrained())) return true;
+        assert.ok(listMissing().length < length, `undelivered: ${listMissing().join()}`);
+        return false;
+      });
+    }
     return listMissing();
   }
 
