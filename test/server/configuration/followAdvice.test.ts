@@ -57,8 +57,8 @@ eachServer('the advice of a configuration plan', (server, version) => {
       const stream = await createFilled(from);
       const advice = rejectionsOf(await runs.plan({ ...stream, ...to }));
       let changed: StreamConfig = { ...stream, ...to };
-      if (/restore it/.test(advice)) {
-        await replaceWith(stream, to);
+      if (/Recreating the stream can change it/.test(advice)) {
+        await runs.recreate(changed);
       } else {
         assert.match(advice, /with this stream as its source/);
         changed = { ...changed, name: `${stream.name}_NEW`, sources: [{ name: stream.name }] };
@@ -84,8 +84,11 @@ eachServer('the advice of a configuration plan', (server, version) => {
     await waitForMessages(promoted.name, 2);
   });
 
+  /** A stream with sources cannot be recreated, so the plan gives a recipe instead. */
+  const sources = [{ name: 'ORIGIN' }];
+
   it("changes a work queue consumer's fixed field and keeps the messages", async () => {
-    const stream = await createFilled({ retention: 'workqueue' });
+    const stream = await createFilled({ retention: 'workqueue', sources });
     const changed = { ...consumer, max_waiting: 5 };
     await assertAdvice(/Delete and recreate the consumer[^,]*$/, stream, changed);
     await runs.api.deleteConsumer(stream.name, 'C');
@@ -94,7 +97,7 @@ eachServer('the advice of a configuration plan', (server, version) => {
   });
 
   it("changes an interest stream consumer's fixed field and keeps the messages", async () => {
-    const stream = await createFilled({ retention: 'interest' });
+    const stream = await createFilled({ retention: 'interest', sources });
     await assertAdvice(/different name before you delete/, stream, { ...consumer, max_waiting: 5 });
     await runs.change(stream, { ...consumer, max_waiting: 5, durable_name: 'D' });
     await runs.api.deleteConsumer(stream.name, 'C');

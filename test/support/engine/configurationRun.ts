@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import { applyConfiguration, planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import type { ConnectionSettings, ConsumerConfig, StreamConfig } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
@@ -23,6 +22,8 @@ export interface ConfigurationRuns {
   apply(plan: ConfigurationPlan): Promise<RestoreConfigurationResult>;
   /** Plans and applies the files, and returns the plan's warnings as one text. */
   change(stream: StreamConfig, ...consumers: ConsumerConfig[]): Promise<string>;
+  /** Applies a stream's file with a recreation, and asserts that it succeeds. */
+  recreate(stream: StreamConfig): Promise<void>;
 }
 
 /** Registers the hooks that connect to the server for the enclosing suite. */
@@ -33,23 +34,32 @@ export function useConfigurationRuns(settings: () => ConnectionSettings): Config
     api = await JetStreamApi.open(await connectForRun(settings(), neverAborted));
   });
   after(() => api.connection.close());
+
+  async function planFiles(stream: StreamConfig, consumers: ConsumerConfig[], options = {}) {
+    const source = mkdtempSync(temp('config-'));
+    writeFileSync(join(source, `stream_${stream.name}.json`), JSON.stringify(stream));
+    for (const each of consumers)
+      writeFileSync(join(source, `stream_${stream.name}_consumer_${each.durable_name}.json`), JSON.stringify(each));
+    const request = { settings: settings(), source, updateStreams: true, ...options };
+    return (await finishRun((ctx) => planConfiguration(request, ctx))).result;
+  }
+
+  async function applyPlan(plan: ConfigurationPlan, options = {}) {
+    const request = { settings: settings(), confirmed: [], undoFolder: temp('undo'), ...options };
+    const { result } = await finishRun((ctx) => applyConfiguration(request, plan, ctx));
+    assert.deepEqual([result.problems, result.failed], [[], []]);
+    return result;
+  }
+
   const runs: ConfigurationRuns = {
     get api() {
       return api;
     },
-    async plan(stream, ...consumers) {
-      const source = mkdtempSync(temp('config-'));
-      writeFileSync(join(source, `stream_${stream.name}.json`), JSON.stringify(stream));
-      for (const each of consumers)
-        writeFileSync(join(source, `stream_${stream.name}_consumer_${each.durable_name}.json`), JSON.stringify(each));
-      const request = { settings: settings(), source, updateStreams: true };
-      return (await finishRun((ctx) => planConfiguration(request, ctx))).result;
-    },
-    async apply(plan) {
-      const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
-      const { result } = await finishRun((ctx) => applyConfiguration(request, plan, ctx));
-      assert.deepEqual([result.problems, result.failed], [[], []]);
-      return result;
+    plan: (stream, ...consumers) => planFiles(stream, consumers),
+    apply: (plan) => applyPlan(plan),
+    async recreate(stream) {
+      const safety = { safetyFolder: temp('safety'), parallel: 1, toolVersion: '0.0.0' };
+      await applyPlan(await planFiles(stream, [], { recreate: true }), { confirmed: [stream.name], safety });
     },
     async change(stream, ...consumers) {
       const plan = await runs.plan(stream, ...consumers);
