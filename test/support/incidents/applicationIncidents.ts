@@ -320,21 +320,6 @@ export const applicationIncidents: Incident[] = [
     contents: { TIMERS: '1-25' },
   },
   {
-    title: 'a purge whose merge has kept newer messages, which are not offered again',
-    async arrange(site) {
-      await site.backUp();
-      await site.purge('ORDERS');
-      await site.publish('ORDERS', 7);
-    },
-    start: repairAll,
-    exits: 0,
-    paste: [],
-    contents: { ORDERS: '1-47' },
-    async check(site) {
-      assert.doesNotMatch((await site.run('repair --stream ORDERS')).output, /jetstream-backup /);
-    },
-  },
-  {
     title: 'a loss next to a purge that the backups expect',
     async arrange(site) {
       await site.backUp('--expect-resets EVENTS');

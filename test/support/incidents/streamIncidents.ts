@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { RetentionPolicy, StorageType } from 'nats';
 import { repairAll, type Incident } from './incident';
 
@@ -51,6 +52,21 @@ export const streamIncidents: Incident[] = [
     paste: [{ exits: 0 }],
     contents: { ORDERS: '1-47' },
     pending: 32,
+  },
+  {
+    title: 'a purge whose merge has kept newer messages, which are not offered again',
+    async arrange(site) {
+      await site.backUp();
+      await site.purge('ORDERS');
+      await site.publish('ORDERS', 7);
+    },
+    start: repairAll,
+    exits: 0,
+    paste: [],
+    contents: { ORDERS: '1-47' },
+    async check(site) {
+      assert.doesNotMatch((await site.run('repair --stream ORDERS')).output, /jetstream-backup /);
+    },
   },
   {
     title: 'a purge after an older one of another stream',
