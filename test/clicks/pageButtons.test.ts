@@ -72,8 +72,8 @@ describe('the buttons and colors of text pages', () => {
 
     // Neither Enter outside a button nor a click next to one has an effect.
     await vscode.page.keyboard.press('Enter');
-    const box = (await apply.boundingBox()) ?? assert.fail('the button is not visible');
-    await vscode.page.mouse.click(box.x + 420, box.y + box.height / 2);
+    const box = (await locatePageButton(vscode, 'Diff').boundingBox()) ?? assert.fail('the button is not visible');
+    await vscode.page.mouse.click(box.x + box.width + 25, box.y + box.height / 2);
     await expectInEditor(/Nothing has been\s+sent/);
     assert.equal(await readMaxMessages(), -1);
 
