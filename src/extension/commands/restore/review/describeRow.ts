@@ -135,7 +135,8 @@ function listLinks(review: RestoreReview, { row, action }: RowChoice): RowView['
   return [
     ...(isUpload(action) ? otherBackups : []),
     ...(isUnfinished ? [{ name: 'resolveOperation' as const, label: t('Resolve Unfinished Operation…') }] : []),
-    ...(canCompare && (row.isExpanded || action === 'update')
+    // A skipped row has no details to expand.
+    ...(canCompare && (row.isExpanded || action === 'update' || (action === 'skip' && review.rows.length === 1))
       ? [{ name: 'compare' as const, label: t('Diff Configuration with Server') }]
       : []),
     ...(hasFiles && isUpload(action)
