@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { DiscardPolicy, type KV, type StreamConfig } from 'nats';
 import { useApplicationTool } from '../../support/application/useApplicationTool';
 import { useCleanUp } from '../../support/disk/cleanUp';
+import { eventually } from '../../support/eventually';
 import { eachCluster } from '../../support/servers/cluster';
 import { eachServer } from '../../support/servers/eachServer';
 import { startNatsServer } from '../../support/servers/natsServer';
@@ -18,7 +19,9 @@ function useStateBucket(url: () => string, replicas = 1) {
     withClient(url(), async (nc) => body(await nc.jetstream().views.kv('STATE', { replicas })));
   const put = (...pairs: string[]) =>
     withBucket(async (kv) => {
-      for (const [key = '', value = ''] of pairs.map((pair) => pair.split('='))) await kv.put(key, value);
+      // A cluster can confirm a bucket before the connected server knows its subjects.
+      for (const [key = '', value = ''] of pairs.map((pair) => pair.split('=')))
+        await eventually(() => kv.put(key, value));
     });
   return {
     tool,
