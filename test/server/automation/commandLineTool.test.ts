@@ -79,7 +79,7 @@ describe('the command-line tool', () => {
     await runExpectingExit(3, 'drift', directory, '--stream', 'ORDERS', '--stream', 'EVNETS');
     await withClient(server.url, (_, jsm) => jsm.streams.update('EVENTS', { description: 'new\u009b2J' }));
     const { out } = await runExpectingExit(5, 'drift', directory);
-    assert.match(out, /^Stream EVENTS differs.*\n {2}description: .* → "new\\u009b2J"\nDrift in 1 of 5/);
+    assert.match(out, /^Stream EVENTS differs.*\n {2}description: "new\\u009b2J" → ""\nDrift in 1 of 5/);
   });
 
   it('reports why it cannot connect without revealing the password', async () => {
