@@ -24,7 +24,9 @@ export const swapSteps = {
   'before the comparison': /CONSUMER\.LIST\.ORDERS/,
   'before the replication': /STREAM\.UPDATE\.ORDERS [^]*_UPLOAD_.*"num_replicas":3/,
   'after the comparison': /stream_update_response.*phase\\":\\"verified/,
-  'before the opening': /STREAM\.UPDATE\.ORDERS [^]*"ORDERS\.\*"/,
+  // Once the fence is lowered, a client can open the stream first, so that the tool sends no update of its own.
+  'before the opening':
+    /STREAM\.UPDATE\.ORDERS [^]*"ORDERS\.\*"|stream_update_response.*"subjects":\["_JETSTREAM_BACKUP_FENCE_[^"]*"\].*phase\\":\\"verified/,
   'before the fence is deleted': /STREAM\.DELETE\._JETSTREAM_BACKUP_FENCE_/,
 };
 export type SwapStep = keyof typeof swapSteps;

@@ -56,7 +56,7 @@ export class IntakePause {
   /** Reasons why the stream can still receive messages. */
   readonly warnings: string[];
   /** Frees the subjects with `swap`, and then keeps clients from setting them back. Returns false if a client came first. */
-  raiseFence: ((api: JetStreamApi, swap: () => Promise<void>) => Promise<boolean>) | undefined;
+  raiseFence: ((api: JetStreamApi, swap?: () => Promise<void>) => Promise<boolean>) | undefined;
   /** Value of `performance.now()` at which the update was sent. */
   private startTime: number | undefined;
 
@@ -104,10 +104,20 @@ export class IntakePause {
     if (refuse !== undefined && this.warnings.length > 0) throw refuse(this.warnings.join(' '));
   }
 
-  /** A cluster can apply a client's update after the fence was raised, if its meta leader accepted the update before that. */
+  /**
+   * A cluster can apply a client's update after the fence was raised, if its meta leader accepted the update before that. A
+   * server that also holds the fence then keeps the stream paused, but the meta leader keeps the client's subjects and rejects
+   * every update of the fence (`processClusterUpdateStream`, read in 2.10.29). Only raising the fence again reveals that.
+   */
   private async wasUndoneLate(api: JetStreamApi): Promise<boolean> {
     if (!api.clustered || this.raiseFence === undefined) return false;
-    return isSameConfig((await api.streamInfo(this.original.name)).config, this.original);
+    return await this.needsAnotherSwap(api, await this.raiseFence(api));
+  }
+
+  private async needsAnotherSwap(api: JetStreamApi, isFenceRaised: boolean): Promise<boolean> {
+    const { config } = await api.streamInfo(this.original.name);
+    // Another swap would undo any other change, which the caller notices before the deletion.
+    return config.subjects?.includes(this.subject) ? !isFenceRaised : isSameConfig(config, this.original);
   }
 
   private async awaitQueuedMessages(api: JetStreamApi): Promise<void> {
@@ -125,10 +135,7 @@ export class IntakePause {
     if (this.raiseFence === undefined) return await this.swapSubjects(api);
     for (let attempt = 1; attempt <= maxSwapAttempts; attempt += 1) {
       const isRaised = await this.raiseFence(api, () => this.swapSubjects(api));
-      if (this.state === 'open') return;
-      const { config } = await api.streamInfo(this.original.name);
-      // Another swap would undo any other change, which the caller notices before the deletion.
-      if (config.subjects?.includes(this.subject) ? isRaised : !isSameConfig(config, this.original)) return;
+      if (this.state === 'open' || !(await this.needsAnotherSwap(api, isRaised))) return;
     }
   }
 

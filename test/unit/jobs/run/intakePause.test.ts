@@ -23,7 +23,7 @@ describe('the pause of a stream behind a fence in a cluster', () => {
     const pause = new IntakePause(original);
     let raiseCount = 0;
     pause.raiseFence = async (_, swap) => {
-      await swap();
+      await swap?.();
       if ((raiseCount += 1) === 1) setImmediate(() => (live = original));
       return true;
     };
@@ -31,10 +31,23 @@ describe('the pause of a stream behind a fence in a cluster', () => {
     assert.deepEqual(live.subjects, [pause.subject]);
   });
 
+  it("starts again if only the meta leader has applied a client's update, and then rejects the fence", async () => {
+    const pause = new IntakePause(original);
+    let swapCount = 0;
+    pause.raiseFence = async (_, swap) => {
+      if (swap === undefined) return swapCount > 1;
+      await swap();
+      swapCount += 1;
+      return true;
+    };
+    await pause.start(api);
+    assert.equal(swapCount, 2);
+  });
+
   it('still has to be undone if the cluster rejects its repetition', async () => {
     const pause = new IntakePause(original);
     pause.raiseFence = async (_, swap) => {
-      await swap();
+      await swap?.();
       rejection = new BackupError('serverError', 'No meta leader.', { serverCode: serverCodes.noMetaLeader });
       return false;
     };
