@@ -1,5 +1,6 @@
 import { BackupError, isBackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
+import { poll } from '../../util/async/retry';
 import { apiRequest, serverCodes } from '../api/apiRequest';
 import { numberOf, objectOf, toClusterInfo } from '../api/replies';
 import { generateBackupConsumerName } from '../connection/readOnly';
@@ -17,6 +18,11 @@ const maxPullBytes = 8 * 1024 * 1024;
 const maxMessageBytes = 128 * 1024 * 1024;
 /** Maximum duration of a request after which the next one is larger, in milliseconds. */
 const fastPullMs = 500;
+/**
+ * Time in which "no responders" to the first request is not final. In a cluster, the reply to the creation can arrive before
+ * the connected server has learned of the consumer's subscription.
+ */
+const subscriptionGraceMs = 2000;
 
 /** The consumer with which a backup reads the exact bytes of a stream's messages. Only for limits retention. */
 export class TemporaryConsumer {
@@ -82,7 +88,13 @@ export class TemporaryConsumer {
     for (let maxBytes = this.pullBytes; ; maxBytes *= 2) {
       const startTime = performance.now();
       const request = { stream, consumer, maxMessages, maxBytes, idleTimeoutMs, signal };
-      const { messages, status = '' } = await pullMessages(connection, request);
+      const { messages, status = '' } = await poll(() => pullMessages(connection, request), {
+        delayMs: 50,
+        isDone: (result) =>
+          !result.status?.startsWith('503') ||
+          this.consumerSeq > 0n ||
+          performance.now() - startTime > subscriptionGraceMs,
+      });
       const isFull = /^409 Message Size Exceeds MaxBytes/i.test(status);
       if (isFull && messages.length === 0 && maxBytes < maxMessageBytes) continue;
       if (messages.length === 0 && !/^40[48]/.test(status))
