@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { StorageType } from 'nats';
 import { commandTable } from '../../../src/cli/commandTable';
+import { answerOnTerminal } from '../../support/cli/answerOnTerminal';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
 import { listTaskPages, readPage } from '../../support/manual';
@@ -31,6 +32,8 @@ interface Situation {
   prepare?: () => unknown;
   /** Exit code of each example of the section. Default: 0. */
   exitCodes?: number[];
+  /** The answer to each prompt, if the section shows a command on a terminal. Default: the output is piped. */
+  answers?: Record<string, string>;
   check?: () => Promise<void>;
 }
 
@@ -56,6 +59,8 @@ function readSections(page: string): { heading: string; examples: Example[] }[] 
 function maskMeasurements(output: string): string {
   return output
     .replaceAll(/\d{4}-\d\d-\d\dT[\d:.-]+Z(-\d+)?/g, '<time>')
+    .replaceAll(/\d\d:\d\d UTC/g, '<time>')
+    .replaceAll(/\([^()]* ago\)/g, '<age>')
     .replaceAll(/[\d.]+ (B|KiB|ms|s|min)\b/g, '<amount>')
     .replaceAll(/(?<=the manifest lists )\d+/g, '<amount>')
     .replaceAll(/ +/g, ' ')
@@ -80,28 +85,45 @@ describe('the shell examples of the task pages', () => {
       .sort()
       .at(-1) ?? '';
 
-  /** Runs a script in which the commands that prompt on a terminal are approved. */
-  async function run(script: string, exitCode = 0): Promise<string> {
-    const approving = script.replaceAll(/jetstream-backup (restore|repair|apply) /g, '$&--yes ');
-    const localScript = approving.replaceAll('/mnt/', `${folder('mnt')}/`);
-    const env = {
-      PATH: [folder('bin'), dirname(process.execPath), '/usr/bin', '/bin'].join(delimiter),
-      HOME: folder('work'),
-      XDG_CONFIG_HOME: folder(),
-      XDG_CACHE_HOME: folder('cache'),
-    };
-    const child = spawn('/bin/sh', ['-ec', localScript.replaceAll('nats://nats.example.com:4222', prod.url)], {
-      cwd: folder('work'),
-      env,
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
-    const [out, log] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
-    assert.equal(child.exitCode, exitCode, `${script}\n${out}\n${log}`);
-    return out
+  const createEnv = () => ({
+    PATH: [folder('bin'), dirname(process.execPath), '/usr/bin', '/bin'].join(delimiter),
+    HOME: folder('work'),
+    XDG_CONFIG_HOME: folder(),
+    XDG_CACHE_HOME: folder('cache'),
+  });
+  const toLocalNames = (script: string) =>
+    script.replaceAll('/mnt/', `${folder('mnt')}/`).replaceAll('nats://nats.example.com:4222', prod.url);
+  const toExampleNames = (output: string) =>
+    output
       .replaceAll(folder('mnt'), '/mnt')
       .replaceAll(folder('work'), '/home/ops')
       .replaceAll(`127.0.0.1:${prod.port}`, 'nats.example.com:4222')
       .replaceAll(`127.0.0.1:${newCluster.port}`, 'new.example.com:4222');
+
+  /** Runs a script in which the commands that prompt on a terminal are approved. */
+  async function run(script: string, exitCode = 0): Promise<string> {
+    const approving = script.replaceAll(/jetstream-backup (restore|repair|apply) /g, '$&--yes ');
+    const child = spawn('/bin/sh', ['-ec', toLocalNames(approving)], {
+      cwd: folder('work'),
+      env: createEnv(),
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    const [out, log] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
+    assert.equal(child.exitCode, exitCode, `${script}\n${out}\n${log}`);
+    return toExampleNames(out);
+  }
+
+  /** Runs one command of the tool on a terminal that is too wide to wrap a line. Only `script` from Linux is supported. */
+  async function runOnTerminal(command: string, answers: Record<string, string>): Promise<string> {
+    const [, ...args] = toLocalNames(command).trim().split(' ');
+    const { code, rows } = await answerOnTerminal(
+      { folder: () => folder('work'), env: createEnv() },
+      args,
+      answers,
+      500,
+    );
+    assert.equal(code, 0, rows.join('\n'));
+    return toExampleNames(rows.join('\n'));
   }
 
   const backUp = () => run('jetstream-backup backup --context prod --directory /mnt/backups');
@@ -111,6 +133,12 @@ describe('the shell examples of the task pages', () => {
         await nc.jetstream().publish(`orders.${id % 2 === 0 ? 'eu' : 'us'}.new`, `order ${id} of the example shop`);
       }
     });
+  const runApplication = async (firstOrder: number, lastOrder: number, billedCount: number) => {
+    await withClient(prod.url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders.>'] }));
+    await publishOrders(firstOrder, lastOrder);
+    await createConsumer(prod.url, 'ORDERS', 'billing');
+    await consume(prod.url, 'ORDERS', 'billing', billedCount);
+  };
   const putUrl = (value: string) =>
     withClient(prod.url, async (nc) => (await nc.jetstream().views.kv('CONFIG', { history: 1 })).put('db.url', value));
   const purgeOrders = () => withClient(prod.url, (_, jsm) => jsm.streams.purge('ORDERS'));
@@ -145,8 +173,20 @@ describe('the shell examples of the task pages', () => {
       prepare: () => backUp().then(() => deleteConsumer(prod.url, 'ORDERS', 'billing')),
       check: async () => assert.equal((await readConsumer(prod.url, 'ORDERS', 'billing')).num_pending, 20),
     },
-    'A stream is empty or missing': { prepare: purgeOrders, check: () => assertOrders(500) },
-    'A stream has bad messages': { prepare: () => publishOrders(501, 530), check: () => assertOrders(500) },
+    'A stream is empty or missing': {
+      prepare: async () => {
+        // The earlier sections have left other losses in the history.
+        rmSync(backups(), { recursive: true });
+        await backUp();
+        await withClient(prod.url, async (_, jsm) => {
+          for (const name of await jsm.streams.names().next()) await jsm.streams.delete(name);
+        });
+        await runApplication(501, 505, 2);
+      },
+      answers: { 'Type prod': 'prod' },
+      check: () => assertOrders(505).then(assertUrlIsIntact),
+    },
+    'A stream has bad messages': { prepare: () => publishOrders(506, 530), check: () => assertOrders(500) },
     // Get started. Outputs name the account of a credentials file, which differs between runs.
     'Back up': { prepare: () => writeContextFiles(folder(), { prod: { url: prod.url } }) },
     'Restore a copy': { check: () => assertOrders(500, prod, 'ORDERS_COPY') },
@@ -156,7 +196,7 @@ describe('the shell examples of the task pages', () => {
     'Remove old backups': { prepare: () => backUp().then(backUp) },
     // Restore
     'Find a backup': { prepare: backUp },
-    'Restore streams': { check: assertMigrated },
+    'Restore streams': { answers: { '[y/N]': 'y' }, check: assertMigrated },
     'Replace an existing stream': { prepare: () => publishOrders(501, 530), check: () => assertOrders(500) },
     'Restore next to the original': { check: () => assertOrders(100, prod, 'ORDERS_EU') },
     // Recover a server
@@ -167,6 +207,7 @@ describe('the shell examples of the task pages', () => {
       },
       check: assertMigrated,
     },
+    'Prepare for a failure': { answers: {} },
     // Salvage a store directory
     'Copy the directory': {
       prepare: async () => {
@@ -214,10 +255,7 @@ describe('the shell examples of the task pages', () => {
     for (const name of ['bin', 'work', 'mnt/backups']) mkdirSync(folder(name), { recursive: true });
     prod = await startServer({ storeDirectory: folder('mnt', 'nats-store') });
     newCluster = await startServer();
-    await withClient(prod.url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders.>'] }));
-    await publishOrders(1, 500);
-    await createConsumer(prod.url, 'ORDERS', 'billing');
-    await consume(prod.url, 'ORDERS', 'billing', 480);
+    await runApplication(1, 500, 480);
     await putUrl('postgres://db.example.com/shop');
     writeContextFiles(folder(), { prod: { url: prod.url }, 'new-cluster': { url: newCluster.url } });
     writeFileSync(folder('work', 'backup.creds'), createOperatorSetup().createUser('backup').creds);
@@ -246,11 +284,11 @@ describe('the shell examples of the task pages', () => {
       await setUp();
       let updatedText = readPage(page);
       for (const { heading, examples } of readSections(page)) {
-        const { prepare, exitCodes = [], check } = situations[heading] ?? {};
+        const { prepare, exitCodes = [], answers, check } = situations[heading] ?? {};
         await prepare?.();
         for (const [index, { source, script, output }] of examples.entries()) {
           const currentScript = insertTimes(script);
-          const actual = await run(currentScript, exitCodes[index]);
+          const actual = await (answers ? runOnTerminal(currentScript, answers) : run(currentScript, exitCodes[index]));
           if (output === undefined) continue;
           const blocks = `\`\`\`sh\n${currentScript}\`\`\`\n\n\`\`\`text\n${actual.trimEnd()}\n\`\`\`\n`;
           updatedText = updatedText.replace(source, () => blocks);

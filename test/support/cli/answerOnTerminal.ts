@@ -5,13 +5,12 @@ import { stripVTControlCharacters } from 'node:util';
 import { toolFile, type useTool } from '../engine/useTool';
 import { eventually } from '../eventually';
 
-const columns = 80;
-
 /** Runs the tool on a pseudoterminal, and types each answer once its prompt has appeared. Requires Linux. */
 export async function answerOnTerminal(
   { folder, env }: Pick<ReturnType<typeof useTool>, 'folder' | 'env'>,
   args: readonly string[],
   answersByPrompt: Record<string, string | (() => Promise<string>)>,
+  columns = 80,
 ): Promise<{ code: number | null; screen: string; rows: string[] }> {
   const command = [process.execPath, toolFile, ...args].map((word) => `'${word}'`).join(' ');
   const child = spawn(
@@ -30,11 +29,11 @@ export async function answerOnTerminal(
     child.stdin.write(`${typeof answer === 'string' ? answer : await answer()}\r`);
   }
   await closed;
-  return { code: child.exitCode, screen, rows: toRows(screen) };
+  return { code: child.exitCode, screen, rows: toRows(screen, columns) };
 }
 
 /** Returns the rows that remain on a terminal: without the progress bars, and with long lines broken. */
-function toRows(screen: string): string[] {
+function toRows(screen: string, columns: number): string[] {
   const lines = stripVTControlCharacters(screen).trimEnd().split(/\r*\n/);
   return lines.flatMap(
     (line) => line.slice(line.lastIndexOf('\r') + 1).match(new RegExp(`.{1,${columns}}`, 'g')) ?? '',
