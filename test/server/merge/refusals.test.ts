@@ -67,6 +67,17 @@ describe('a merge that is refused', () => {
     });
   }
 
+  it('succeeds with the corrected step of a full stream that discards new messages', async () => {
+    await site.recreate({ max_msgs: 10, discard: 'new' });
+    const { error } = await (await site.plan(backup, {})).run();
+    assert.deepEqual(error?.steps, [
+      { kind: 'restore', streams: ['ORDERS'], config: '{"max_msgs":30}', isAlternative: true },
+    ]);
+    await site.merge(backup, { overrides: { config: { max_msgs: 30 } } });
+    await site.publish(['new']);
+    assert.deepEqual(await site.payloads(), [...older, 'new']);
+  });
+
   it('keeps a live message that the limit would remove', async () => {
     await site.jsm().streams.deleteMessage('ORDERS', 10);
     await site.publish(['new']);

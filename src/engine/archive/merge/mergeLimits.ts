@@ -86,11 +86,15 @@ export class MergeLimits {
     await forEachMessage(layout.read(), (message) => count(message, 1));
     const exceeded = findExceeded(merged);
     if (exceeded === undefined) return layout;
-    if (merged.discard === 'new')
+    if (merged.discard === 'new') {
+      // The corrected limits leave publishers as much room as an empty stream has now.
+      const raised = fields.filter((field) => totals[field] > limitOf(merged, field));
       throw this.limitError(
         exceeded,
         `is below the ${groupDigits(totals[exceeded])} that the result needs, so the stream would reject publishers`,
+        Object.fromEntries(raised.map((field) => [field, totals[field] + limitOf(merged, field)])),
       );
+    }
     let lastDropped = 0;
     for await (const pairs of layout.readPairs()) {
       for (const [returning] of pairs) {
