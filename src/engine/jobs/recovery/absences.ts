@@ -72,14 +72,23 @@ export class MissingConsumers {
         .filter(({ set }, at, { length }) => at >= length - searchedBackupCount || set.directory === backup?.directory)
         .filter((point) => point.consumers && this.catalog.isGood(point) && !hasStartedEmpty(point.sample, current))
         .filter(({ sample }) => action === 'merge' || findRewind(sample, current) === undefined);
-      return points.length === 0 ? [] : { stream, points };
+      // A consumer's position does not fit a stream that has fallen behind its backup.
+      const needsMerge = points.some(({ sample }) => findRewind(sample, current) !== undefined);
+      return points.length === 0 ? [] : { stream, points, needsMerge };
     });
-    const absences = await inParallel(candidates.flat(), maxConcurrentApiRequests, async ({ stream, points }) => {
-      const missing = await this.find(stream, points);
-      const text = `${stream} lacks these consumers of its backup: ${joinFirstNames([...missing.keys()], 10)}.`;
-      const steps = [...missing].map(([consumer, source]) => createConsumerStep(stream, consumer, source));
-      return missing.size === 0 ? [] : { stream, text, steps };
-    });
+    const absences = await inParallel(
+      candidates.flat(),
+      maxConcurrentApiRequests,
+      async ({ stream, points, needsMerge }) => {
+        const missing = await this.find(stream, points);
+        const text = `${stream} lacks these consumers of its backup: ${joinFirstNames([...missing.keys()], 10)}.`;
+        const steps = [...missing].map(([consumer, source]) => ({
+          ...createConsumerStep(stream, consumer, source),
+          ...(needsMerge && { goal: `restore consumer ${consumer} once ${stream} is repaired` }),
+        }));
+        return missing.size === 0 ? [] : { stream, text, steps };
+      },
+    );
     return [...absences.flat(), ...this.failures];
   }
 
