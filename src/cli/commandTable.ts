@@ -162,7 +162,7 @@ export const commandTable = {
       'parallel',
     ],
     flagHelp: {
-      confirm: "Allow the merge or replace of this stream; '*' allows every merge",
+      confirm: "Allow the merge or replace of this stream; '*' allows each that loses no message",
       existing: 'merge a lost stream that has new messages (default), or replace it',
       'next-sequence': 'Give new messages sequences from n (default: auto)',
     },

@@ -230,6 +230,8 @@ export interface StreamRepair {
   isKeptOffline?: true;
   /** Present if the stream is repaired as one that was created again since its backup, and started empty. */
   isRecreated?: true;
+  /** Present for an unused mirror or sourcing stream that can fetch every message again, so that its replace loses none. */
+  holdsOnlyCopies?: true;
   /** The safety backups that are merged too, oldest first. They have the messages that earlier merges kept. */
   keptBackups?: VerifiedBackup[];
   /** Path of the set with the configuration of a missing stream whose messages were never backed up. */

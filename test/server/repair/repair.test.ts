@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readdirSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { assessRepair, readLocation, repair, type RepairRequest, type RepairResult } from '../../../src/engine';
 import { createContext, plainSettings } from '../../support/engine/engineRun';
@@ -65,8 +66,21 @@ describe('a repair', () => {
     await site.wipe();
     await site.create('ORDERS');
     await createMirror();
-    await site.run(0, 'repair', '--yes', '--confirm', 'MIRROR');
+    await site.run(0, 'repair', '--yes', '--confirm', '*');
     await awaitMirror();
+  });
+
+  it('restores no MQTT stream if the archive of one is damaged', async () => {
+    for (const name of ['$MQTT_msgs', '$MQTT_sess']) await site.create(name, 5);
+    await site.backUp();
+    await site.wipe();
+    const sets = join(site.folder, mainLocation, 'prod');
+    const archive = readdirSync(sets, { recursive: true, encoding: 'utf8' }).find((path) =>
+      /MQTT_sess.stream\./.test(path),
+    );
+    truncateSync(join(sets, archive ?? ''), 20);
+    const { streams } = await repairWith(() => Promise.resolve());
+    assert.deepEqual(await site.countMessages(), { ORDERS: 40, EVENTS: 30 }, JSON.stringify(streams));
   });
 
   it('merges the streams that an application creates or uses after the plan', async () => {

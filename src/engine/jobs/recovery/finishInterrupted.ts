@@ -20,7 +20,7 @@ export interface Proposal {
   streams: string[];
   /** The streams whose names the user must confirm. */
   toConfirm: string[];
-  /** The streams that are deleted only for a merge, and keep their messages. */
+  /** The streams that lose no message, such as those that are deleted only for a merge. */
   merged: string[];
 }
 

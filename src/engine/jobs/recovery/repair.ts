@@ -8,12 +8,12 @@ import type { StreamRestoreResult } from '../../results/runResults';
 import type { StreamSelection } from '../../util/streamSelection';
 import { isOvertaken, listSecondAttempts } from '../repairPlan/isOvertaken';
 import { describeRestorePlan } from '../restore/assessRestore';
+import { mayRemoveMessages } from '../restore/outlinePlan';
 import { planRestoreFromSources } from '../restore/plan/planRestoreFromSources';
 import {
   createNotRestoredResult,
   discardRestorePlan,
   isChanged,
-  isOnlyMerged,
   needsConfirmation,
   type RestorePlan,
 } from '../restore/plan/restorePlan';
@@ -166,7 +166,7 @@ async function approveAndRestore(comparison: Comparison, request: RepairRun, ctx
         omissions: describeOmissions(comparison),
         streams,
         toConfirm,
-        merged: restorePlan.streams.filter(isOnlyMerged).map(({ name }) => name),
+        merged: restorePlan.streams.flatMap((planned) => (mayRemoveMessages(planned) ? [] : planned.name)),
         alternatives: offerReplacement(
           restorePlan.streams.map(({ name, merge }) => ({ name, merged: merge?.report })),
           request,

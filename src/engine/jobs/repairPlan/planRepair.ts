@@ -51,9 +51,11 @@ export async function planRepair(
   );
   return plan.map((repair) => {
     const config = repair.actionIfNamed === 'replaceEmpty' ? live?.streams.get(repair.name)?.config : undefined;
-    const mayLose =
-      config !== undefined && options.existing !== 'replace' && mayLoseMessages(config, refilled, catalog);
-    return mayLose ? { ...repair, ...filledFirst } : repair;
+    if (config === undefined) return repair;
+    if (holdsOnlyCopies(config, catalog)) return { ...repair, holdsOnlyCopies: true };
+    // A stream that reads a repaired one is no longer empty when its turn comes.
+    const isFilled = originStreamNamesOf(config).some((origin) => refilled.has(origin));
+    return isFilled && options.existing !== 'replace' ? { ...repair, ...filledFirst } : repair;
   });
 }
 
@@ -122,18 +124,14 @@ const filledFirst: Remedy & Pick<StreamRepair, 'actionIfNamed'> = {
   why: 'The stream lost data. It receives messages as soon as its origins are repaired, and cannot be merged.',
 };
 
-/**
- * Returns whether the replace of an unused stream could remove a message. A stream that reads a repaired one is no longer
- * empty when its turn comes. That is harmless only if it holds nothing but copies that it can fetch again.
- */
-function mayLoseMessages(config: StreamConfig, refilled: ReadonlySet<string>, { histories }: Catalog): boolean {
+/** Returns whether a stream can receive nothing but copies that it can fetch again, so that its replace loses no message. */
+function holdsOnlyCopies(config: StreamConfig, { histories }: Catalog): boolean {
   const origins = originStreamNamesOf(config);
   const keepsMessages = (origin: string) => {
     const point = histories.get(origin)?.points.findLast(isDataRestorePoint);
     return point !== undefined && hasLimitsRetention(point.sample);
   };
-  const hasOnlyCopies = (config.subjects ?? []).length === 0 && origins.every(keepsMessages);
-  return !hasOnlyCopies && origins.some((origin) => refilled.has(origin));
+  return origins.length > 0 && (config.subjects ?? []).length === 0 && origins.every(keepsMessages);
 }
 
 export const copyStoreAdvice =

@@ -61,7 +61,7 @@ export function outlinePlan({ streams }: Pick<RestorePlan, 'streams'>): PlanOutl
 
 /** Returns whether a stream can lose messages that it has now, so that the user confirms it by its own name. */
 export function mayRemoveMessages(planned: PlannedStream): boolean {
-  return needsConfirmation(planned) && !isOnlyMerged(planned);
+  return needsConfirmation(planned) && !isOnlyMerged(planned) && planned.holdsOnlyCopies !== true;
 }
 
 /** Names the consumers whose clients are connected, or could acknowledge a sequence that then belongs to another message. */

@@ -6,7 +6,7 @@ import type { OperationContext } from '../../run/operationContext';
 import { openBackup, type OpenedBackup } from '../../source/openBackup';
 import { mergeRestorePlans } from './mergeRestorePlans';
 import { planRestore } from './planRestore';
-import { listRepairStages } from './repairOrder';
+import { keepMqttTogether, listRepairStages } from './repairOrder';
 import { discardRestorePlan, type RestorePlan, type RestoreRequest } from './restorePlan';
 
 /** A stream, the absolute path of its backup, and the way to handle an existing stream of its name. */
@@ -40,7 +40,7 @@ export async function planRestoreFromSources(
     }
     const plan = mergeRestorePlans(plans);
     return plan.isRepair
-      ? { ...plan, streams: listRepairStages(plan.streams).flatMap(({ streams }) => streams) }
+      ? { ...plan, streams: listRepairStages(keepMqttTogether(plan.streams)).flatMap(({ streams }) => streams) }
       : plan;
   } catch (error) {
     await discardRestorePlan({

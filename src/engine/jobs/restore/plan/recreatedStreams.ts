@@ -70,12 +70,13 @@ export function withRepairDetails(
   request: RestoreRequest,
   api: JetStreamApi,
 ): PlannedStream {
-  const { isRecreated, keptBackups = [] } = request.repairs?.get(planned.name) ?? {};
+  const { isRecreated, holdsOnlyCopies, keptBackups = [] } = request.repairs?.get(planned.name) ?? {};
   if (planned.action === 'refused') return planned;
+  const marked = { ...planned, ...(holdsOnlyCopies && { holdsOnlyCopies }) };
   const described =
     isRecreated && live
-      ? withDifferingSettings(withDroppedSubjects(planned, live.config), live.config, request, api)
-      : planned;
+      ? withDifferingSettings(withDroppedSubjects(marked, live.config), live.config, request, api)
+      : marked;
   if (keptBackups.length === 0) return described;
   const texts = keptBackups.map(
     ({ startedAt, messages }) =>

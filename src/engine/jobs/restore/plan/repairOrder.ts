@@ -1,5 +1,6 @@
 import { originStreamNamesOf } from '../../../config/names/origins';
 import { subjectsOverlap } from '../../../config/names/subjects';
+import { BackupError, toPlainError } from '../../../errors';
 import { bucketOf } from '../../../util/bucketNames';
 import { isMqttStream } from '../../repairPlan/decideMqttRepair';
 import { listDurableConsumers } from './planClosedSwap';
@@ -37,6 +38,17 @@ export function listRepairStages(streams: readonly PlannedStream[]): RepairStage
     for (const subject of listFreedSubjects(planned)) freed.push({ stream: planned.name, subject });
   }
   return groups.flatMap((group, rank) => stages[rank]!.map((stage) => ({ group, streams: stage })));
+}
+
+/** Leaves all MQTT streams for the next run if one is rejected. A device whose session and consumers do not match receives nothing. */
+export function keepMqttTogether(streams: readonly PlannedStream[]): readonly PlannedStream[] {
+  const rejected = streams.find(({ name, action }) => isMqttStream(name) && action === 'refused');
+  if (rejected === undefined) return streams;
+  const text = `The MQTT streams were left for the next repair, because they refer to each other, and ${rejected.name} cannot be restored.`;
+  const error = toPlainError(new BackupError('postponed', text));
+  return streams.map((each) =>
+    isMqttStream(each.name) && each.action !== 'refused' ? { ...each, action: 'refused', error } : each,
+  );
 }
 
 /** Returns the subjects of an existing stream that its successor lacks. */

@@ -104,7 +104,9 @@ export interface RestoreRequest {
   /** Whether the restore repairs a loss, so that it must survive an application that is running. Default: false. */
   isRepair?: boolean;
   /** The findings of the repair plan for each stream, by its name. */
-  repairs?: ReadonlyMap<string, Partial<Pick<StreamRepair, 'isRecreated' | 'keptBackups' | 'cautions'>>> | undefined;
+  repairs?:
+    | ReadonlyMap<string, Partial<Pick<StreamRepair, 'isRecreated' | 'holdsOnlyCopies' | 'keptBackups' | 'cautions'>>>
+    | undefined;
   /** Whether a stream is replaced with its own backup, only to change fields that no update can. Default: false. */
   isRecreation?: boolean;
   /** Consumer configurations for the only restored stream. See `ArchiveChanges.consumers`. */
@@ -192,6 +194,8 @@ export interface PlannedStream extends WarningFields {
   advice?: Advice[];
   /** Paths of the safety backups that are merged into the stream too, oldest first. */
   keptBackups?: string[];
+  /** Present if a repair replaces a stream that can fetch each of its messages again. */
+  holdsOnlyCopies?: true;
   /** The configuration that a repair did not choose for a recreated stream. It is saved, so that the user can apply it. */
   displacedConfig?: StreamConfig;
   /** Sourcing consumers of the backup that no stream will use again. They are deleted after the restore. */
