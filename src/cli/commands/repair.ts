@@ -25,8 +25,7 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
   if (existing !== 'merge' && existing !== 'replace') throw usageError('--existing must be merge or replace.');
   const safetyFolder = findSafetyLocation(invocation);
   const reader = new CatalogReader();
-  // A dry run has no prompt, and is read for its details.
-  const screen = isBrief(invocation) && !flags['dry-run'] ? new RestoreScreen('Repair') : undefined;
+  const screen = isBrief(invocation) ? new RestoreScreen('Repair') : undefined;
   const shown = new Set<string>();
   let hasApproved = false;
   const approve = async ({
@@ -75,6 +74,7 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
     existing,
     canConfirm: (stream) => !flags.yes || confirm.includes('*') || confirm.includes(stream),
     approve,
+    formatPreview: screen && ((plan, omissions) => screen.formatPlan(plan, omissions, [])),
   };
   const result = await repair(request, ctx);
   const assessment = assessRepair(request.settings.context, result);

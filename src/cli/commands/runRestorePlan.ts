@@ -49,19 +49,19 @@ export async function runRestorePlan(
   const changed = listChangedStreams(plan);
   const summarizedPlan = plan.streams.map(summarizePlannedStream);
   await assertCanSaveOriginals(invocation, request.safetyFolder, plan);
+  // The table has no place for the fields that an update changes.
+  const screen =
+    isBrief(invocation) && changed.length > 0 && !plan.configuration ? new RestoreScreen('Restore') : undefined;
   if (flags['dry-run']) {
     const summary = `Dry run: ${countOf(changed.length, 'stream')} of ${plan.streams.length} would be restored. Nothing was changed.`;
     return {
       status,
-      details: lines,
+      details: screen?.formatPlan(plan, [...notes, ...gaps], []) ?? lines,
       steps: [...advice, ...steps],
       summary,
       result: { plan: summarizedPlan, streams: [], seconds: 0 },
     };
   }
-  // The table has no place for the fields that an update changes.
-  const screen =
-    isBrief(invocation) && changed.length > 0 && !plan.configuration ? new RestoreScreen('Restore') : undefined;
   if (changed.length > 0) {
     const question = `Restore ${countOf(changed.length, 'stream')} into ${plan.context}?`;
     const commands = await describeNextSteps(invocation, advice, ctx.signal);

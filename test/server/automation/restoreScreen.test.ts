@@ -78,6 +78,30 @@ describe('a repair or restore on a terminal of 80 columns', () => {
       assert.match(text, /safety backups are in jetstream-backups.prod\n[^]*\nNow restart the clients.*$/);
     });
 
+    it('shows the same table in a dry run', async () => {
+      await runApplication('second', 5);
+      for (const command of [['repair'], ['restore', '--existing', 'merge']]) {
+        const { rows, text } = await answer(0, [...command, '--dry-run'], {});
+        assert.ok(rows.length < 24, text);
+        assert.match(text, /ORDERS +merge +20 +5 +billing 18 \+ 2 again[^]*\nDry run: 6 streams/);
+      }
+    });
+
+    it('fits one screen if it replaces all of them', async () => {
+      await runApplication('second', 5);
+      const names = ['AUDIT', 'EVENTS', 'JOBS', 'KV_CONFIG', 'OBJ_FILES', 'ORDERS'];
+      const options = [
+        '--existing',
+        'replace',
+        '--next-sequence',
+        'auto',
+        ...names.flatMap((name) => ['--confirm', name]),
+      ];
+      const { rows, text } = await answer(0, ['restore', ...options], { '[y/N]': 'y' });
+      assert.ok(rows.length < 24, text);
+      assert.match(text, /^Clients and mirrors that have stayed connected/m);
+    });
+
     it('reports the repeats that arise while it waits for the answer', async () => {
       await runApplication('second', 2);
       const typeLate = () => runApplication('third', 5).then(() => 'prod');

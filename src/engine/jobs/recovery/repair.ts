@@ -38,6 +38,8 @@ export interface RepairRequest
    * an application creates or uses a stream first, so that the stream needs another action.
    */
   approve(proposal: RepairProposal): Promise<void>;
+  /** Returns the lines with which a dry run shows a plan. Default: the full text. */
+  formatPreview?: ((restorePlan: RestorePlan, omissions: string[]) => string[]) | undefined;
 }
 
 export interface RepairProposal extends Proposal {
@@ -148,7 +150,10 @@ async function preview(comparison: Comparison, request: RepairRun, ctx: Operatio
   const restorePlan = await planRepairRestore(comparison.plan, request, ctx);
   await discardRestorePlan(restorePlan);
   return {
-    preview: describeRepairPlan(comparison, restorePlan),
+    preview:
+      request.formatPreview && restorePlan.streams.some(isChanged)
+        ? request.formatPreview(withReasons(restorePlan, comparison), describeOmissions(comparison))
+        : describeRepairPlan(comparison, restorePlan),
     streams: restorePlan.streams.filter(({ action }) => action === 'refused').map(createNotRestoredResult),
   };
 }

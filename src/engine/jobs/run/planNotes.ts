@@ -12,8 +12,10 @@ export const noteSummaries = {
   overwritten: 'Older or damaged bucket entries are saved and then overwritten.',
   newerRemoved: 'Messages that are newer than the backup will be deleted from the server.',
   get reused() {
-    const option = isCommandLine() ? '--next-sequence' : 'the next sequence';
-    return `Sequences are used again, so connected clients can silently miss messages, and an outdated compare-and-set can succeed. To prevent that, set ${option} to auto.`;
+    return `Sequences are used again, so connected clients can silently miss messages, and an outdated compare-and-set can succeed. To prevent that, set ${nextSequenceName()} to auto.`;
+  },
+  get unknownEnd() {
+    return `Clients and mirrors that have stayed connected since before the loss miss new messages, unless ${nextSequenceName()} is above every sequence that they saw.`;
   },
   deletedReturn: 'Messages that were deleted or processed since the backup return too.',
   renumbered: 'Kept messages get new sequences, so consumers and mirrors can get them again.',
@@ -26,6 +28,8 @@ export const noteSummaries = {
   pause: 'Streams are paused: publishers get errors, and plain NATS messages are dropped.',
   copyStore: "First copy the server's data directory, which may still hold newer messages.",
 } as const;
+
+const nextSequenceName = (): string => (isCommandLine() ? '--next-sequence' : 'the next sequence');
 
 export type NoteKind = keyof typeof noteSummaries;
 

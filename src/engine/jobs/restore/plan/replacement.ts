@@ -132,11 +132,11 @@ export async function planReplacement(
   };
 }
 
-function describeUnknownEnd(): string {
-  return (
+function describeUnknownEnd(): PlanNote {
+  const text =
     'The stream may have used higher sequences before it was recreated or rewound. If clients or mirrors have stayed ' +
-    `connected since then, set ${optionName('nextSequence')} to a number above those, or they will miss new messages.`
-  );
+    `connected since then, set ${optionName('nextSequence')} to a number above those, or they will miss new messages.`;
+  return { kind: 'unknownEnd', text };
 }
 
 function warnOfReusedSequences({ state }: StreamInfo, { config, summary }: PlannedUpload): PlanNote[] {
