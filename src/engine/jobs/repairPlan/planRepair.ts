@@ -4,7 +4,7 @@ import { addLiveFindings, type LiveAccount } from '../../catalog/liveState';
 import { describeForeignSet, describeServerChange } from '../../catalog/queries/describeServerChange';
 import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from '../../catalog/restorePoint';
 import { hasLimitsRetention } from '../../catalog/streamSample';
-import { originStreamNamesOf } from '../../config/names/origins';
+import { mirrorAndSourcesOf, originStreamNamesOf } from '../../config/names/origins';
 import type { StreamConfig } from '../../model';
 import { compareNames } from '../../nats/api/jetstreamApi';
 import type { RepairAction, RepairCaution, StreamRepair } from '../../results/recoveryResults';
@@ -52,7 +52,7 @@ export async function planRepair(
   return plan.map((repair) => {
     const config = repair.actionIfNamed === 'replaceEmpty' ? live?.streams.get(repair.name)?.config : undefined;
     if (config === undefined) return repair;
-    if (holdsOnlyCopies(config, catalog)) return { ...repair, holdsOnlyCopies: true };
+    if (holdsOnlyCopies(config, input)) return { ...repair, holdsOnlyCopies: true };
     // A stream that reads a repaired one is no longer empty when its turn comes.
     const isFilled = originStreamNamesOf(config).some((origin) => refilled.has(origin));
     return isFilled && options.existing !== 'replace' ? { ...repair, ...filledFirst } : repair;
@@ -125,13 +125,16 @@ const filledFirst: Remedy & Pick<StreamRepair, 'actionIfNamed'> = {
 };
 
 /** Returns whether a stream can receive nothing but copies that it can fetch again, so that its replace loses no message. */
-function holdsOnlyCopies(config: StreamConfig, { histories }: Catalog): boolean {
+function holdsOnlyCopies(config: StreamConfig, { catalog, live }: RepairInput): boolean {
   const origins = originStreamNamesOf(config);
   const keepsMessages = (origin: string) => {
-    const point = histories.get(origin)?.points.findLast(isDataRestorePoint);
-    return point !== undefined && hasLimitsRetention(point.sample);
+    const point = catalog.histories.get(origin)?.points.findLast(isDataRestorePoint);
+    // A merged origin keeps its current retention, and any other gets that of its backup.
+    const { retention = 'limits' } = live?.streams.get(origin)?.config ?? {};
+    return point !== undefined && hasLimitsRetention(point.sample) && retention === 'limits';
   };
-  return origins.length > 0 && (config.subjects ?? []).length === 0 && origins.every(keepsMessages);
+  const isLocal = origins.length === mirrorAndSourcesOf(config).length;
+  return isLocal && origins.length > 0 && (config.subjects ?? []).length === 0 && origins.every(keepsMessages);
 }
 
 export const copyStoreAdvice =
