@@ -211,6 +211,7 @@ export type { ConsumerRestorePlan, ConsumerRestoreRequest } from './jobs/restore
 export type { CopyStreamsRequest } from './jobs/restore/copyStreams';
 export { assessExtraction } from './jobs/restore/extract/assessExtraction';
 export type { ExportTgzRequest, ExtractToStoreRequest } from './jobs/restore/extract/extractRequest';
+export { keepMqttTogether } from './jobs/restore/plan/repairOrder';
 export { mergeRestorePlans } from './jobs/restore/plan/mergeRestorePlans';
 export type { PlanRequest } from './jobs/restore/plan/planRestore';
 export {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
+import { RetentionPolicy } from 'nats';
 import { assessRepair, readLocation, repair, type RepairRequest, type RepairResult } from '../../../src/engine';
 import { createContext, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
@@ -70,6 +71,22 @@ describe('a repair', () => {
     await awaitMirror();
   });
 
+  for (const [cause, origin, source] of [
+    ['has an external source', {}, [{ name: 'JOBS', external: { api: '$JS.other.API' } }]],
+    ['reads an origin that is a work queue now', { retention: RetentionPolicy.Workqueue }, []],
+  ] as const) {
+    it(`leaves an unused sourcing stream alone if it ${cause}`, async () => {
+      await site.create('COPY', 0, { subjects: [], sources: [{ name: 'ORDERS' }] });
+      await eventually(async () => assert.equal((await site.countMessages())['COPY'], 40));
+      await site.backUp();
+      await site.wipe();
+      await site.create('ORDERS', 0, origin);
+      await site.create('COPY', 0, { subjects: [], sources: [{ name: 'ORDERS' }, ...source] });
+      const output = await site.run(3, 'repair', '--yes', '--confirm', '*');
+      assert.match(output, /COPY: .*receives messages as soon as its origins are repaired/);
+    });
+  }
+
   it('restores no MQTT stream if the archive of one is damaged', async () => {
     for (const name of ['$MQTT_msgs', '$MQTT_sess']) await site.create(name, 5);
     await site.backUp();
@@ -81,6 +98,7 @@ describe('a repair', () => {
     truncateSync(join(sets, archive ?? ''), 20);
     const { streams } = await repairWith(() => Promise.resolve());
     assert.deepEqual(await site.countMessages(), { ORDERS: 40, EVENTS: 30 }, JSON.stringify(streams));
+    assert.match(await site.run(3, 'repair', '--yes'), /only be repaired together, but one has no good backup/);
   });
 
   it('merges the streams that an application creates or uses after the plan', async () => {

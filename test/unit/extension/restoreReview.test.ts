@@ -66,6 +66,7 @@ function openReview(
       return {
         source: from.source,
         streams: planned,
+        isRepair: request.isRepair,
         server: { addresses: [], created: new Map() },
       } as unknown as RestorePlan;
     },
@@ -117,6 +118,18 @@ describe('the restore review', () => {
     assert.deepEqual(
       rows.at(-1)?.notes.map(({ text }) => text),
       ['Reason of DELETED.'],
+    );
+  });
+
+  it('repairs no MQTT stream if one of them is rejected', async () => {
+    const lost = new Map(['$MQTT_msgs', '$MQTT_sess', 'A'].map((name) => [name, toRepair(name, 'restore')]));
+    const error = { code: 'archiveDamaged', message: '' } as const;
+    const adjust = (name: string) => (name === '$MQTT_sess' ? ({ action: 'refused', error } as const) : {});
+    const { review, settled } = openReview([...lost.keys()], { lost, adjust });
+    await settled();
+    assert.deepEqual(
+      review.planner.merge().streams.map(({ action }) => action),
+      ['refused', 'refused', 'restore'],
     );
   });
 

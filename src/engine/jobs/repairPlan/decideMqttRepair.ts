@@ -20,6 +20,12 @@ const split: Remedy = {
   why: 'The MQTT streams lost data. They can only be repaired together, but one is excluded or has an unfinished operation.',
 };
 
+const incomplete: Remedy = {
+  action: 'none',
+  reason: 'noBackup',
+  why: 'The MQTT streams lost data. They can only be repaired together, but one has no good backup.',
+};
+
 /**
  * Repairs all MQTT streams from one backup, or none of them. A session names its consumers in the other streams, and a
  * device whose session and consumers do not match receives nothing, even if it subscribes again.
@@ -40,7 +46,13 @@ export function decideMqttRepair(
   const unresponsive = members.find(({ presence }) => presence.kind === 'unresponsive');
   const isUsed = members.some(({ presence }) => presence.kind === 'used');
   const isSplit = members.some(({ name }) => !isStreamSelected(name, { exclude }));
-  const common = unresponsive?.remedy ?? (isSplit ? split : isUsed && existing !== 'replace' ? leftAlone : undefined);
+  const isDamaged = members.some(
+    ({ history, choice }) =>
+      choice.point === undefined &&
+      history.points.some((point) => isDataRestorePoint(point) && point.set === oldest.set),
+  );
+  const obstacle = isDamaged ? incomplete : isSplit ? split : undefined;
+  const common = unresponsive?.remedy ?? obstacle ?? (isUsed && existing !== 'replace' ? leftAlone : undefined);
   return members.map(({ name, history, presence, loss, evidence, choice }) => {
     const point = history.points.filter(isDataRestorePoint).find(({ set }) => set === oldest.set) ?? choice.point;
     const isReplaced = isUsed && point !== undefined && presence.kind !== 'missing';

@@ -41,7 +41,7 @@ export function listRepairStages(streams: readonly PlannedStream[]): RepairStage
 }
 
 /** Leaves all MQTT streams for the next run if one is rejected. A device whose session and consumers do not match receives nothing. */
-export function keepMqttTogether(streams: readonly PlannedStream[]): readonly PlannedStream[] {
+export function keepMqttTogether(streams: PlannedStream[]): PlannedStream[] {
   const rejected = streams.find(({ name, action }) => isMqttStream(name) && action === 'refused');
   if (rejected === undefined) return streams;
   const text = `The MQTT streams were left for the next repair, because they refer to each other, and ${rejected.name} cannot be restored.`;

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   isCancelled,
+  keepMqttTogether,
   mergeRestorePlans,
   selectNextBatch,
   toBackupError,
@@ -56,7 +57,9 @@ export class ReviewPlanner {
 
   /** Combines the current results into the plan to run. */
   merge(): RestorePlan {
-    return { ...mergeRestorePlans(this.plans), streams: this.listPlannedStreams() };
+    const plan = mergeRestorePlans(this.plans);
+    const streams = this.listPlannedStreams();
+    return { ...plan, streams: plan.isRepair ? keepMqttTogether(streams) : streams };
   }
 
   /**
