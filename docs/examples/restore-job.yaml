@@ -1,4 +1,4 @@
-# Repairs every lost stream. --confirm=* approves every merge, each with a safety backup, but no replace.
+# Repairs every lost stream. --confirm=* approves every merge, each with a safety backup, but no replace that can lose a message.
 # To see the plan first, replace --yes with --dry-run.
 # Set the image and NATS_URL, stop the applications, suspend the backups, then start the restore:
 #   kubectl patch cronjob jetstream-backup --patch '{"spec": {"suspend": true}}'

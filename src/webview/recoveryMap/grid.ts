@@ -2,7 +2,7 @@ import { createListControls } from '../listControls';
 import { createList, element, setText, type Component } from '../page';
 import type { GridView, MapMessage, ServerView, StreamView } from '../protocol/recoveryMap';
 import { bindMarks, createMark } from './marks';
-import { createStreamRow } from './streamRow';
+import { createStreamRow } from './createStreamRow';
 
 /** Number of servers above which a cluster is large, and its servers and the table scroll separately. */
 const maxSmallCluster = 9;
