@@ -133,7 +133,10 @@ describe('the prompts of a restore', () => {
     await review.press('Delete and Replace');
     await prompts.type(/JOBS will be deleted and replaced/, 'JOBS');
     await prompts.answerDialog(/The safety backup of JOBS failed/, 'Replace Without Safety Backup');
-    assert.match(await prompts.readDetails(/The damaged original stream JOBS was deleted\./), /Its unverified copy is/);
+    assert.match(
+      await prompts.readDetails(/The damaged original stream JOBS was deleted; now restart/),
+      /Its unverified copy is/,
+    );
     await command;
     assert.equal((await streamInfo(server.url, 'JOBS')).state.messages, 1);
   });

@@ -27,7 +27,7 @@ describe('Restore Consumer by clicks', () => {
     const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }), (each) => each.close());
     await vscode.openContainer('JetStream');
     await vscode.expandTreeRow('Contexts', /^shop/);
-    await vscode.expandTreeRow('Contexts', /^Configuration files.*2 missing/);
+    await vscode.expandTreeRow('Contexts', /^Configuration files.*2 not on the server/);
 
     await vscode.clickRowButton('Contexts', /^billing/, 'Restore Consumer…');
     await vscode.pickQuickPick('Sequence 41');

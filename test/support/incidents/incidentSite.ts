@@ -8,6 +8,7 @@ import { AckPolicy, type ConsumerConfig, type JetStreamManager, type NatsConnect
 import type { BackupResult } from '../../../src/engine';
 import { testKey } from '../encryption/testKeys';
 import { compileCacheEnv, toolFile } from '../engine/useTool';
+import { eventually } from '../eventually';
 import { startCluster } from '../servers/cluster';
 import { startNatsServer, type NatsServer } from '../servers/natsServer';
 import { streamFolderOf } from '../servers/streamFolderOf';
@@ -143,8 +144,9 @@ export class IncidentSite {
         ack_policy: AckPolicy.Explicit,
         ...fields,
       });
+      // A cluster can confirm a consumer before the connected server knows its subscription.
       for (let left = count; left > 0; left -= 1)
-        await (await connection.jetstream().pull(stream, name, 10_000)).ackAck();
+        await (await eventually(() => connection.jetstream().pull(stream, name, 10_000))).ackAck();
     });
   }
 
@@ -152,7 +154,13 @@ export class IncidentSite {
   async readContents(user?: string): Promise<Record<string, string>> {
     return await this.connect(async (jsm) => {
       const contents: Record<string, string> = {};
-      for (const { config, state } of await jsm.streams.list().next()) {
+      // A cluster's list omits a stream that is electing a leader, as after a change of its replicas.
+      for (const name of await jsm.streams.names().next()) {
+        const { config, state } = await eventually(async () => {
+          const info = await jsm.streams.info(name);
+          assert.ok(info.cluster?.replicas === undefined || info.cluster.leader, `${name} has no leader`);
+          return info;
+        });
         const numbers: number[] = [];
         for (let seq = state.first_seq; seq <= state.last_seq && numbers.length < state.messages; seq += 1) {
           const message = await jsm.streams.getMessage(config.name, { seq }).catch(() => undefined);
