@@ -107,7 +107,7 @@ export class IntakePause {
   /**
    * A cluster can apply a client's update after the fence was raised, if its meta leader accepted the update before that. A
    * server that also holds the fence then keeps the stream paused, but the meta leader keeps the client's subjects and rejects
-   * every update of the fence (`processClusterUpdateStream`, read in 2.10.29). Only raising the fence again reveals that.
+   * every update of the fence (`processClusterUpdateStream`, seen on 2.10.29). Only raising the fence again reveals that.
    */
   private async wasUndoneLate(api: JetStreamApi): Promise<boolean> {
     if (!api.clustered || this.raiseFence === undefined) return false;
