@@ -48,7 +48,11 @@ describe('the command-line tool with increments in a bucket', () => {
     const { messages } = await readBucket();
     await deleteStream(url(), 'KV_settings');
     await succeed(location, ['restore', increment, '--until', '41', '--yes']);
-    assert.deepEqual((await readBucket()).messages, messages.slice(0, -1));
+    const restored = (await readBucket()).messages;
+    assert.deepEqual(restored.slice(0, -1), messages.slice(0, -2));
+    // The newest entry is written again, so that the bucket ends with a message.
+    const { subject, body } = messages.at(-2) ?? {};
+    assert.deepEqual(restored.at(-1), { ...restored.at(-1), subject, body, seq: 43 });
   });
 
   it('reads keys of the base and of the increment', async () => {

@@ -94,7 +94,7 @@ describe('a backup of a stream with a damaged record', () => {
       await restart();
       assert.equal(await countMessages(url), 10_000);
       for (const { status, text, messages } of [beforeRestart, await backUp(url)]) {
-        assert.deepEqual([status, messages], ['incomplete', remaining]);
+        assert.deepEqual([status, messages], ['incomplete', remaining], text);
         assert.match(text, /missing 6,388 messages with sequences from 2001 to 8388.*damaged.*server's log/);
       }
 
