@@ -15,6 +15,7 @@ import { startBenchServers } from './target.mjs';
  * @property {number} longestBlock Longest event loop stall in milliseconds.
  * @property {number} memory Peak memory of the extension host process in bytes, including VS Code's own use.
  * @property {number} young Part of `memory` that V8 used for its young generation.
+ * @property {number} old Part of `memory` that the rest of the main thread's heap used, including garbage.
  * @property {number} slowness CPU slowdown factor. 1 is an idle CPU.
  * @property {number} kept Heap size in bytes afterward, excluding garbage.
  */
@@ -86,9 +87,9 @@ function printMeasurements(version, streams, measured) {
   console.log(`\n${streams} streams in VS Code, nats-server ${version}`);
   const printRow = (/** @type {string} */ rowLabel, /** @type {string[]} */ cells) =>
     console.log(`${rowLabel.padEnd(26)}${cells.map((cell) => cell.padStart(18)).join('')}`);
-  printRow('', ['s', 'longest stall ms', 'peak MB', 'young gen MB', 'retained MB', 'slowness']);
-  for (const { what: rowLabel, seconds, longestBlock, memory, young, kept, slowness } of measured) {
-    const megabytes = [memory, young, kept].map((bytes) => (bytes / 1e6).toFixed(0));
+  printRow('', ['s', 'longest stall ms', 'peak MB', 'young gen MB', 'old gen MB', 'retained MB', 'slowness']);
+  for (const { what: rowLabel, seconds, longestBlock, memory, young, old, kept, slowness } of measured) {
+    const megabytes = [memory, young, old, kept].map((bytes) => (bytes / 1e6).toFixed(0));
     printRow(rowLabel, [seconds.toFixed(2), longestBlock.toFixed(0), ...megabytes, slowness.toFixed(1)]);
   }
 }

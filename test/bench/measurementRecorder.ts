@@ -17,6 +17,8 @@ export interface HostMeasurement {
   memory: number;
   /** Size in bytes of V8's young generation at peak memory use. It grows while any extension allocates heavily. */
   young: number;
+  /** Size in bytes of the rest of this thread's heap at peak memory use, including garbage. */
+  old: number;
   /** Heap in use in bytes after the measured step and a garbage collection. */
   kept: number;
   /** CPU slowdown factor relative to an idle machine, measured after the step. */
@@ -35,10 +37,10 @@ export class MeasurementRecorder {
    */
   async measure<T>(what: string, body: () => PromiseLike<T>): Promise<T> {
     let seconds = 0;
-    let peak = { memory: 0, young: 0 };
+    let peak = { memory: 0, young: 0, old: 0 };
     const sampler = setInterval(() => {
       const memory = process.memoryUsage.rss();
-      if (memory > peak.memory) peak = { memory, young: readYoungGenerationBytes() };
+      if (memory > peak.memory) peak = { memory, young: readHeapBytes('young'), old: readHeapBytes('old') };
     }, 50);
     const runTimed = async () => {
       const startedAt = performance.now();
@@ -69,8 +71,10 @@ export async function waitUntilIdle(): Promise<void> {
   for (;;) if ((await measureThreadLoad(() => delay(idleThreshold.forMs))).total < idleThreshold.mostMs) return;
 }
 
-function readYoungGenerationBytes(): number {
-  const spaces = getHeapSpaceStatistics().filter((space) => space.space_name.startsWith('new_'));
+function readHeapBytes(generation: 'young' | 'old'): number {
+  const spaces = getHeapSpaceStatistics().filter(
+    ({ space_name }) => space_name.startsWith('new_') === (generation === 'young'),
+  );
   return spaces.reduce((sum, space) => sum + space.physical_space_size, 0);
 }
 
