@@ -138,7 +138,10 @@ describe('a repair or restore on a terminal of 80 columns', () => {
       await runApplication('second', 5);
       await withClient(server.url, async (_, jsm) => {
         for (const name of ['AUDIT', 'EVENTS', 'ORDERS'])
-          await jsm.consumers.add(name, { durable_name: `new${name}`, ack_policy: AckPolicy.Explicit });
+          await jsm.consumers.add(name, {
+            durable_name: `new${name}`.padEnd(100, 'x'),
+            ack_policy: AckPolicy.Explicit,
+          });
       });
       const { rows } = await answer(130, ['repair', '--existing', 'replace'], { 'Type prod': 'no' });
       assert.match(
