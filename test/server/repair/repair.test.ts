@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
-import { RetentionPolicy } from 'nats';
+import { RetentionPolicy, type StreamSource } from 'nats';
 import { assessRepair, readLocation, repair, type RepairRequest, type RepairResult } from '../../../src/engine';
 import { createContext, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
@@ -71,21 +71,32 @@ describe('a repair', () => {
     await awaitMirror();
   });
 
-  for (const [cause, origin, source] of [
-    ['has an external source', {}, [{ name: 'JOBS', external: { api: '$JS.other.API' } }]],
-    ['reads an origin that is a work queue now', { retention: RetentionPolicy.Workqueue }, []],
-  ] as const) {
-    it(`leaves an unused sourcing stream alone if it ${cause}`, async () => {
-      await site.create('COPY', 0, { subjects: [], sources: [{ name: 'ORDERS' }] });
-      await eventually(async () => assert.equal((await site.countMessages())['COPY'], 40));
+  describe('of an unused sourcing stream', () => {
+    const createCopy = (...others: StreamSource[]) =>
+      site.create('COPY', 0, { subjects: [], sources: [{ name: 'ORDERS' }, ...others] });
+    const awaitCopy = () => eventually(async () => assert.equal((await site.countMessages())['COPY'], 40));
+    beforeEach(async () => {
+      await createCopy();
+      await awaitCopy();
       await site.backUp();
       await site.wipe();
-      await site.create('ORDERS', 0, origin);
-      await site.create('COPY', 0, { subjects: [], sources: [{ name: 'ORDERS' }, ...source] });
+    });
+
+    it('needs its name if it has an external source', async () => {
+      await site.create('ORDERS');
+      await createCopy({ name: 'JOBS', external: { api: '$JS.other.API' } });
+      assert.match(await site.run(2, 'repair', '--yes', '--confirm', '*'), /Nothing was changed.*add --confirm COPY/);
+      await site.run(0, 'repair', '--yes', '--confirm', 'COPY');
+      await awaitCopy();
+    });
+
+    it('leaves it alone if its origin is a work queue now', async () => {
+      await site.create('ORDERS', 0, { retention: RetentionPolicy.Workqueue });
+      await createCopy();
       const output = await site.run(3, 'repair', '--yes', '--confirm', '*');
       assert.match(output, /COPY: .*receives messages as soon as its origins are repaired/);
     });
-  }
+  });
 
   it('restores no MQTT stream if the archive of one is damaged', async () => {
     for (const name of ['$MQTT_msgs', '$MQTT_sess']) await site.create(name, 5);

@@ -52,9 +52,14 @@ export async function planRepair(
   return plan.map((repair) => {
     const config = repair.actionIfNamed === 'replaceEmpty' ? live?.streams.get(repair.name)?.config : undefined;
     if (config === undefined) return repair;
-    if (holdsOnlyCopies(config, input)) return { ...repair, holdsOnlyCopies: true };
+    const origins = originStreamNamesOf(config);
+    if (canFetchAgain(config, origins, input)) {
+      // The retention of an external origin is unknown, so the user confirms such a stream by name.
+      const isLocal = origins.length > 0 && origins.length === mirrorAndSourcesOf(config).length;
+      return isLocal ? { ...repair, holdsOnlyCopies: true } : repair;
+    }
     // A stream that reads a repaired one is no longer empty when its turn comes.
-    const isFilled = originStreamNamesOf(config).some((origin) => refilled.has(origin));
+    const isFilled = origins.some((origin) => refilled.has(origin));
     return isFilled && options.existing !== 'replace' ? { ...repair, ...filledFirst } : repair;
   });
 }
@@ -124,17 +129,15 @@ const filledFirst: Remedy & Pick<StreamRepair, 'actionIfNamed'> = {
   why: 'The stream lost data. It receives messages as soon as its origins are repaired, and cannot be merged.',
 };
 
-/** Returns whether a stream can receive nothing but copies that it can fetch again, so that its replace loses no message. */
-function holdsOnlyCopies(config: StreamConfig, { catalog, live }: RepairInput): boolean {
-  const origins = originStreamNamesOf(config);
+/** Returns whether a stream has no subjects of its own, and can fetch the messages of its local origins again. */
+function canFetchAgain(config: StreamConfig, origins: readonly string[], { catalog, live }: RepairInput): boolean {
   const keepsMessages = (origin: string) => {
     const point = catalog.histories.get(origin)?.points.findLast(isDataRestorePoint);
     // A merged origin keeps its current retention, and any other gets that of its backup.
     const { retention = 'limits' } = live?.streams.get(origin)?.config ?? {};
     return point !== undefined && hasLimitsRetention(point.sample) && retention === 'limits';
   };
-  const isLocal = origins.length === mirrorAndSourcesOf(config).length;
-  return isLocal && origins.length > 0 && (config.subjects ?? []).length === 0 && origins.every(keepsMessages);
+  return (config.subjects ?? []).length === 0 && origins.every(keepsMessages);
 }
 
 export const copyStoreAdvice =
