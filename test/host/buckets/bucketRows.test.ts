@@ -69,8 +69,9 @@ describe('the rows of buckets', () => {
     assert.deepEqual([keys, consumer?.split(' ')[0]], ['Keys | outdated', 'AUDIT']);
     assert.deepEqual(await readRows(tree, ...keysPath), ['mode | 1 B']);
     await connection.drain();
-    const bucketRequests = subjects.filter((subject) => subject.includes('KV_config')).sort();
-    assert.deepEqual(bucketRequests, ['CONSUMER.LIST.KV_config', 'STREAM.INFO.KV_config']);
+    // The consumers are listed again only if the throttle is due, which depends on how long their first listing took.
+    const bucketRequests = subjects.filter((each) => each.includes('KV_config') && each !== 'CONSUMER.LIST.KV_config');
+    assert.deepEqual(bucketRequests, ['STREAM.INFO.KV_config']);
 
     await ((await findRow(tree, ...keysPath)) as EntriesRow).refresh();
     assert.deepEqual(await readRows(tree, ...keysPath), ['mode | deleted']);
