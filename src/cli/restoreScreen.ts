@@ -123,7 +123,10 @@ function formatRows(rows: readonly OutlineRow[]): string[] {
     });
     cells.push([`… ${groupDigits(rows.length - listed.length)} more`], ['Total', '', ...formatFigures(rows), total]);
   }
-  const table = [['STREAM', 'ACTION', 'RETURNING', 'FILTERED OUT', 'KEPT', 'REMOVED', 'TO DELIVER'], ...cells];
+  // Only a merge counts the deliveries. A replace knows an upper bound.
+  const isBound = rows.some(({ planned, deliveries }) => planned.merge === undefined && deliveries.length > 0);
+  const toDeliver = isBound ? 'TO DELIVER, AT MOST' : 'TO DELIVER';
+  const table = [['STREAM', 'ACTION', 'RETURNING', 'FILTERED OUT', 'KEPT', 'REMOVED', toDeliver], ...cells];
   return formatTable(table.map((row) => row.filter((_, column) => cells.some((each) => each[column]))));
 }
 

@@ -121,7 +121,7 @@ describe('a repair or restore on a terminal of 80 columns', () => {
       const { text } = await answer(0, args, { 'Type prod': 'prod', 'Type its name': 'ORDERS' });
       assert.match(
         text,
-        /ORDERS +replace +20 +up to 5 +shipping 20 again, billing 18 again[^]*with up to 5 removed messages/,
+        /TO DELIVER, AT MOST\n +ORDERS +replace +20 +up to 5 +shipping 20 again, billing 18 again[^]*with up to 5 removed messages/,
       );
     });
 
