@@ -30,6 +30,7 @@ export function summarizeStatus(checked: CheckedStatus): RunReport {
     ),
     ...locationNotes,
     ...describeHeldSets(checked),
+    ...(status === 'ok' ? ['Only the backups were checked. To check the server too, run assess.'] : []),
   ];
   return {
     status,

@@ -60,6 +60,21 @@ describe('the reports of an incident on a terminal', () => {
     assert.deepEqual(await show(0, 'assess'), ['6 streams are healthy and backed up (at most AGE ago).']);
   });
 
+  it('do not imply that status has checked the server', async () => {
+    await site.wipe();
+    assert.equal((await show(0, 'status'))[0], 'Only the backups were checked. To check the server too, run assess.');
+    await show(8, 'assess');
+  });
+
+  it('put the repair of a rolled-back stream before the restore of its consumer', async () => {
+    const volume = await site.copyVolume();
+    await site.publish('ORDERS', 5);
+    await site.consume(12);
+    await site.backUp();
+    await site.rollBackVolume(volume);
+    assert.match((await show(0, 'repair', '--dry-run')).join(' '), /restore consumer billing once ORDERS is repaired/);
+  });
+
   it('give the same figures for a loss in status and assess', async () => {
     await site.purge('ORDERS');
     await site.backUp();
