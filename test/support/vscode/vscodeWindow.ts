@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
 import { eventually } from '../eventually';
 import { findNotification, shownNotifications } from './notifications';
-import { countStartedExtensionHosts } from './pages/pageState';
+import { countStartedExtensionHosts, readCachedWorkspaces } from './pages/pageState';
 import { waitTimeoutMs } from '../waitTimeout';
 import { repositoryRoot } from '../servers/tools';
 import { retryInputUntil } from './retryInputUntil';
@@ -75,6 +75,10 @@ export class VscodeWindow {
     const url = new URL(this.url);
     url.searchParams.delete('folder');
     url.searchParams.set('workspace', file);
+    // VS Code requests the file and its cached copy at the same time. If both replies arrive together, it keeps the
+    // roots of the copy (`createMultiFolderWorkspace`), so the first load serves only to fill the cache.
+    await this.open(url.href);
+    await eventually(() => assert.match(readCachedWorkspaces(this.userDataDir), /folders/));
     await this.open(url.href);
   }
 

@@ -44,6 +44,14 @@ export function countStartedExtensionHosts(userDataDir: string): number {
   return texts.join('').split('Eager extensions activated').length - 1;
 }
 
+/** Returns the text of the cached copies of `.code-workspace` files in a VS Code user data directory. */
+export function readCachedWorkspaces(userDataDir: string): string {
+  const cache = join(userDataDir, 'User', 'caches', 'CachedConfigurations', 'workspaces');
+  return readdirSync(cache)
+    .map((id) => readFileSync(join(cache, id, 'workspace.json'), 'utf8'))
+    .join('\n');
+}
+
 function lastLines(text: string, count: number): string {
   return text.trimEnd().split('\n').slice(-count).join('\n');
 }
