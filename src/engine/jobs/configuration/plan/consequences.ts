@@ -1,5 +1,6 @@
 import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
 import { isSameValue } from '../../../config/fields/differences';
+import { sourceIdOf } from '../../../config/fields/sourceId';
 import { mirrorAndSourcesOf } from '../../../config/names/origins';
 import { filtersOverlap } from '../../../config/names/subjects';
 import {
@@ -144,7 +145,7 @@ function describeSourceConsequences(
         ? `Reading the work queue ${name} removes its messages, so the queue's own consumers may never receive them.`
         : [];
     }
-    const same = earlier.find((other) => selectionOf(other) === selectionOf(source));
+    const same = earlier.find((other) => sourceIdOf(other) === sourceIdOf(source));
     if (same !== undefined) return describeStartChange(same, source);
     if (!identifiesSourcesByFilter)
       return `The source ${name} keeps its position. Earlier messages that match only the new filter are not copied.`;
@@ -177,13 +178,6 @@ function describeSecondCopy(source: JsonObject, origin: StreamInfo | undefined):
 
 function originOf(source: JsonObject): string {
   return JSON.stringify([source['name'], objectField(source, 'external')?.['api']]);
-}
-
-/** Returns the settings that, with the origin, make up the name under which the server tracks a source's position. */
-function selectionOf(source: JsonObject): string {
-  const destinations = objectArrayField(source, 'subject_transforms').map((each) => stringField(each, 'dest') || '>');
-  const consumer = objectField(source, 'consumer')?.['name'];
-  return JSON.stringify([filtersOf(source), destinations.join(' ') || '>', consumer]);
 }
 
 function filtersOf(source: JsonObject): string[] {

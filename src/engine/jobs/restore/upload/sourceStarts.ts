@@ -1,3 +1,4 @@
+import { withAddedStarts } from '../../../config/fields/addedStarts';
 import { isBackupError } from '../../../errors';
 import type { ArchiveSummary, JsonObject } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
@@ -40,8 +41,10 @@ export async function restoreWithSourceStarts(
   const { starts, nextSteps } = await findSourceStarts(api, upload);
   if (starts.size === 0 && nextSteps.length === 0) return await restoreStream(planned);
   const originalSources = upload.config.sources ?? [];
-  const sources = originalSources.map((source, index) => withStartSequence(source, starts.get(index)));
-  const result = await restoreStream({ ...planned, upload: { ...upload, config: { ...upload.config, sources } } });
+  const result = await restoreStream({
+    ...planned,
+    upload: { ...upload, config: withAddedStarts(upload.config, starts) },
+  });
   if (result.outcome !== 'restored') return result;
   const explained = [...starts].map(([index, start]) => explainSourceStart(originalSources[index] ?? {}, start));
   return {
@@ -88,10 +91,6 @@ async function findSourceStart(
   // that was read.
   const firstNew = await findFirstSequenceSince(api, origin, origin.created);
   return firstNew <= seq ? firstNew : seq + 1n;
-}
-
-function withStartSequence(source: JsonObject, start: bigint | undefined): JsonObject {
-  return start === undefined ? source : { ...source, opt_start_seq: start };
 }
 
 function explainSourceStart(source: JsonObject, start: bigint): Explained {
