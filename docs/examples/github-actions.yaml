@@ -19,12 +19,12 @@ jobs:
     env:
       NATS_URL: ${{ vars.NATS_URL }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
       - name: Install the tool
-        run: npm install --global --ignore-scripts '${{ vars.TOOL_URL }}'
+        run: npm install --global --ignore-scripts --allow-remote=all '${{ vars.TOOL_URL }}'
       - name: Write the credentials
         env:
           CREDS: ${{ github.event_name == 'push' && secrets.NATS_DEPLOYER_CREDS || secrets.NATS_READER_CREDS }}

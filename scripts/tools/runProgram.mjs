@@ -26,17 +26,18 @@ const hangTimeoutMs = 40 * 60_000;
  * @returns {Promise<RunResult>}
  */
 export function runProgram(program, args, options = {}) {
-  // Node starts a batch file, such as VS Code's command line on Windows, only in a shell, and quotes nothing for it.
-  const isBatchFile = program.endsWith('.cmd');
-  const quote = (/** @type {string} */ word) => (isBatchFile ? `"${word}"` : word);
+  // Node starts a batch file, such as npm or VS Code's command line on Windows, only in a shell, and quotes nothing for it.
+  const isBatchPath = program.endsWith('.cmd');
+  const shell = isBatchPath || (process.platform === 'win32' && /^(npm|npx)$/.test(program));
+  const quote = (/** @type {string} */ word) => (shell ? `"${word}"` : word);
   return new Promise((resolve) => {
-    const child = spawn(quote(program), args.map(quote), {
+    // A batch file on PATH cannot find its own folder if its name is quoted.
+    const child = spawn(isBatchPath ? quote(program) : program, args.map(quote), {
       cwd: options.cwd,
       env: { ...process.env, ...options.env },
       stdio: options.show ? ['ignore', 'inherit', 'inherit'] : ['ignore', 'pipe', 'pipe'],
-      // npm and npx are batch files on Windows. On other systems, use a separate process group so that it can be killed
-      // as a unit.
-      shell: isBatchFile || (process.platform === 'win32' && /^(npm|npx)$/.test(program)),
+      shell,
+      // Use a separate process group, so that it can be killed as a unit.
       detached: process.platform !== 'win32',
     });
     /** @type {Buffer[]} */

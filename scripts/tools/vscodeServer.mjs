@@ -1,6 +1,7 @@
 // Provides VS Code Server, the browser-based build inside the npm package `code-server`. It is used for click tests,
 // and on machines that cannot reach the download host of desktop VS Code.
-import { existsSync, rmSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { extract } from 'tar';
@@ -33,19 +34,19 @@ export async function getVscodeServer() {
 async function install(folder) {
   const unpacked = join(folder, 'lib', 'vscode');
   await mkdir(unpacked, { recursive: true });
-  const packArgs = ['pack', `code-server@${versions.codeServer}`, '--json', '--pack-destination', folder];
-  const [packed] = /** @type {{ filename: string, integrity: string }[]} */ (
-    parseJsonArray(await runProgramOrThrow('npm', packArgs, { cwd: folder }))
-  );
-  if (packed?.integrity !== versions.codeServerIntegrity) {
+  const packArgs = ['pack', `code-server@${versions.codeServer}`, '--pack-destination', folder];
+  await runProgramOrThrow('npm', packArgs, { cwd: folder });
+  const archive = join(folder, `code-server-${versions.codeServer}.tgz`);
+  const hash = createHash('sha512').update(readFileSync(archive)).digest('base64');
+  if (`sha512-${hash}` !== versions.codeServerIntegrity) {
     throw new Error(
       `code-server ${versions.codeServer} from the npm registry does not match the hash in versions.json`,
     );
   }
-  const archive = join(folder, packed.filename);
   await extract({ file: archive, cwd: dirname(dirname(unpacked)), strip: 1, filter: isVscodeEntry });
   rmSync(archive);
-  // The package's shrinkwrap file pins these dependencies. Nothing is compiled in this step.
+  // The package's shrinkwrap file pins its dependencies, but npm 12 reads it only under the name of a lockfile.
+  renameSync(join(unpacked, 'npm-shrinkwrap.json'), join(unpacked, 'package-lock.json'));
   const installArgs = ['install', '--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund'];
   await runProgramOrThrow('npm', installArgs, { cwd: unpacked });
   await compileLogger(unpacked);
@@ -75,13 +76,4 @@ async function compileLogger(server) {
   if (code === 0 && existsSync(native)) return;
   const requirementsHint = 'this requires a C++ compiler, make, Python and the Node.js headers';
   logStatus(logTopic, `could not compile its file logger (${requirementsHint}), so output channels will be blank`);
-}
-
-/**
- * Parses the JSON array in npm's output, which may be surrounded by warnings.
- * @param {string} output
- * @returns {unknown}
- */
-function parseJsonArray(output) {
-  return JSON.parse(output.slice(output.indexOf('['), output.lastIndexOf(']') + 1));
 }

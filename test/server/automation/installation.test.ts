@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, mkdirSync } from 'node:fs';
+import { once } from 'node:events';
+import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { delimiter, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { packCheckout, runNpm, runOrThrow } from '../../support/cli/installTool';
+import { packCheckout, runNpm, runOrThrow, runPackageCommand } from '../../support/cli/installTool';
 import { useTempDir } from '../../support/disk/tempDir';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions, repositoryRoot } from '../../support/servers/tools';
@@ -14,11 +17,13 @@ describe('the installed command-line tool', () => {
     runNpm(['install', '--global', '--prefix', folder('prefix'), ...args], folder());
 
   async function assertBacksUpAndRestores(): Promise<void> {
-    // Use the Node.js that started `npm test`. In CI, that is the oldest supported version.
+    // Use the Node.js that started `npm test`. In the main CI job, that is the oldest supported version.
     const node = process.env['npm_node_execpath'] ?? process.execPath;
+    const commands = process.platform === 'win32' ? folder('prefix') : folder('prefix', 'bin');
     await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
-      const env = { PATH: [folder('prefix', 'bin'), dirname(node)].join(delimiter), HOME: folder(), NATS_URL: url };
-      const run = (...args: string[]) => runOrThrow('jetstream-backup', [...args, '--name', 'prod'], folder(), env);
+      const env = { PATH: [commands, dirname(node)].join(delimiter), HOME: folder(), NATS_URL: url };
+      const run = (...args: string[]) =>
+        runPackageCommand('jetstream-backup', [...args, '--name', 'prod'], folder(), env);
       await createSampleStreams(url);
       const original = await readStream(url, 'ORDERS');
       await run('backup');
@@ -77,9 +82,28 @@ describe('the installed command-line tool', () => {
     await assertBacksUpAndRestores();
   });
 
+  it("backs up and restores after the pipeline example's install from a URL", async () => {
+    const { tarball } = await packCheckout(folder());
+    const server = createServer((_, response) => response.end(readFileSync(tarball))).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/jetstream-backup.tgz`;
+    const flags = readInstallFlags('examples/github-actions.yaml');
+    await install(...flags, '--cache', folder('empty-cache'), url).finally(() => server.close());
+    await assertBacksUpAndRestores();
+  });
+
   it('backs up and restores after an install from a git URL', async function () {
     this.timeout(10 * 60_000);
-    await install('--prefer-offline', `git+${pathToFileURL(await createRepository()).href}`);
+    const flags = readInstallFlags('reference/command-line.md');
+    await install(...flags, '--prefer-offline', `git+${pathToFileURL(await createRepository()).href}`);
     await assertBacksUpAndRestores();
   });
 });
+
+/** Returns the other flags of the first `npm install --global` in a file of the manual. */
+function readInstallFlags(path: string): string[] {
+  const text = readFileSync(join(repositoryRoot, 'docs', path), 'utf8');
+  const [, flags = ''] =
+    /npm install --global((?: --\S+)*)/.exec(text) ?? assert.fail(`${path} has no install command`);
+  return flags.split(' ').slice(1);
+}
