@@ -28,23 +28,23 @@ jobs:
     timeout-minutes: ${{ inputs.script == 'test:matrix' && 120 || 60 }}
     steps:
       # The compatibility tests build earlier releases.
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
-          node-version: 20
+          node-version: 24
           cache: npm
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: ~/.cache/jetstream-backup-dev
           key: tools-${{ runner.os }}-${{ hashFiles('scripts/versions.json') }}
       # MinIO, its client and Garage come only from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       # The tests build their applications with Go.
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         with:
           go-version: stable
           cache-dependency-path: test/support/application/*/go.sum
@@ -57,14 +57,14 @@ jobs:
       - if: ${{ !inputs.vsix-artifact }}
         run: npm run package
       - if: inputs.vsix-artifact
-        uses: actions/download-artifact@v4
+        uses: actions/download-artifact@v8
         with:
           name: ${{ inputs.vsix-artifact }}
       # Provide a display, so that the host tests run in desktop VS Code.
       - run: >-
           xvfb-run --auto-servernum npm run ${{ inputs.script || 'test:full' }} -- --shard ${{ matrix.shard }}/4
           --vsix jetstream-backup.vsix --screenshots
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: results-${{ matrix.shard }}

@@ -20,10 +20,10 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
-          node-version: 20
+          node-version: 24
       - name: Check that the version is new and in the changelog
         run: |
           version=$(jq -r .version package.json)
@@ -41,7 +41,7 @@ jobs:
           fi
       # The channel is written into the VSIX, so the file that is tested is the file that is published.
       - run: xvfb-run --auto-servernum bash .ci/run ${{ inputs.channel == 'pre-release' && '--pre-release' || '' }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: vsix
           path: jetstream-backup.vsix
@@ -51,7 +51,7 @@ jobs:
       - name: Run the tool from its tarball, outside the checkout
         working-directory: ${{ runner.temp }}
         run: npx --yes --offline "file:$(echo "$GITHUB_WORKSPACE"/jetstream-backup-*.tgz)" --version
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: tarball
           path: jetstream-backup-*.tgz
@@ -74,14 +74,14 @@ jobs:
     permissions:
       id-token: write
     steps:
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: vsix
       - if: vars.AZURE_CLIENT_ID != ''
-        uses: azure/login@v2
+        uses: azure/login@v3
         with:
           client-id: ${{ vars.AZURE_CLIENT_ID }}
           tenant-id: ${{ vars.AZURE_TENANT_ID }}
@@ -98,10 +98,10 @@ jobs:
     timeout-minutes: 15
     environment: marketplaces
     steps:
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: vsix
       - run: npx --yes --ignore-scripts ovsx@1.4.0 publish jetstream-backup.vsix
@@ -117,10 +117,10 @@ jobs:
       id-token: write
     steps:
       # Trusted publishing needs npm 11.5.1 or later, which comes with Node 24.
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: tarball
       # The first version is published by hand, so the job accepts that npm already has this very file.
@@ -139,11 +139,11 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v7
+      - uses: actions/download-artifact@v8
         with:
           name: vsix
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: tarball
       - run: |

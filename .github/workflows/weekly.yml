@@ -29,19 +29,44 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 180
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
-          node-version: 20
+          node-version: 24
           cache: npm
       # The scripts build a NATS server with Go if it has no release.
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         with:
           go-version: stable
           cache: false
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v6
         with:
           path: ~/.cache/jetstream-backup-dev
           key: tools-${{ runner.os }}-${{ hashFiles('scripts/versions.json') }}
       - run: npm ci --no-audit --no-fund
       - run: npm run ${{ matrix.command }}
+
+  # Has no cache, so that every download runs with each supported version of npm.
+  clean-clone:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { node: 22, npm: 10 }
+          - { node: 24, npm: 11 }
+          - { node: 26, npm: 12 }
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with:
+          node-version: ${{ matrix.node }}
+      # The scripts build a NATS program with Go if it has no release.
+      - uses: actions/setup-go@v7
+        with:
+          go-version: stable
+          cache: false
+      - run: npm install --global npm@${{ matrix.npm }}
+      - run: npm run demo -- --once
+      - run: npm test -- server/automation/installation --grep 'the installed command-line tool'
