@@ -89,13 +89,17 @@ export interface StoredSalvage {
   recordedAt: number;
 }
 
-/** A location in the middle of a replace, merge or deletion of the stream ORDERS. */
+/** A location in the middle of a replace, merge, recreation or deletion of the stream ORDERS. */
 export interface StoredOperation {
   path: string;
   /** The server's `host:port` in the operation's record. */
   address: string;
   /** Configuration of the stream with its placeholder subject. Absent if the stream was already deleted. */
   pausedConfig?: Configurations[string];
+  /** Configuration of the verified, still closed upload of the oldest set. Absent if the upload had not started. */
+  uploadConfig?: Configurations[string];
+  /** Configurations of the fence and its consumer. Absent if the operation had no fence. */
+  fence?: Record<'config' | 'consumer', Configurations[string]>;
   /** Contents of the server after each possible value of `--resolve`. */
   outcomes: Record<string, ServerContents>;
 }

@@ -47,7 +47,7 @@ export async function writeOpenLoss({ release, folder }: FixtureRun, version: st
 export async function writeRepairedLoss({ release, folder }: FixtureRun, version: string): Promise<StoredRepair> {
   const path = `${incidentsFolderName}/repair`;
   const location = join(folder, path);
-  const { engine, toolVersion } = release;
+  const { engine } = release;
   const readStatus = async () => (await engine.checkStatus?.({ location, context: incidentContext }))?.status;
   return await withNatsServer({ version }, async ({ url }) => {
     await appendMessages(url, 'ORDERS', 5);
@@ -56,17 +56,8 @@ export async function writeRepairedLoss({ release, folder }: FixtureRun, version
     await appendMessages(url, 'ORDERS', 2);
     const after = await backUp(release, url, location);
     assert.equal(await readStatus(), 'reset');
-    const request = {
-      settings: plainSettings(url, incidentContext),
-      safetyFolder: location,
-      overrides: {},
-      parallel: 1,
-      toolVersion,
-      readBackups: () => engine.readLocation!(location, incidentContext, {}),
-      approve: () => Promise.resolve(),
-    };
-    const { result } = await finishRun((ctx) => engine.repair!(request, ctx));
-    assert.deepEqual([result.streams[0]?.merged?.returned, await readStatus()], [5, 'ok']);
+    await repair(release, url, location, 5);
+    assert.equal(await readStatus(), 'ok');
     return { path, sets: [basename(before), basename(after)], recordedAt: Date.now() };
   });
 }
@@ -105,4 +96,24 @@ export async function backUp({ engine, toolVersion }: Release, url: string, loca
   const request = backupRequest(plainSettings(url, incidentContext), location, { toolVersion });
   const { result } = await finishRun((ctx) => engine.backup(request, ctx));
   return result.directory ?? assert.fail('The release wrote no set.');
+}
+
+/** Repairs an account, and checks how many messages the merge of its only stream has returned. */
+export async function repair(
+  { engine, toolVersion }: Release,
+  url: string,
+  location: string,
+  lostMessages: number,
+): Promise<void> {
+  const request = {
+    settings: plainSettings(url, incidentContext),
+    safetyFolder: location,
+    overrides: {},
+    parallel: 1,
+    toolVersion,
+    readBackups: () => engine.readLocation!(location, incidentContext, {}),
+    approve: () => Promise.resolve(),
+  };
+  const { result } = await finishRun((ctx) => engine.repair!(request, ctx));
+  assert.equal(result.streams[0]?.merged?.returned, lostMessages);
 }

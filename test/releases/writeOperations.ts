@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RestoreRequest } from '../../src/engine';
+import { fenceNameOf } from '../../src/engine/util/fenceName';
 import { finishRun, plainSettings, restoreRequest } from '../support/engine/engineRun';
 import { withNatsServer } from '../support/servers/natsServer';
 import { startRelay } from '../support/servers/network/relay';
@@ -9,25 +10,47 @@ import { deleteStream } from '../support/streams/sampleStreams';
 import type { Release } from './buildRelease';
 import { incidentContext, incidentsFolderName, type StoredOperation } from './fixtureRecord';
 import type { FixtureRun } from './fixtureRun';
-import { readServerContents, type ServerContents } from './serverConfigurations';
-import { appendMessages, backUp } from './writeIncidents';
+import { readServerConfigurations, readServerContents, type Configurations } from './serverConfigurations';
+import { appendMessages, backUp, repair } from './writeIncidents';
+
+interface OperationSite {
+  release: Release;
+  url: string;
+  location: string;
+  /** Folder of the stream's only backup. */
+  source: string;
+}
 
 interface Scenario {
   name: string;
   /** The API request before which the operation is interrupted. */
-  request: 'DELETE' | 'RESTORE';
-  /** Options of the replace. Default: the stream is deleted. */
-  replace?: Partial<RestoreRequest>;
+  request: RegExp;
+  /** State of the stream after a wipe that followed its backup. Default: the stream has only received more messages. */
+  afterWipe?: 'empty' | 'used';
+  run: (site: OperationSite) => Promise<void>;
 }
 
 const stream = 'ORDERS';
+const fenceName = fenceNameOf(stream);
+const deletion = /STREAM\.DELETE\.ORDERS /;
+const upload = /STREAM\.RESTORE\.ORDERS /;
+/** The update that lowers the fence of a verified upload. */
+const opening = new RegExp(`"subjects":\\["${fenceName}"\\].*verified`);
 const scenarios: Scenario[] = [
-  { name: 'delete', request: 'DELETE' },
-  { name: 'replace', request: 'RESTORE', replace: { existing: 'replace', overrides: { config: { max_msgs: 77 } } } },
-  { name: 'replace-until', request: 'RESTORE', replace: { existing: 'replace', filter: { until: { seq: 2n } } } },
-  { name: 'replace-empty', request: 'RESTORE', replace: { existing: 'replace-empty' } },
-  { name: 'merge', request: 'RESTORE', replace: { existing: 'merge' } },
-  { name: 'merge-paused', request: 'DELETE', replace: { existing: 'merge' } },
+  { name: 'delete', request: deletion, run: remove },
+  { name: 'replace', request: upload, run: restoreWith({ overrides: { config: { max_msgs: 77 } } }) },
+  { name: 'replace-until', request: upload, run: restoreWith({ filter: { until: { seq: 2n } } }) },
+  { name: 'replace-empty', request: upload, afterWipe: 'empty', run: restoreWith({ existing: 'replace-empty' }) },
+  { name: 'replace-verified', request: opening, run: restoreWith({}) },
+  { name: 'merge', request: upload, afterWipe: 'used', run: restoreWith({ existing: 'merge' }) },
+  { name: 'merge-paused', request: deletion, afterWipe: 'used', run: restoreWith({ existing: 'merge' }) },
+  {
+    name: 'merge-repair',
+    request: upload,
+    afterWipe: 'used',
+    run: ({ release, url, location }) => repair(release, url, location, 3),
+  },
+  { name: 'recreate', request: upload, run: recreate },
 ];
 
 /** Writes one location for each kind of interrupted operation. */
@@ -51,50 +74,68 @@ async function writeOperation(
   const location = join(folder, 'scratch');
   await appendMessages(url, stream, 3);
   const source = await backUp(release, url, location);
-  const isEmpty = scenario.replace?.existing === 'replace-empty';
-  if (isEmpty || scenario.replace?.existing === 'merge') await deleteStream(url, stream);
+  const isEmpty = scenario.afterWipe === 'empty';
+  if (scenario.afterWipe !== undefined) await deleteStream(url, stream);
   await appendMessages(url, stream, isEmpty ? 0 : 2);
   const original = await readServerContents(url);
 
-  let interruption: Promise<ServerContents> | undefined;
+  let interruption: Promise<Configurations> | undefined;
   const relay = await startRelay({
     target: new URL(url).host,
     hold: (bytes) => {
-      if (interruption !== undefined || !bytes.includes(`STREAM.${scenario.request}.${stream} `)) return undefined;
+      if (interruption !== undefined || !scenario.request.test(bytes.toString())) return undefined;
       // A plan sends an invalid restore request to test the user's permissions.
       if (!existsSync(join(location, '.operations'))) return undefined;
       cpSync(location, join(folder, path), { recursive: true });
-      return (interruption = readServerContents(url));
+      return (interruption = readServerConfigurations(url));
     },
   });
-  await runOperation(release, relay.url, { source, location }, scenario).finally(() => relay.cut());
+  await scenario.run({ release, url: relay.url, source, location }).finally(() => relay.cut());
   rmSync(location, { recursive: true });
-  const { configurations } = await (interruption ?? assert.fail(`The release sent no ${scenario.request} request.`));
-  const pausedConfig = configurations[stream];
+  const configurations = await (interruption ??
+    assert.fail(`The release sent no request that matches ${scenario.request}.`));
+  const { [stream]: closedConfig, [fenceName]: config, [`${fenceName}/fence`]: consumer } = configurations;
   return {
     path,
     address: new URL(relay.url).host,
-    ...(pausedConfig && { pausedConfig }),
+    ...(closedConfig &&
+      (scenario.request === opening ? { uploadConfig: closedConfig } : { pausedConfig: closedConfig })),
+    ...(config && consumer && { fence: { config, consumer } }),
     outcomes: { finish: await readServerContents(url), ...(!isEmpty && { 'roll-back': original }) },
   };
 }
 
-async function runOperation(
-  { engine, toolVersion }: Release,
-  url: string,
-  { source, location }: { source: string; location: string },
-  { replace }: Scenario,
-): Promise<void> {
-  const settings = plainSettings(url, incidentContext);
-  const target = { settings, safetyFolder: location, parallel: 1, toolVersion };
-  if (replace === undefined) {
-    const request = { ...target, streams: [stream], removal: { kind: 'stream' as const }, backUpFirst: true };
-    const { result } = await finishRun((ctx) => engine.removeFromStreams!(request, ctx));
-    assert.equal(result.streams[0]?.outcome, 'removed');
-  } else {
-    const request = { ...restoreRequest(settings, source, { ...replace, confirmedDeletions: [stream] }), ...target };
+function targetOf({ release: { toolVersion }, url, location }: OperationSite) {
+  return { settings: plainSettings(url, incidentContext), safetyFolder: location, parallel: 1, toolVersion };
+}
+
+async function remove(site: OperationSite): Promise<void> {
+  const request = { ...targetOf(site), streams: [stream], removal: { kind: 'stream' as const }, backUpFirst: true };
+  const { result } = await finishRun((ctx) => site.release.engine.removeFromStreams!(request, ctx));
+  assert.equal(result.streams[0]?.outcome, 'removed');
+}
+
+/** Returns an operation that restores the backup. By default, it replaces the stream. */
+function restoreWith(options: Partial<RestoreRequest>): Scenario['run'] {
+  return async (site) => {
+    const { engine } = site.release;
+    const target = targetOf(site);
+    const replace = restoreRequest(target.settings, site.source, { existing: 'replace', ...options });
+    const request = { ...replace, ...target, confirmedDeletions: [stream] };
     const { result: plan } = await finishRun((ctx) => engine.planRestore!(request, ctx));
     const { result } = await finishRun((ctx) => engine.restore!(request, plan, ctx));
     assert.equal(result.streams[0]?.outcome, 'restored');
-  }
+  };
+}
+
+async function recreate(site: OperationSite): Promise<void> {
+  const { engine } = site.release;
+  const { settings, ...safety } = targetOf(site);
+  const overrides = { config: { retention: 'workqueue' } };
+  const { result: plan } = await finishRun((ctx) =>
+    engine.planConfiguration({ settings, source: site.source, overrides, updateStreams: true, recreate: true }, ctx),
+  );
+  const request = { settings, safety, confirmed: [stream], undoFolder: join(site.location, incidentContext, 'undo') };
+  const { result } = await finishRun((ctx) => engine.applyConfiguration(request, plan, ctx));
+  assert.deepEqual([result.failed, result.recreated?.length], [[], 1]);
 }

@@ -17,7 +17,7 @@ const fixtures = readFixtures();
 describe('release fixtures @quick', () => {
   it('include every release', () => {
     const commits = new Set(fixtures.map(({ record }) => record.commit));
-    for (const commit of ['066f190', 'fcc6d35', 'fe4dc63', 'fb52ec9', '20c65a5'])
+    for (const commit of ['066f190', 'fcc6d35', 'fe4dc63', 'fb52ec9', '20c65a5', 'eed0a13'])
       assert.ok(commits.has(commit), `Commit ${commit} has no fixture.`);
   });
 
@@ -27,6 +27,10 @@ describe('release fixtures @quick', () => {
         fixtures.some(({ record }) => record[kind] !== undefined),
         kind,
       );
+  });
+
+  it('include an operation that has left its fence', () => {
+    assert.ok(fixtures.some(({ record }) => record.operations?.some(({ fence }) => fence !== undefined)));
   });
 
   it('include every manifest version up to the current one', () => {

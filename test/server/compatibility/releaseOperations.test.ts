@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
-import { cpSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { cpSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { identifyProcess } from '../../../src/engine/disk/owner';
 import { findOperations } from '../../../src/engine/jobs/journal/findOperations';
 import { deleteSet } from '../../../src/engine/jobs/sets/prune/assessSetDeletion';
 import { readFixtures, storedFolderName, type StoredOperation } from '../../releases/fixtureRecord';
@@ -24,13 +26,23 @@ for (const { folder, record } of readFixtures()) {
           assert.deepEqual(await findOperations(join(site.folder, mainLocation)), { operations: [], problems: [] });
         });
       }
+
+      if (operation.fence === undefined) return;
+      const { pausedConfig, uploadConfig, outcomes } = operation;
+      const reopened = (pausedConfig && outcomes['roll-back']) ?? (uploadConfig && outcomes['finish']);
+      if (reopened === undefined) return;
+      it('is reopened from its fence alone if its record is lost', async () => {
+        rmSync(join(site.folder, mainLocation), { recursive: true });
+        await site.run(0, 'restore', '--resolve', 'finish', '--yes');
+        assert.deepEqual(await readServerContents(site.server.url), reopened);
+      });
     });
   }
 }
 
 /** Puts a site's location and server into the state in which the operation left its own. */
 async function recreateInterruption(site: ToolSite, fixture: string, operation: StoredOperation): Promise<void> {
-  const { path, address, pausedConfig } = operation;
+  const { path, address, pausedConfig, uploadConfig, fence } = operation;
   const { url } = site.server;
   const location = join(site.folder, mainLocation);
   cpSync(join(fixture, storedFolderName, path), location, { recursive: true });
@@ -41,7 +53,22 @@ async function recreateInterruption(site: ToolSite, fixture: string, operation: 
     if (name.endsWith('operation.json'))
       writeFileSync(file, readFileSync(file, 'utf8').replace(address, new URL(url).host));
   }
-  if (pausedConfig === undefined) return;
-  await runRestore(restoreRequest(plainSettings(url), site.listSets().at(-1) ?? ''));
-  await withClient(url, (_, jsm) => jsm.streams.update('ORDERS', pausedConfig));
+  const closedConfig = pausedConfig ?? uploadConfig;
+  if (closedConfig !== undefined) {
+    await runRestore(restoreRequest(plainSettings(url), site.listSets().at(pausedConfig ? -1 : 0) ?? ''));
+    await site.update('ORDERS', closedConfig);
+  }
+  if (fence !== undefined) await raiseFence(url, fence);
+}
+
+/** Creates a recorded fence. Its owner becomes an exited local process, because any other is watched for a minute. */
+async function raiseFence(url: string, { config, consumer }: NonNullable<StoredOperation['fence']>): Promise<void> {
+  const key = 'jetstream-backup.swap';
+  const state = JSON.parse((config['metadata'] as Record<typeof key, string>)[key]) as { owner: object };
+  const owner = { ...state.owner, ...identifyProcess(), pid: spawnSync(process.execPath, ['--version']).pid };
+  await withClient(url, async (_, jsm) => {
+    const fence = await jsm.streams.add({ ...config, metadata: { [key]: JSON.stringify({ ...state, owner }) } });
+    await jsm.consumers.add(fence.config.name, consumer);
+    await assert.rejects(jsm.streams.add({ name: 'OTHER', subjects: ['ORDERS'] }), /subjects overlap/);
+  });
 }

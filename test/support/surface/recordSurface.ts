@@ -6,7 +6,7 @@ import { readSurface } from './readSurface';
 import { surfaceFolder } from './surface';
 
 const [release] = process.argv.slice(2);
-if (release === undefined) throw new Error('Name the release: npm run surface -- 0.2.0');
+if (release === undefined) throw new Error('Name the release: npm run surface -- <commit>');
 const file = join(surfaceFolder, `${release}.json`);
 const sections = Object.entries(readSurface(repositoryRoot)).map(
   ([name, section]: [string, object]) => `"${name}": ${formatOneEntryPerLine(section)}`,

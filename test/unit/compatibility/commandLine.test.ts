@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
+import { flags as flagTable } from '../../../src/cli/flags';
 import { findRequestedText } from '../../../src/cli/usage/help';
 import { readArguments } from '../../../src/cli/readArguments';
 import { exitCodes } from '../../../src/engine';
@@ -138,5 +139,22 @@ describe('the command line of release 20c65a5', () => {
   it('keeps the commands that print help topics and completion scripts', () => {
     assert.match(findRequestedText(['help', 'connection']) ?? '', /--tlscert/);
     for (const shell of ['bash', 'zsh', 'fish']) assert.match(findRequestedText(['completion', shell]) ?? '', /repair/);
+  });
+});
+
+// This release added no exit code.
+describe('the command line of release eed0a13', () => {
+  itKeepsFlags({
+    repair: '--existing=',
+    status: '--safety-directory=',
+    'drift [source]': placement,
+    'apply [source]': `${recipients} --recreate --backup-first`,
+  });
+
+  it('keeps the values of --existing and --resolve', () => {
+    for (const mode of ['fail', 'skip', 'update', 'merge', 'replace', 'replace-empty'])
+      assert.ok(flagTable.existing.choices.includes(mode), mode);
+    for (const action of ['finish', 'roll-back', 'dismiss'])
+      assert.ok(flagTable.resolve.choices.includes(action), action);
   });
 });
