@@ -48,6 +48,14 @@ describe('a repair', () => {
     assert.deepEqual(await site.countMessages(), { ORDERS: 3 });
   });
 
+  it("does not accept --confirm '*' for a replace @quick", async () => {
+    await site.purge('ORDERS');
+    await site.publish('ORDERS', 3);
+    const output = await site.run(2, 'repair', '--existing', 'replace', '--yes', '--confirm', '*');
+    assert.match(output, /Nothing was changed.*add --confirm ORDERS/);
+    assert.deepEqual(await site.countMessages(), { ORDERS: 3, EVENTS: 30 });
+  });
+
   it('still finds an excluded stream lost after it has restored the others', async () => {
     await site.wipe();
     await site.run(0, 'repair', '--exclude', 'EV*', '--next-sequence', '1000', '--yes');

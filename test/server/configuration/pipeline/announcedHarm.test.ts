@@ -90,7 +90,7 @@ describe('applying an edit that deletes messages', () => {
     });
   }
 
-  it('requires confirmation for interest retention only once the messages are not needed', async () => {
+  it('requires confirmation for interest retention only once the messages are not needed @quick', async () => {
     const consumer = (name: string) => ({ durable_name: name, ack_policy: 'all', filter_subject: `orders.${name}` });
     write({ 'new.json': consumer('new'), 'idle.json': consumer('idle') });
     await fill();
@@ -132,6 +132,13 @@ describe('moving a subject to another stream', () => {
       assert.deepEqual([await publish(), await publish('other')], ['ORDERS', 'OTHER']);
     });
   }
+
+  it('keeps the subject if the update of an existing receiver is rejected @quick', async () => {
+    await withClient(url(), (_, jsm) => jsm.streams.add({ ...returns, subjects: ['refunds'] }));
+    write({ 'returns.json': { ...returns, storage: 'memory' } });
+    assert.match(await apply(1), /ORDERS is not updated/);
+    assert.equal(await publish(), 'ORDERS');
+  });
 
   it('keeps each subject of a chain whose last receiver is rejected', async () => {
     await withClient(url(), (_, jsm) => jsm.streams.add({ ...returns, subjects: ['refunds'] }));

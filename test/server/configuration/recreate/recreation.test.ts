@@ -159,7 +159,7 @@ describe('the recreation of a stream', () => {
       },
       /A sealed stream cannot be closed/,
     ],
-    'a pending acknowledgment that would be dropped': [
+    'a pending acknowledgment that would be dropped @quick': [
       async () => {
         await connect((nc) => nc.jetstream().pull('ORDERS', 'worker'));
         await site.edit({ consumer: { ack_policy: 'none' } });

@@ -2,12 +2,14 @@ import assert from 'node:assert/strict';
 import type { NatsError } from 'nats';
 import { describeServers, mergeCommand, swapServers, useSwapSite } from '../../../support/application/useSwapSite';
 import { withClient } from '../../../support/streams/sampleStreams';
+import { tierSuffixFor } from '../../../support/tiers';
 
 for (const { version, replicas } of swapServers) {
   describe(`a fence that holds a publisher's subject on ${describeServers(version, replicas)}`, () => {
     const site = useSwapSite(version, replicas);
+    const tags = replicas > 1 ? `@versions @quick${tierSuffixFor(version)}` : '@matrix';
 
-    it(`does not acknowledge a retry with the same message ID ${replicas > 1 ? '@versions' : '@matrix'}`, async () => {
+    it(`does not acknowledge a retry with the same message ID ${tags}`, async () => {
       await site.loseBacklog({ subjects: ['ORDERS.old', 'ORDERS.lost'] });
       const replies: unknown[] = [];
       const publishTwice = () =>

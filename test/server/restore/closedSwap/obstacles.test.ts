@@ -66,7 +66,17 @@ describe('a closed swap on a standalone server', () => {
     await site.assertOpen();
   });
 
-  it('rolls back instead of opening an interest stream that has lost its consumer', async () => {
+  it('rolls back instead of opening an upload that lacks a message @quick', async () => {
+    await site.loseBacklog();
+    const out = await mergeWith(site, 1, 'directly after the upload', () =>
+      withClient(site.url(), (_, jsm) => jsm.streams.deleteMessage('ORDERS', 3)),
+    );
+    assert.match(out, /was not opened[^]*was rolled back/);
+    assert.deepEqual(await readPayloads(site.url(), 'ORDERS'), history);
+    await site.assertOpen();
+  });
+
+  it('rolls back instead of opening an interest stream that has lost its consumer @quick', async () => {
     await site.loseBacklog({ retention: RetentionPolicy.Interest });
     await withClient(site.url(), async (nc, jsm) => {
       await nc.jetstream().publish('ORDERS.new', 'new');
@@ -75,6 +85,19 @@ describe('a closed swap on a standalone server', () => {
     });
     assert.deepEqual(await readPayloads(site.url(), 'ORDERS'), ['new']);
     await site.assertOpen();
+  });
+
+  it('keeps a stream that a client has created in place of the upload @quick', async () => {
+    await site.loseBacklog();
+    const out = await mergeWith(site, 1, 'directly after the upload', () =>
+      withClient(site.url(), async (nc, jsm) => {
+        await jsm.streams.delete('ORDERS');
+        await jsm.streams.add({ name: 'ORDERS', subjects: ['other'] });
+        await nc.jetstream().publish('other', 'new');
+      }),
+    );
+    assert.deepEqual(await readPayloads(site.url(), 'ORDERS'), ['new']);
+    assert.match(out, /could not be rolled back\. Restore it from \S+sets/);
   });
 
   it('completes the swap if a client deletes the fence', async () => {

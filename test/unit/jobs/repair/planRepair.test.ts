@@ -95,6 +95,14 @@ describe('the streams that have lost data', () => {
     ]);
   });
 
+  it('include a recreated queue only by its exact name if another program may have restored it', async () => {
+    const config = { retention: 'workqueue' };
+    await writeSet(temp(), daysAgo(0.5), { JOBS: { ...full, config, created: daysAgo(30) } });
+    const live = { JOBS: { first: 601, last: 610, config, created: daysAgo(0.25) } };
+    assert.deepEqual(await listActions(live), ['JOBS possibleLoss: none 500']);
+    assert.deepEqual(await listActions(live, [], ['JOBS']), ['JOBS used: merge 500']);
+  });
+
   it('get their last state if they vanish or stop responding during an older loss', async () => {
     await writeSet(temp(), daysAgo(30), { A: full, B: full, C: full, D: full });
     await writeSet(temp(), daysAgo(2), { A: inUse, B: inUse, C: { first: 501, last: 500, messages: 0 }, D: empty });
