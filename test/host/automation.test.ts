@@ -76,7 +76,7 @@ describe('automation', () => {
       return codes[0];
     }
 
-    it('backs up and verifies an account @quick', async () => {
+    it('backs up and verifies an account', async () => {
       assert.equal(await runTaskForExitCode('verify'), 1);
       assert.equal(await runTaskForExitCode('backup'), 0);
       assert.equal(await runTaskForExitCode('verify'), 0);

@@ -53,7 +53,7 @@ describe('a repair or restore on a terminal of 80 columns', () => {
       await backUpAndWipe();
     });
 
-    it('fits one screen and asks one question if the application has started again @quick', async () => {
+    it('fits one screen and asks one question if the application has started again', async () => {
       await runApplication('second', 5);
       const { rows, text } = await answer(0, ['repair'], { 'Type prod': 'prod' });
       assert.ok(rows.length < 24, text);

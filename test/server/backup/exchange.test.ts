@@ -51,7 +51,7 @@ eachServer('backup compatibility with the NATS CLI @quick', (server) => {
     assert.deepEqual(await readAllStreams(), original);
   });
 
-  it('lets the NATS CLI restore individual streams from a backup set', async () => {
+  it('lets the NATS CLI restore individual streams from a backup set @full', async () => {
     const set = await backUp();
     await deleteAllStreams();
     for (const stream of streams) await cli('restore', 'stream', join(set, 'data', stream));
@@ -63,7 +63,7 @@ eachServer('backup compatibility with the NATS CLI @quick', (server) => {
     await cli('restore', 'account', join(set, 'data'));
   });
 
-  it('restores stream backups created by the NATS CLI', async () => {
+  it('restores stream backups created by the NATS CLI @full', async () => {
     for (const stream of streams) await cli('stream', stream, folder(stream));
     await deleteAllStreams();
     for (const stream of streams) await restoreWithEngine(folder(stream), 1);

@@ -3,7 +3,7 @@ import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { useTempDir } from '../../support/disk/tempDir';
 
-describe('the command-line tool on an old Node.js', () => {
+describe('the command-line tool on an old Node.js @full', () => {
   const temp = useTempDir();
 
   function runOn(version: string, ...args: string[]): SpawnSyncReturns<string> {

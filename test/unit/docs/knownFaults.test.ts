@@ -33,7 +33,7 @@ describe('docs/reference/known-faults.md', () => {
     assert.deepEqual(names.sort(), Object.keys(faultTests).sort());
   });
 
-  it('has an existing test for every fault', async () => {
+  it('has an existing test for every fault @full', async () => {
     const { listTests } = await scriptModule<typeof ListTests>('testRun/listTests.mjs');
     const [unit, server] = await Promise.all([listTests('unit'), listTests('server')]);
     const tests = { unit, server };

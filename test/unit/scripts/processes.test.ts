@@ -10,7 +10,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { skipUnderWine } from '../../support/skipUnderWine';
 
 describe('killTree', () => {
-  it('kills a process and its descendants, including one in a separate process group', async function () {
+  it('kills a process and its descendants, including one in a separate process group @full', async function () {
     skipUnderWine(this, 'taskkill /T');
     const { killTree } = await scriptModule<typeof ProcessTree>('tools/processTree.mjs');
     const keepAliveCode = 'setInterval(() => {}, 1000)';

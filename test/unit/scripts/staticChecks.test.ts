@@ -77,7 +77,7 @@ const typedViolations = {
   'unbound-method': 'class A { b() {} } const b = new A().b;',
 };
 
-describe('the static checks', () => {
+describe('the static checks @full', () => {
   const inTemp = useSuiteTempDir();
 
   before(function () {

@@ -11,7 +11,7 @@ import { scriptModule } from '../../support/scriptModule';
 import { repositoryRoot } from '../../support/servers/tools';
 import { skipUnderWine } from '../../support/skipUnderWine';
 
-describe('the results of a test process', () => {
+describe('the results of a test process @full', () => {
   const temp = useTempDir();
   const passing = "describe('a', () => { it('passes', () => {}); it('is skipped'); });";
 

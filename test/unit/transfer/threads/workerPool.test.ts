@@ -64,7 +64,7 @@ describe('WorkerPool', () => {
     assert.equal(workers.length, 1);
   });
 
-  it('starts no more workers than there are concurrent tasks', async () => {
+  it('starts no more workers than there are concurrent tasks @full', async () => {
     const tasks = Array.from({ length: 3 }, (_, index) => createSmallTask(`file-${index}`, index + 1));
     for (let round = 0; round < 2; round += 1) {
       const results = await Promise.all(tasks.map((each) => pool.run(each, noop)));
@@ -115,7 +115,7 @@ describe('WorkerPool', () => {
     assert.equal(workers.length, 2);
   });
 
-  it('gives the spare thread to the first task and starts a new worker for a second concurrent task', async () => {
+  it('gives the spare thread to the first task and starts a new worker for a second concurrent task @full', async () => {
     runtime.threads.prepare('verify');
     runtime.threads.prepare('verify');
     await pool.run(createSmallTask('a', 1), noop);
@@ -124,7 +124,7 @@ describe('WorkerPool', () => {
     assert.equal(workers.length, 2);
   });
 
-  it('keeps the spare thread for the next run if the thread has only run verifications', async () => {
+  it('keeps the spare thread for the next run if the thread has only run verifications @full', async () => {
     runtime.threads.prepare('restore');
     await pool.run(createSmallTask('a', 1), noop);
     await pool.dispose();
@@ -141,7 +141,7 @@ describe('WorkerPool', () => {
     assert.equal(runtime.threads.takeSpare(), undefined);
   });
 
-  it('starts a new thread if the spare thread has died', async () => {
+  it('starts a new thread if the spare thread has died @full', async () => {
     runtime.threads.prepare('verify');
     const [spare] = (await once(process, 'worker')) as [Worker];
     await spare.terminate();

@@ -104,7 +104,7 @@ describe('JSON in slices', () => {
       assert.deepEqual(await parseReplyInSlices(Buffer.from(text)), parseReplyJson(text));
   });
 
-  it('yields to the event loop while parsing a page of streams with a max_age of one year', async () => {
+  it('yields to the event loop while parsing a page of streams with a max_age of one year @full', async () => {
     const metadata = Object.fromEntries(Array.from({ length: 200 }, (_, id) => [`label${id}`, `the value of ${id}`]));
     const streams = Array.from({ length: 256 }, (_, id) => ({ config: { name: `S${id}`, max_age: 365, metadata } }));
     const page = Buffer.from(JSON.stringify({ total: 256, streams }).replaceAll(':365', ':31536000000000000'));
@@ -112,7 +112,7 @@ describe('JSON in slices', () => {
     assert.deepEqual(read, parseReplyJson(page.toString()));
   });
 
-  it('yields to the event loop while parsing a long array of large integers', async () => {
+  it('yields to the event loop while parsing a long array of large integers @full', async () => {
     const deleted = Array.from({ length: 500_000 }, (_, index) => 9_007_199_254_000_000n + BigInt(index * 1000));
     const bytes = Buffer.from(stringifyJson({ state: { deleted } }));
     const read = await assertNonBlocking('reading', () => parseJsonInSlices(bytes));
