@@ -49,7 +49,11 @@ export function useToolWithServer(version = natsServerVersions.at(-1) ?? '') {
     tool.select(server.url);
   });
   afterEach(() => server.stop());
-  return { ...tool, url: () => server.url };
+  const restart = async () => {
+    await server.end();
+    server = await server.restart();
+  };
+  return { ...tool, url: () => server.url, restart };
 }
 
 /** Returns the first command line that the tool's output advises. */

@@ -14,6 +14,28 @@ const markPrefix = 'jetstream-backup.start.';
 /** A mark's value: the added start, and the user's own if there is one. */
 const markPattern = /^(\d+)(?: instead of (\d+))?$/;
 
+export interface AddedStart {
+  /** The entry of the stream's `sources`. */
+  source: JsonObject;
+  added: bigint;
+  /** The user's own start, if there is one. */
+  configured: Integer | undefined;
+}
+
+export function listAddedStarts(config: StreamConfig): AddedStart[] {
+  // A file's values have not been validated.
+  const sources = Array.isArray(config.sources) ? config.sources.filter(isObject) : [];
+  return sources.flatMap((source) => findMark(config, source) ?? []);
+}
+
+/** Gives a changed configuration the starts of the sources that it still has. */
+export function keepAddedStarts(config: StreamConfig, starts: readonly AddedStart[]): StreamConfig {
+  const { sources } = config;
+  if (starts.length === 0 || !Array.isArray(sources) || !sources.every(isObject)) return config;
+  const ids = sources.map(sourceIdOf);
+  return withAddedStarts(config, new Map(starts.map(({ source, added }) => [ids.indexOf(sourceIdOf(source)), added])));
+}
+
 /**
  * Sets and marks the starts of some sources. The other sources keep the starts that were added earlier.
  *
@@ -48,20 +70,17 @@ export function withoutAddedStarts<T extends JsonObject>(config: T): T {
 function withOwnStart(config: JsonObject, source: JsonObject): JsonObject {
   const mark = findMark(config, source);
   if (mark === undefined) return source;
-  const own: JsonObject = { ...source, opt_start_seq: toInteger(mark.configured) };
-  if (mark.configured === 0n) delete own['opt_start_seq'];
+  const own: JsonObject = { ...source, opt_start_seq: mark.configured };
+  if (mark.configured === undefined) delete own['opt_start_seq'];
   return own;
 }
 
 /** Returns the mark of a source. If another client has changed the start since, the start is the user's own. */
-function findMark(
-  { metadata }: JsonObject,
-  source: JsonObject = {},
-): { added: bigint; configured: bigint } | undefined {
+function findMark({ metadata }: JsonObject, source: JsonObject = {}): AddedStart | undefined {
   const text = isObject(metadata) ? metadata[markPrefix + sourceIdOf(source)] : undefined;
-  const [, added, configured = 0] = (typeof text === 'string' && markPattern.exec(text)) || [];
+  const [, added, configured] = (typeof text === 'string' && markPattern.exec(text)) || [];
   if (added === undefined || BigInt(added) !== integerOrZero(source['opt_start_seq'])) return undefined;
-  return { added: BigInt(added), configured: BigInt(configured) };
+  return { source, added: BigInt(added), configured: configured ? toInteger(BigInt(configured)) : undefined };
 }
 
 function toInteger(value: bigint): Integer {

@@ -1,6 +1,7 @@
 import { BackupError } from '../../errors';
 import type { JsonObject, StreamConfig } from '../../model';
 import { optionName } from '../../util/userTerms';
+import { keepAddedStarts, listAddedStarts, withoutAddedStarts } from './addedStarts';
 import { findMisspelling } from './fieldSpelling';
 import { withoutNullFields } from './withoutNullFields';
 
@@ -28,8 +29,8 @@ export function assertFieldSpelling(option: string, fields: JsonObject | undefin
 export function withOverrides(config: StreamConfig, overrides: RestoreOverrides): StreamConfig {
   const { replicas, cluster, tags } = overrides;
   const overridesPlacement = cluster !== undefined || tags !== undefined;
-  return {
-    ...withoutNullFields({ ...config, ...overrides.config }),
+  const overridden = {
+    ...withoutNullFields({ ...withoutAddedStarts(config), ...overrides.config }),
     name: config.name,
     ...(replicas === undefined ? {} : { num_replicas: replicas }),
     ...(overridesPlacement
@@ -42,4 +43,5 @@ export function withOverrides(config: StreamConfig, overrides: RestoreOverrides)
         }
       : {}),
   };
+  return keepAddedStarts(overridden, listAddedStarts(config));
 }

@@ -2,6 +2,7 @@ import type { JsonObject, JsonValue } from '../../model';
 import type { ConfigurationKind } from '../../results/configurationResults';
 import { isObject } from '../../util/isObject';
 import { stringifyJson } from '../../util/json/losslessJson';
+import { withoutAddedStarts } from '../fields/addedStarts';
 import { consumerConfigOrder, streamConfigOrder, type FieldOrder } from '../fields/fieldOrder';
 
 /**
@@ -13,16 +14,21 @@ const serverMetadataKeys = ['_nats.req.level', '_nats.ver', '_nats.level'];
 /**
  * Returns the canonical file text of a configuration: known fields in the order of the server's source, then
  * unknown fields sorted by name, with two-space indentation and a final newline. Values are kept as the server sent
- * them. Only its three `_nats.*` metadata keys are omitted, so that an unchanged stream always produces the same bytes.
+ * them. Only the user's own values are written, so that an unchanged stream always produces the same bytes.
  */
 export function formatConfiguration(kind: ConfigurationKind, config: JsonObject): string {
   const order = kind === 'stream' ? streamConfigOrder : consumerConfigOrder;
-  return `${stringifyJson(sortByFieldOrder(withoutServerMetadata(config), order), 2)}\n`;
+  return `${stringifyJson(sortByFieldOrder(toUserConfiguration(config), order), 2)}\n`;
 }
 
 /** Returns whether a file contains the canonical text, even if git checked it out with Windows line endings. */
 export function matchesCanonicalText(fileText: string, canonical: string): boolean {
   return fileText === canonical || fileText.replaceAll('\r\n', '\n') === canonical;
+}
+
+/** Removes the values that the user did not configure: the server's metadata, and the starts that a restore has added. */
+export function toUserConfiguration<T extends JsonObject>(config: T): T {
+  return withoutAddedStarts(withoutServerMetadata(config));
 }
 
 /**

@@ -2,7 +2,7 @@ import type { ConfigurationKind, FieldChange, Verdict } from '../../results/conf
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
 import { isServerVersionAtLeast, minorVersionOf } from '../../util/serverVersion';
 import { accountCreateRules, accountRules, describeMissingTier } from './server/accountRules';
-import { withoutServerMetadata } from '../text/canonicalJson';
+import { toUserConfiguration } from '../text/canonicalJson';
 import { consumerCreateRules, consumerRules, consumerUpdateRules } from './consumers/consumerRules';
 import { diffConfigurations, type FieldDifference } from '../fields/differences';
 import { checkFieldType } from '../fields/fieldTypes';
@@ -61,11 +61,11 @@ export function evaluateRestore(kind: ConfigurationKind, desired: JsonObject, se
 }
 
 /**
- * Returns the configuration to send. Omits the server's own metadata, null fields, and unsupported fields that have
- * their default value.
+ * Returns the configuration to send. Omits the server's own metadata, added starts, null fields, and unsupported fields
+ * that have their default value.
  */
 export function configurationToSend<T extends JsonObject>(kind: ConfigurationKind, desired: T, version: string): T {
-  const nonNullEntries = Object.entries(withoutServerMetadata(desired)).filter(([, value]) => value !== null);
+  const nonNullEntries = Object.entries(toUserConfiguration(desired)).filter(([, value]) => value !== null);
   return splitUnknownFields(kind, Object.fromEntries(nonNullEntries) as T, version).config;
 }
 

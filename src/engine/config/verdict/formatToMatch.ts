@@ -3,7 +3,7 @@ import type { ConsumerConfig, JsonObject, JsonValue, StreamConfig } from '../../
 import { parseJson } from '../../util/json/losslessJson';
 import { diffConfigurations } from '../fields/differences';
 import { compareWithServer } from './compareWithServer';
-import { formatConfiguration, withoutServerMetadata } from '../text/canonicalJson';
+import { formatConfiguration, toUserConfiguration } from '../text/canonicalJson';
 import { consumerConfigOrder, streamConfigOrder, withoutStreamFields } from '../fields/fieldOrder';
 import { findMisspelling } from '../fields/fieldSpelling';
 import { newestKnownVersion } from '../fields/serverFields';
@@ -31,7 +31,7 @@ export function formatToMatch(
   server: ServerDefaults,
   findChanges: typeof findEffectiveChanges = (...sides) => compareWithServer(...sides).drift,
 ): string {
-  const userConfig = withoutServerMetadata(config);
+  const userConfig = toUserConfiguration(config);
   const order = kind === 'stream' ? streamConfigOrder : consumerConfigOrder;
   let formatted = text;
   for (let pass = 0; pass < maxPasses; pass += 1) {

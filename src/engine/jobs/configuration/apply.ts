@@ -25,6 +25,7 @@ import { applyRecreations, type RunRecreation } from './applyRecreations';
 import { toDryRunResult } from './assessConfiguration';
 import { assertStillAsPlanned, formatItemLabel } from './plan/assertStillAsPlanned';
 import { describeFewerReplicas } from './plan/consequences';
+import { withNeededStarts } from './plan/obsoleteStarts';
 import {
   isSent,
   listLosingStreams,
@@ -77,6 +78,7 @@ export async function applyConfiguration(
       const { results, outcomes } = await applyRecreations(api, request, plan, recreate);
       recreated.push(...results);
       const meter = new StreamCountMeter('apply', toApply.length, (progress) => reportProgress(ctx, progress));
+      const isDeclared = (stream: string) => toApply.some(({ change }) => change.stream === stream);
       const applyItem = async (item: PlannedConfiguration) => {
         try {
           const recreationError = outcomes.get(item);
@@ -88,7 +90,7 @@ export async function applyConfiguration(
           }
           const savedIn = item.change.deletes && backups.get(item.change.stream);
           applied.set(item, {
-            ...(await applyConfigurationItem(api, item, outcomes.has(item))),
+            ...(await applyConfigurationItem(api, item, outcomes.has(item), isDeclared)),
             ...(savedIn && { savedIn }),
           });
         } catch (error) {
@@ -214,6 +216,7 @@ async function applyConfigurationItem(
   api: JetStreamApi,
   item: PlannedConfiguration,
   isRecreated: boolean,
+  isDeclared: (stream: string) => boolean,
 ): Promise<AppliedChange> {
   const { change, live, server } = item;
   const { kind, stream, consumer, action } = change;
@@ -222,7 +225,11 @@ async function applyConfigurationItem(
   let returned: JsonObject;
   if (kind === 'stream') {
     const config = toApply as StreamConfig;
-    returned = (live === undefined ? await api.createStream(config) : await api.updateStream(config)).config;
+    const info =
+      live === undefined
+        ? await api.createStream(config)
+        : await api.updateStream(await withNeededStarts(api, config, isDeclared));
+    returned = info.config;
   } else {
     const config = toApply as ConsumerConfig;
     // A recreation can have added the consumer already.

@@ -5,7 +5,7 @@ import { integerOrZero } from '../../../util/json/isInteger';
 import type { Field } from '../../fields/fieldTypes';
 import { fieldsOf, memberFields } from '../../fields/knownFields';
 import { isZeroTime } from '../../fields/serverFields';
-import { withoutServerMetadata } from '../../text/canonicalJson';
+import { toUserConfiguration } from '../../text/canonicalJson';
 
 /**
  * Returns a configuration's normal form: every known field is present, omitted fields have their server default, and
@@ -13,7 +13,7 @@ import { withoutServerMetadata } from '../../text/canonicalJson';
  * which server versions wrote them. Defaults that depend on other fields are applied by {@link predictStoredStream}, not here.
  */
 export function toNormalForm<T extends JsonObject>(kind: ConfigurationKind, config: T): T {
-  const form = fillFields(withoutServerMetadata(config), fieldsOf(kind));
+  const form = fillFields(toUserConfiguration(config), fieldsOf(kind));
   if (kind === 'stream') normalizeStream(form);
   else normalizeConsumer(form);
   return form as T;

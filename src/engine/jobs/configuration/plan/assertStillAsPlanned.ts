@@ -1,5 +1,5 @@
 import { readConfigurationFile } from '../../../backupSet/configuration/readConfigurationFile';
-import { withoutServerMetadata } from '../../../config/text/canonicalJson';
+import { toUserConfiguration } from '../../../config/text/canonicalJson';
 import { diffConfigurations } from '../../../config/fields/differences';
 import { BackupError } from '../../../errors';
 import type { JsonObject } from '../../../model';
@@ -50,7 +50,7 @@ function assertLiveConfigUnchanged(item: PlannedConfiguration, current: JsonObje
   const isUnchanged =
     current === undefined || live === undefined
       ? current === live
-      : diffConfigurations(withoutServerMetadata(current), withoutServerMetadata(live)).length === 0;
+      : diffConfigurations(toUserConfiguration(current), toUserConfiguration(live)).length === 0;
   if (isUnchanged) return;
   const text = `${formatItemLabel(item)} has changed on the server since the plan was created. Create the plan again.`;
   throw new BackupError('changedMeanwhile', text);

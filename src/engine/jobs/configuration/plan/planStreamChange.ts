@@ -1,4 +1,5 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
+import { withoutAddedStarts } from '../../../config/fields/addedStarts';
 import { assertFieldSpelling } from '../../../config/fields/overrides';
 import { mergeChange } from '../../../config/text/mergeChange';
 import { BackupError } from '../../../errors';
@@ -83,7 +84,7 @@ function assertValidChange(change: JsonObject): void {
 }
 
 function buildChangedSource(stream: string, config: StreamConfig | undefined, change: JsonObject): StreamSource {
-  const mergedConfig = config === undefined ? { name: stream } : mergeChange(config, change);
+  const mergedConfig = config === undefined ? { name: stream } : mergeChange(withoutAddedStarts(config), change);
   return { kind: 'stream', stream, config: mergedConfig, file: '', form: 'change' };
 }
 

@@ -1,10 +1,10 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import { entityKey } from '../../../config/names/entityKey';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import type { LiveAccount } from '../read/liveAccount';
 import { annotateMessagesAtRisk } from './messagesAtRisk';
 import { differsFromLive, type ConfigurationPlan, type ConfigurationRequest, type PlannedConfiguration } from './plan';
 import { Planner, type PlannedServer } from './planner';
+import type { PlanAccount } from './readPlanAccount';
 import { checkRecreations, type CheckRecreation } from './recreations';
 import { findUnsafeReleases } from './subjectHandover';
 import { validatePlanOnServer } from './validateOnServer';
@@ -27,7 +27,7 @@ interface PlanOptions extends Pick<ConfigurationRequest, 'updateStreams' | 'askS
  */
 export async function planWithAndWithoutUpdates(
   api: JetStreamApi,
-  live: LiveAccount,
+  live: PlanAccount,
   createServer: () => Promise<PlannedServer>,
   sources: readonly SourceConfiguration[],
   { updateStreams, askServer = true, invalidFile, checkRecreation }: PlanOptions,

@@ -14,10 +14,12 @@ import type { FieldChange, JudgedBy, PlanAction, PlannedChange } from '../../../
 import { throwIfAborted } from '../../../util/async/abort';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
-import { findLiveConfig, type LiveAccount } from '../read/liveAccount';
+import { findLiveConfig } from '../read/liveAccount';
 import { publishedCommandError } from './commandChecks';
 import { describeConsequences, describeFewerReplicas } from './consequences';
+import { describeStartRemoval } from './obsoleteStarts';
 import type { PlannedConfiguration } from './plan';
+import type { PlanAccount } from './readPlanAccount';
 import { sortIntoSendingOrder, type OutgoingConfiguration } from './sendingOrder';
 import type { ServerValidations } from './validateOnServer';
 
@@ -47,7 +49,7 @@ export class Planner {
    * @param refused The items that an earlier pass has refused, which keep their reasons.
    */
   constructor(
-    private readonly live: LiveAccount,
+    private readonly live: PlanAccount,
     private readonly server: PlannedServer,
     private readonly validations: ServerValidations = new Map(),
     private readonly refused: ReadonlyMap<SourceConfiguration, PlannedConfiguration> = new Map(),
@@ -135,8 +137,11 @@ export class Planner {
     if (command !== undefined) return createItem('refused', [], command);
     if (live === undefined) return this.planCreate(source, createItem);
     const server = this.buildRuleContext(source);
-    const { changes, needsUpdate } = compareWithServer(source.kind, live, source.config, server);
-    if (!needsUpdate) return createItem('unchanged', changes);
+    const compared = compareWithServer(source.kind, live, source.config, server);
+    // An obsolete start is not a difference, so only a plan with updates shows it.
+    const obsolete = (updateStreams && source.kind === 'stream' && this.live.obsoleteStarts.get(source.stream)) || [];
+    const changes = [...compared.changes, ...obsolete.map(describeStartRemoval)];
+    if (!compared.needsUpdate && obsolete.length === 0) return createItem('unchanged', changes);
     const action = updateStreams ? 'update' : 'differs';
     const update = this.createItemUnlessRejected(source, createItem, action, changes, server);
     const { recreation } = this.server;

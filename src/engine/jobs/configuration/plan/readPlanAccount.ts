@@ -1,11 +1,19 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
+import type { AddedStart } from '../../../config/fields/addedStarts';
 import { diffConfigurations } from '../../../config/fields/differences';
 import { objectField } from '../../../config/verdict/server/normalForm';
 import type { JsonObject, StreamListing } from '../../../model';
-import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { inParallel } from '../../../util/async/inParallel';
 import type { OperationContext } from '../../run/operationContext';
 import { leaderlessStreamError, listUnavailableStreams } from '../../server/findAssignedStream';
 import { readLiveAccount, type LiveAccount } from '../read/liveAccount';
+import { findObsoleteStarts } from './obsoleteStarts';
+
+export interface PlanAccount extends LiveAccount {
+  /** The added starts that an update removes, by stream. */
+  obsoleteStarts: ReadonlyMap<string, AddedStart[]>;
+}
 
 /**
  * Reads the server state for a plan. A stream without a leader is an error, because it accepts no changes.
@@ -20,7 +28,7 @@ export async function readPlanAccount(
   sources: readonly SourceConfiguration[],
   ctx: OperationContext,
   needsAllConsumers = false,
-): Promise<LiveAccount> {
+): Promise<PlanAccount> {
   const { streams } = listing;
   const errors = listUnavailableStreams(listing);
   for (const info of streams) {
@@ -34,5 +42,11 @@ export async function readPlanAccount(
     kind === 'consumer' ||
     diffConfigurations(limitsOf(configs.get(stream)), limitsOf(config)).length > 0;
   const names = new Set(sources.filter(needsConsumers).map(({ stream }) => stream));
-  return await readLiveAccount(api, { streams, errors }, (stream) => names.has(stream), ctx);
+  const declared = new Set(sources.flatMap(({ kind, stream }) => (kind === 'stream' ? stream : [])));
+  const followers = streams.filter(({ config }) => config.sources && declared.has(config.name));
+  const obsoleteStarts = new Map<string, AddedStart[]>();
+  await inParallel(followers, maxConcurrentApiRequests, async (info) => {
+    obsoleteStarts.set(info.config.name, await findObsoleteStarts(api, info, (origin) => declared.has(origin)));
+  });
+  return { ...(await readLiveAccount(api, { streams, errors }, (stream) => names.has(stream), ctx)), obsoleteStarts };
 }
