@@ -80,5 +80,7 @@ export function formatAgeOf(times: readonly string[]): string {
 
 /** Replaces a long list of names with a placeholder. A pattern could also accept a loss that the user has not seen. */
 export function shortenStep(step: NextStep): NextStep {
+  // The user cannot know which streams are safe to replace.
+  if (step.kind === 'repair' && step.existing) return step;
   return 'streams' in step && (step.streams?.length ?? 0) > maxNames ? { ...step, streams: ['<STREAM>'] } : step;
 }

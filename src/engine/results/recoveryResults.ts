@@ -232,6 +232,11 @@ export interface StreamRepair {
   isRecreated?: true;
   /** Present for an unused mirror or sourcing stream that can fetch every message again, so that its replace loses none. */
   holdsOnlyCopies?: true;
+  /**
+   * Present for a recreated mirror or sourcing stream that is left out, because it has messages again by its turn. It is
+   * replaceable if it can fetch them again.
+   */
+  usedFollower?: { isReplaceable: boolean; hasSubjects: boolean };
   /** The safety backups that are merged too, oldest first. They have the messages that earlier merges kept. */
   keptBackups?: VerifiedBackup[];
   /** Path of the set with the configuration of a missing stream whose messages were never backed up. */
@@ -239,6 +244,8 @@ export interface StreamRepair {
   cautions: RepairCaution[];
   offers: RepairOffer[];
 }
+
+export type FollowerRepair = Pick<StreamRepair, 'name' | 'backup' | 'usedFollower'>;
 
 export interface OpenLoss {
   /** Clause that describes the evidence. */

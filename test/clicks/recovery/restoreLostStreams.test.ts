@@ -67,6 +67,45 @@ describe('Restore Lost Streams in the workbench', () => {
     return { url, vscode, create, wipe, assertRepaired };
   }
 
+  it('offers to replace the followers that were used after a wipe', async () => {
+    const { url, vscode, create, wipe } = await startScenario(false);
+    const followers = [
+      { name: 'ARCHIVE', sources: [{ name: 'ORDERS' }] },
+      { name: 'MIRROR', mirror: { name: 'ORDERS' } },
+    ];
+    const addFollowers = () => withClient(url, (_, jsm) => Promise.all(followers.map((each) => jsm.streams.add(each))));
+    const assertFollow = async () => {
+      const orders = await readPayloads(url, 'ORDERS');
+      for (const { name } of followers)
+        await eventually(async () => assert.deepEqual(await readPayloads(url, name), orders));
+    };
+    await addFollowers();
+    await assertFollow();
+    await createBackup(url, 'shop', temp('workspace', 'jetstream-backups'));
+    await wipe();
+    await create('ORDERS', 5);
+    await addFollowers();
+    await assertFollow();
+
+    await vscode.treeRow('Contexts', /^shop.*lost data/);
+    await vscode.clickRowButton('Contexts', /^shop/, 'Restore Lost Streams…');
+    await vscode.review.waitFor(/1 stream will be merged/);
+    await vscode.review.waitFor(/ARCHIVE.*MIRROR: The stream lost data, and is left with gaps/);
+    await vscode.screenshot('lost-followers');
+    await vscode.review.repair('Restore and Merge', 'shop');
+    await vscode.waitForNotification(/ARCHIVE and MIRROR are left with gaps/);
+    await vscode.screenshot('lost-followers-left');
+    await vscode.clickNotification(/are left with gaps/, 'Replace 2 Streams…');
+    await vscode.review.waitFor(/2 streams will be restored/);
+    await vscode.review.repair('Delete and Replace', 'shop');
+    for (const { name } of followers) {
+      await vscode.waitForInputPrompt(new RegExp(`^${name} will be deleted`));
+      await vscode.typeInput(name);
+    }
+    await vscode.waitForNotification(/Restored 2 streams/);
+    await assertFollow();
+  });
+
   for (const [topology, isCluster] of [
     ['a standalone server', false],
     ['a cluster', true],

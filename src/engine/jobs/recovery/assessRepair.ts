@@ -12,6 +12,7 @@ import {
   listOfferSteps,
   listRepairSteps,
 } from '../repairPlan/listRepairSteps';
+import { adviseOnUsedFollowers } from '../repairPlan/usedFollowers';
 import { assessRestore } from '../restore/assessRestore';
 import { countSuperseded } from '../restore/plan/merge/describeMerge';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
@@ -36,6 +37,7 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
   ];
   const lacking = new Set(absences.map(({ stream }) => stream));
   const mqtt = remaining.find(({ reason }) => reason === 'mqtt');
+  const followers = adviseOnUsedFollowers(remaining);
   const findings = [
     ...toFindings('note', finished),
     ...shortfalls,
@@ -48,7 +50,11 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
       'note',
       describeLeftOut(leftOut.filter(({ name, reason }) => reason !== 'intact' || !lacking.has(name))),
     ),
-    ...remaining.filter((each) => each.reason !== 'mqtt').map((repair) => findRemainingLoss(repair, result)),
+    ...remaining
+      .filter((each) => each.reason !== 'mqtt' && !each.usedFollower)
+      .map((repair) => findRemainingLoss(repair, result)),
+    ...followers.map((advice): Finding => ({ severity: 'error', ...advice })),
+    ...remaining.filter(({ usedFollower }) => usedFollower).flatMap(findOffers),
     ...toFindings('error', [mqtt?.why], { steps: mqtt ? listRepairSteps(mqtt) : [] }),
     ...toFindings('error', gaps),
   ];
@@ -74,7 +80,7 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
   ];
   return {
     ...assessment,
-    ...(preview && { details: [...preview, ...[...unfinished, ...absences].map(({ text }) => text)] }),
+    ...(preview && { details: [...preview, ...[...unfinished, ...absences, ...followers].map(({ text }) => text)] }),
     steps: collectSteps([assessment, { steps: furtherSteps }]),
   };
 }
@@ -89,7 +95,10 @@ function listPostponedSteps({ plan, streams }: RepairResult): NextStep[] {
 
 /** Returns one line for each reason why a plan leaves streams as they are. An account can have thousands of deleted ones. */
 export function describeLeftOut(repairs: readonly StreamRepair[]): string[] {
-  return [...groupBy(repairs, ({ why }) => why)].map(([why, group]) => {
+  // The result has the advice for followers.
+  const explain = ({ usedFollower, why }: StreamRepair) =>
+    usedFollower ? 'It copies another stream, and is in use again.' : why;
+  return [...groupBy(repairs, explain)].map(([why, group]) => {
     const names = group.map(({ name }) => name);
     return `${names.length === 1 ? '' : 'Each of '}${joinFirstNames(names, maxListedStreams)} is left out. ${why}`;
   });
@@ -162,9 +171,9 @@ function findFallback({ name: stream, action, cautions }: StreamRepair): Finding
 
 /** Names the other backups of a stream that was repaired or named. */
 function findOffers(repair: StreamRepair): Finding[] {
-  const { name: stream, action, reason, offers } = repair;
+  const { name: stream, action, reason, offers, usedFollower } = repair;
   const texts = offers.flatMap(({ kind, text }) => (kind === 'regular' ? [] : text));
-  if (texts.length === 0 || (action === 'none' && reason !== 'intact')) return [];
+  if (texts.length === 0 || (action === 'none' && reason !== 'intact' && !usedFollower)) return [];
   const severity = offers.some(({ kind }) => kind === 'kept') ? 'error' : 'warning';
   return [{ severity, stream, text: `${stream}: ${texts.join(' ')}`, steps: listOfferSteps(repair) }];
 }

@@ -1,7 +1,8 @@
 import { basename } from 'node:path';
 import type { NextStep } from '../../nextStep';
-import type { StreamRepair, VerifiedBackup } from '../../results/recoveryResults';
+import type { FollowerRepair, StreamRepair, VerifiedBackup } from '../../results/recoveryResults';
 import { bucketOf } from '../../util/bucketNames';
+import { joinFirstNames } from '../../util/text/format';
 import { isMqttStream, mqttStreams } from './decideMqttRepair';
 
 const maxPartialLossSteps = 5;
@@ -28,26 +29,42 @@ export function listRepairSteps({ name, actionIfNamed, reason, backup, configura
 }
 
 /** Returns the choices for a stream that cannot be merged. The first removes no message. */
-export function listAlternativesToMerge(stream: string, { directory }: VerifiedBackup): NextStep[] {
-  const restore = { kind: 'restore' as const, source: directory, streams: [stream] };
+export function listAlternativesToMerge(stream: string, backup: VerifiedBackup): NextStep[] {
+  const goal = `replace ${stream}, which moves its current messages to a safety backup`;
   return [
-    {
-      ...restore,
-      renameTo: `${stream}_restored`,
-      needsSubjects: bucketOf(stream) === undefined,
-      goal: `restore a copy of ${stream} under a new name`,
-    },
-    { ...restore, existing: 'replace', goal: `replace ${stream}, which moves its current messages to a safety backup` },
+    createCopyStep(stream, backup),
+    { kind: 'restore', source: backup.directory, streams: [stream], existing: 'replace', goal },
   ];
 }
 
+/** Returns one step that replaces the used followers which can fetch their messages again, and a copy of each other one. */
+export function listFollowerSteps(repairs: readonly FollowerRepair[]): NextStep[] {
+  const streams = repairs.flatMap(({ name, usedFollower }) => (usedFollower?.isReplaceable ? name : []));
+  const copies = repairs.flatMap(({ name, backup, usedFollower }) =>
+    backup && usedFollower?.isReplaceable === false ? createCopyStep(name, backup, usedFollower.hasSubjects) : [],
+  );
+  const goal = `replace ${joinFirstNames(streams, 3)} after a safety backup`;
+  return streams.length === 0 ? copies : [{ kind: 'repair', streams, existing: 'replace', goal }, ...copies];
+}
+
+function createCopyStep(stream: string, { directory }: VerifiedBackup, hasSubjects = true): NextStep {
+  return {
+    kind: 'restore',
+    source: directory,
+    streams: [stream],
+    renameTo: `${stream}_restored`,
+    needsSubjects: hasSubjects && bucketOf(stream) === undefined,
+    goal: `restore a copy of ${stream} under a new name`,
+  };
+}
+
 /** Returns a merge, or else a copy, for each offered backup that has further messages. An MQTT stream gets neither. */
-export function listOfferSteps({ name, offers, isUnmergeable }: StreamRepair): NextStep[] {
+export function listOfferSteps({ name, offers, isUnmergeable, usedFollower }: StreamRepair): NextStep[] {
   if (isMqttStream(name)) return [];
   return offers
     .filter(({ kind }) => kind !== 'regular')
     .flatMap(({ backup }): NextStep[] => {
-      if (isUnmergeable) return listAlternativesToMerge(name, backup).slice(0, 1);
+      if (isUnmergeable) return [createCopyStep(name, backup, usedFollower?.hasSubjects)];
       const goal = `add the messages of ${name} from ${basename(backup.directory)}`;
       return [{ kind: 'restore', source: backup.directory, streams: [name], existing: 'merge', goal }];
     });

@@ -3,9 +3,7 @@ import { listRegularPoints, type StreamHistory } from '../../catalog/judgement/s
 import { addLiveFindings, type LiveAccount } from '../../catalog/liveState';
 import { describeForeignSet, describeServerChange } from '../../catalog/queries/describeServerChange';
 import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from '../../catalog/restorePoint';
-import { hasLimitsRetention } from '../../catalog/streamSample';
 import { mirrorAndSourcesOf, originStreamNamesOf } from '../../config/names/origins';
-import type { StreamConfig } from '../../model';
 import { compareNames } from '../../nats/api/jetstreamApi';
 import type { RepairAction, RepairCaution, StreamRepair } from '../../results/recoveryResults';
 import { mapYielding } from '../../util/async/eventLoopYielder';
@@ -16,6 +14,7 @@ import { decideRepair, type Decision, type Remedy, type RepairInput, type Repair
 import { findMergeObstacle } from './findMergeObstacle';
 import { listKeptPoints, listOffers, toKeptOffer } from './listOffers';
 import type { RepairChoice } from './selectRepairPoint';
+import { canFetchAgain, markUsedFollowers } from './usedFollowers';
 
 /**
  * Decides which backup and which action each stream needs. Lists the selected streams that are lost, deleted,
@@ -49,11 +48,11 @@ export async function planRepair(
   const refilled = new Set(
     plan.flatMap(({ name, action, backup }) => (action !== 'none' && backup?.messages ? name : [])),
   );
-  return plan.map((repair) => {
+  const revised = plan.map((repair): StreamRepair => {
     const config = repair.actionIfNamed === 'replaceEmpty' ? live?.streams.get(repair.name)?.config : undefined;
     if (config === undefined) return repair;
     const origins = originStreamNamesOf(config);
-    if (canFetchAgain(config, origins, input)) {
+    if (canFetchAgain(config, input)) {
       // The retention of an external origin is unknown, so the user confirms such a stream by name.
       const isLocal = origins.length > 0 && origins.length === mirrorAndSourcesOf(config).length;
       return isLocal ? { ...repair, holdsOnlyCopies: true } : repair;
@@ -62,6 +61,10 @@ export async function planRepair(
     const isFilled = origins.some((origin) => refilled.has(origin));
     return isFilled && options.existing !== 'replace' ? { ...repair, ...filledFirst } : repair;
   });
+  const used = revised.flatMap(({ name, isRecreated, actionIfNamed, backup, loss }) =>
+    loss && backup && isRecreated && actionIfNamed === 'none' ? (live?.streams.get(name)?.config ?? []) : [],
+  );
+  return markUsedFollowers(revised, used, input);
 }
 
 function toStreamRepair(
@@ -128,17 +131,6 @@ const filledFirst: Remedy & Pick<StreamRepair, 'actionIfNamed'> = {
   reason: 'unmergeable',
   why: 'The stream lost data. It receives messages as soon as its origins are repaired, and cannot be merged.',
 };
-
-/** Returns whether a stream has no subjects of its own, and can fetch the messages of its local origins again. */
-function canFetchAgain(config: StreamConfig, origins: readonly string[], { catalog, live }: RepairInput): boolean {
-  const keepsMessages = (origin: string) => {
-    const point = catalog.histories.get(origin)?.points.findLast(isDataRestorePoint);
-    // A merged origin keeps its current retention, and any other gets that of its backup.
-    const { retention = 'limits' } = live?.streams.get(origin)?.config ?? {};
-    return point !== undefined && hasLimitsRetention(point.sample) && retention === 'limits';
-  };
-  return (config.subjects ?? []).length === 0 && origins.every(keepsMessages);
-}
 
 export const copyStoreAdvice =
   "Copy the server's data directory before you restore: if the server skipped a stream at startup, its files may hold " +

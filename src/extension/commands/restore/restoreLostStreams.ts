@@ -105,10 +105,10 @@ function reportRemainder(
 ): boolean {
   const streams = result.streams.filter(({ name, restoredAs, error }) => name === restoredAs && error === undefined);
   const repaired = new Set(streams.map(({ name }) => name));
-  // The user has chosen to skip the other streams of the review.
+  // The user has chosen to skip the other streams of the review. Followers can be replaced only now.
   const remaining = planAfterward.filter(
-    ({ name, loss, reason, configuration }) =>
-      reason === 'mqtt' || (loss !== undefined && (repaired.has(name) || configuration)),
+    ({ name, loss, reason, configuration, usedFollower }) =>
+      reason === 'mqtt' || usedFollower?.isReplaceable || (loss !== undefined && (repaired.has(name) || configuration)),
   );
   const reported = new Set(assessRestore(context, { ...result, streams }).findings.map(({ text }) => text));
   const plan = result.plan.filter(({ name, reason }) => repaired.has(name) || reason === 'intact');

@@ -1,6 +1,7 @@
 import { replacementBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { StreamRecovery } from '../../../results/recoveryResults';
 import { countOf } from '../../../util/text/format';
+import { adviseOnUsedFollowers } from '../../repairPlan/usedFollowers';
 import { describeMirrorAhead, findMirrorAhead } from '../risks/assessUnreachable';
 import { hasQuorum } from '../risks/peerStates';
 import { buildShellCommand } from './buildShellCommand';
@@ -36,10 +37,9 @@ export const replaceResetStreamsRule: StepRule = {
   describe: (names, runbookState) => {
     const found = lookUpStreams(names, runbookState.streams);
     const restorable = namesOf(found.filter(({ repair }) => repair?.backup !== undefined));
-    const unmergeable = found.flatMap(({ name: stream, repair }) =>
-      repair?.backup !== undefined && repair.actionIfNamed === 'none'
-        ? { stream, source: repair.backup.directory }
-        : [],
+    const leftOut = found.flatMap(({ repair }) => (repair?.backup && repair.actionIfNamed === 'none' ? repair : []));
+    const unmergeable = leftOut.flatMap(({ name: stream, backup }) =>
+      backup ? { stream, source: backup.directory } : [],
     );
     return {
       text:
@@ -49,7 +49,10 @@ export const replaceResetStreamsRule: StepRule = {
       why:
         `${singularOrPlural(names, 'The stream is', 'The streams are')} available but no longer ${singularOrPlural(names, 'holds', 'hold')} the messages that were backed up. ` +
         'A repair keeps any messages that were published since. Accept the loss if it was intended.' +
-        describeUnmergeable(unmergeable.map(({ stream }) => stream)) +
+        describeUnmergeable(leftOut.flatMap(({ name, usedFollower }) => (usedFollower ? [] : name))) +
+        adviseOnUsedFollowers(leftOut)
+          .map(({ text }) => ` ${text}`)
+          .join('') +
         describeResetCaveats(found) +
         describeSalvagedSets(found) +
         describeMirrorsAhead(names, runbookState),

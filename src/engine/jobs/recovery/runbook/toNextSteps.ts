@@ -1,7 +1,7 @@
 import type { NextStep } from '../../../nextStep';
 import type { RecoveryReport, StreamRepair } from '../../../results/recoveryResults';
 import { groupBy } from '../../../util/groupBy';
-import { listAcceptanceSteps, listRepairSteps } from '../../repairPlan/listRepairSteps';
+import { listAcceptanceSteps, listFollowerSteps, listRepairSteps } from '../../repairPlan/listRepairSteps';
 import type { RunbookCommand } from './step';
 
 /** Maximum number of steps for one command. The next assessment shows more. */
@@ -21,8 +21,11 @@ export function toNextSteps({ id, targets, elsewhere, isRepair }: RunbookCommand
       return listAcceptanceSteps(findRepairs(namesOf(targets), report).filter(({ loss }) => !loss?.isUnrecorded));
     case 'restoreStream':
       if (isRepair) return [{ kind: 'repair', streams: namesOf(targets) }];
-      if (namesOf(targets).every((name) => findStream(name)?.verdict === 'behindBackup'))
-        return findRepairs(namesOf(first), report).flatMap(listRepairSteps);
+      if (namesOf(targets).every((name) => findStream(name)?.verdict === 'behindBackup')) {
+        const repairs = findRepairs(namesOf(targets), report);
+        const others = repairs.filter(({ usedFollower }) => !usedFollower).slice(0, maxSteps);
+        return [...listFollowerSteps(repairs).slice(0, maxSteps), ...others.flatMap(listRepairSteps)];
+      }
       return [...groupBy(targets, ({ source = '' }) => source)]
         .slice(0, maxSteps)
         .map(([source, group]) => ({ kind: 'restore', source, streams: namesOf(group), existing: 'replace' }));

@@ -2,7 +2,7 @@ import type { JobRecord } from '../../../catalog/jobs/jobLog';
 import type { QuietLossNote } from '../../../catalog/queries/describeQuietLosses';
 import type { UnreadableSet } from '../../../catalog/readLocation';
 import type { DrillRecord } from '../../../results/drillResults';
-import type { LossFigures } from '../../../results/recoveryResults';
+import type { LossFigures, FollowerRepair } from '../../../results/recoveryResults';
 
 /** State of a stream's backups. If several apply, the first in this order is reported. */
 export type StreamBackupState = 'damaged' | 'reset' | 'overdue' | 'failed' | 'archived' | 'missing' | 'ok';
@@ -94,6 +94,8 @@ export interface BackupStatus {
   lossTime?: string;
   /** The streams of that loss that have held messages since, so that `replace-empty` does not replace them. */
   usedSinceLoss?: string[];
+  /** The lost mirrors and sourcing streams that a repair leaves out, because they are in use again. Absent if there are none. */
+  usedFollowers?: FollowerRepair[];
   /** The sets that prune keeps regardless of its rule, oldest first. Absent if there are none. */
   heldSets?: HeldSet[];
   /** Facts that do not affect the exit code. */

@@ -27,6 +27,7 @@ import {
 import { countOf, joinNames } from '../../../util/text/format';
 import { isCommandLine } from '../../../util/userTerms';
 import { copyStoreAdvice } from '../../repairPlan/planRepair';
+import { readUsedFollowers } from '../../repairPlan/readUsedFollowers';
 import { suggestExpectedResets } from '../../repairPlan/suggestExpectedResets';
 import { assessStream } from './assessStream';
 import type { BackupStatus, HeldSet, StreamFindings, StreamStatus } from './backupStatus';
@@ -80,8 +81,15 @@ export async function readStatus(request: StatusRequest, signal?: AbortSignal): 
   const drills = await readDrillRecords(backups.contextFolder, context);
   const status = await assessLocation({ ...backups, jobs, scheduledFailure, drills }, request);
   const heldSets = await findHeldSets(backups.catalog, request);
+  const lost = status.streams.flatMap(({ name, hasOpenReset }) => (hasOpenReset ? name : []));
+  const usedFollowers = await readUsedFollowers(backups.catalog, lost, signal);
   if (hasNoSoundSet(backups)) notes.push(...adviseOnEarlierVersions(location));
-  return { ...status, notes: [...notes, ...status.notes], ...(heldSets.length > 0 && { heldSets }) };
+  return {
+    ...status,
+    notes: [...notes, ...status.notes],
+    ...(heldSets.length > 0 && { heldSets }),
+    ...(usedFollowers.length > 0 && { usedFollowers }),
+  };
 }
 
 function adviseOnEarlierVersions(location: string): string[] {

@@ -4,7 +4,8 @@ import { createRepairStep, type NextStep } from '../../../nextStep';
 import { groupBy } from '../../../util/groupBy';
 import { restrictNames, type StreamSelection } from '../../../util/streamSelection';
 import { countOf, formatAge, formatBytes } from '../../../util/text/format';
-import { listPartialLossSteps } from '../../repairPlan/listRepairSteps';
+import { listFollowerSteps, listPartialLossSteps } from '../../repairPlan/listRepairSteps';
+import { adviseOnUsedFollowers } from '../../repairPlan/usedFollowers';
 import type { RunReport } from '../../run/assessment';
 import type { BackupStatus, HeldSet, OpenFailure, StreamBackupState } from './backupStatus';
 
@@ -24,6 +25,7 @@ export function reportStatus(status: BackupStatus, selection: StreamSelection = 
         ? `${name}: The stream no longer exists. Its last backup is kept.`
         : problems.map((problem) => `${name}: ${problem}`),
     ),
+    ...adviseOnUsedFollowers(status.usedFollowers ?? []).map(({ text }) => text),
     ...notes,
     ...describeHeldSets(status.heldSets ?? []),
     ...archivedSets.filter((set) => !unreadableSets.some(({ directory }) => directory === set)).map(describeThawing),
@@ -81,12 +83,13 @@ export function reportStatus(status: BackupStatus, selection: StreamSelection = 
 }
 
 /** A status has no live state, so it leaves the choice of backups and actions to the repair. */
-function listLossSteps({ streams }: BackupStatus, selection: StreamSelection): NextStep[] {
+function listLossSteps({ streams, usedFollowers = [] }: BackupStatus, selection: StreamSelection): NextStep[] {
   const lost = streams.flatMap(({ name, hasOpenReset }) => (hasOpenReset ? name : []));
+  if (lost.length === 0) return [];
+  const repairable = lost.filter((stream) => !usedFollowers.some(({ name }) => name === stream));
   // A repair would also bring back a named stream that was deleted on purpose.
-  return lost.length === 0
-    ? []
-    : [createRepairStep(restrictNames(selection, lost)), { kind: 'acceptLoss', streams: lost }];
+  const repairs = repairable.length === 0 ? [] : [createRepairStep(restrictNames(selection, repairable))];
+  return [...repairs, ...listFollowerSteps(usedFollowers), { kind: 'acceptLoss', streams: lost }];
 }
 
 function describeHeldSets(sets: readonly HeldSet[]): string[] {
