@@ -1,5 +1,4 @@
 import { entityKey } from '../../../config/names/entityKey';
-import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import {
   configurationToSend,
   isDecodableByServer,
@@ -144,7 +143,7 @@ export class ServerValidator {
   ): Promise<readonly string[]> {
     const { kind, live, wanted, changed } = request;
     if (live === undefined) return [];
-    const currentConfig = configurationToSend(kind, withoutServerMetadata(live), this.api.rules.version);
+    const currentConfig = configurationToSend(kind, live, this.api.rules.version);
     const causesSameError = async (config: JsonObject) => {
       const validation = await this.send(request, config);
       return !validation.valid && validation.code === code && validation.text === text;
