@@ -56,8 +56,9 @@ export function mergeConnectionFields(
     const fields = group.map(([, , field]) => field);
     const isInContext =
       fields.some((field) => merged[field]) || (group === fieldGroups.credentials && Boolean(merged.nsc));
-    if (Object.keys(fromFlags).some(replacesGroup)) for (const field of fields) delete merged[field];
-    else if (!isInContext) Object.assign(merged, fromVariables);
+    if (!isInContext) Object.assign(merged, fromVariables);
+    for (const field of fields)
+      if (Object.keys(fromFlags).some((flagged) => replaces(flagged, field))) delete merged[field];
     Object.assign(merged, fromFlags);
     for (const field of ['password', 'user_seed'] as const)
       if (fromVariables[field]) merged[field] ||= fromVariables[field];
@@ -81,8 +82,9 @@ export function mergeConnectionFields(
 export function findIgnoredCredentials(flags: FlagValues, merged: ContextFile, env: NodeJS.ProcessEnv): string[] {
   const specified = { ...flags, ...readSecretFileFlags(flags) };
   return [fieldGroups.credentials, fieldGroups.certificate].flatMap((group) => {
-    if (group.some(([flag, , field]) => specified[flag] !== undefined && replacesGroup(field))) return [];
+    const flagged = group.flatMap(([flag, , field]) => (specified[flag] === undefined ? [] : field));
     return group.flatMap(([flag, variable, field]) => {
+      if (flagged.some((each) => replaces(each, field))) return [];
       const value = readFields([[field, env[variable]]])[field];
       const used = merged[field] || (field === 'user' ? merged.token : undefined);
       const forms = [value, env[variable], `env://${variable}`, `$${variable}`, `\${${variable}}`];
@@ -91,9 +93,12 @@ export function findIgnoredCredentials(flags: FlagValues, merged: ContextFile, e
   });
 }
 
-/** Returns whether a flag replaces its whole group. A password or seed alone completes the user of the next source. */
-function replacesGroup(field: string): boolean {
-  return field !== 'password' && field !== 'user_seed';
+/**
+ * Returns whether the flag for one field replaces another field of its group. A password or seed alone completes the user
+ * of the next source. A token keeps a credentials file, which an auth callout needs as its sentinel.
+ */
+function replaces(flagged: string, field: string): boolean {
+  return flagged === 'token' ? field !== 'creds' : flagged !== 'password' && flagged !== 'user_seed';
 }
 
 /** Rewords an error about the fields of a context for settings that came from flags and variables. */

@@ -45,6 +45,20 @@ describe('mergeConnectionFields', () => {
     assert.deepEqual(fields, { url: 'url', user: 'ann', password: 'x' });
   });
 
+  it('keeps only a credentials file next to a token', () => {
+    const saved = { url: 'u', user: 'a', password: 'p', creds: '/c', nkey: '/n', user_jwt: 'j', user_seed: 's' };
+    const expected = { url: 'u', creds: '/c', token: 't' };
+    assert.deepEqual(mergeConnectionFields({ token: 't' }, saved, {}), expected);
+    assert.equal(mergeConnectionFields({ 'token-file': '/t' }, saved, {}).creds, '/c');
+    const env = { NATS_URL: 'u', NATS_CREDS: 'env://C', NATS_USER: 'a' };
+    assert.deepEqual(mergeConnectionFields({ token: 't' }, undefined, env), { ...expected, creds: 'env://C' });
+  });
+
+  it("drops the context's credentials file if a token comes with another user or address", () => {
+    for (const flags of [{ nkey: '/n' }, { server: 'other' }])
+      assert.equal(mergeConnectionFields({ ...flags, token: 't' }, { url: 'u', creds: '/c' }, {}).creds, undefined);
+  });
+
   it('treats a user without a password as a token', () => {
     assert.equal(mergeConnectionFields({ server: 'url', user: 't0ken' }, undefined, {}).token, 't0ken');
   });
