@@ -95,6 +95,8 @@ export interface ErrorDetails {
   path?: string;
   /** True if object storage rejected a write because of a quota, not because of the credentials. */
   isOverQuota?: true;
+  /** True if a server turned a new connection away as it does at its limit of connections. */
+  mayBeAtConnectionLimit?: true;
   /** The sentence of the message that says what to do, for places that cannot show all of it. */
   hint?: string;
   /** The actions that the message advises. Default: those of the cause. */
@@ -121,6 +123,7 @@ export class BackupError extends Error {
   readonly consumer?: string;
   readonly path?: string;
   readonly isOverQuota?: true;
+  readonly mayBeAtConnectionLimit?: true;
   readonly hint?: string;
   readonly steps?: NextStep[];
 
@@ -137,6 +140,7 @@ export class BackupError extends Error {
     if (consumer !== undefined) this.consumer = consumer;
     if (details.path !== undefined) this.path = redact(details.path);
     if (details.isOverQuota ?? inherited.isOverQuota) this.isOverQuota = true;
+    if (details.mayBeAtConnectionLimit) this.mayBeAtConnectionLimit = true;
     if (details.hint !== undefined) this.hint = redact(details.hint);
     if (steps !== undefined) this.steps = steps;
   }
@@ -210,8 +214,20 @@ export function toBackupError(error: unknown): BackupError {
 }
 
 export function toPlainError(error: unknown): PlainError {
-  const { code, message, option, serverCode, context, serverText, consumer, path, isOverQuota, hint, steps } =
-    toBackupError(error);
+  const {
+    code,
+    message,
+    option,
+    serverCode,
+    context,
+    serverText,
+    consumer,
+    path,
+    isOverQuota,
+    mayBeAtConnectionLimit,
+    hint,
+    steps,
+  } = toBackupError(error);
   return {
     code,
     message,
@@ -222,6 +238,7 @@ export function toPlainError(error: unknown): PlainError {
     ...(consumer === undefined ? {} : { consumer }),
     ...(path === undefined ? {} : { path }),
     ...(isOverQuota && { isOverQuota }),
+    ...(mayBeAtConnectionLimit && { mayBeAtConnectionLimit }),
     ...(hint === undefined ? {} : { hint }),
     ...(steps === undefined ? {} : { steps }),
   };

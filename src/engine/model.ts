@@ -375,6 +375,8 @@ export interface ConnectionSettings {
   /** Proxy for all connections, including those to servers that a cluster advertises. */
   socksProxy?: SocksProxy;
   credentials: Credentials;
+  /** Paths of the files that {@link credentials} came from, by context field. They are read again for each connection. */
+  credentialFiles?: Partial<Record<'creds' | 'user_jwt' | 'user_seed' | 'token', string>>;
   tls?: TlsSettings;
   inboxPrefix?: string;
   /** JetStream API prefix without the trailing dot: `$JS.API`, `$JS.<domain>.API` or the context's custom prefix. */

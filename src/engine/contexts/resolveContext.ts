@@ -3,11 +3,14 @@ import type { ConnectionSettings, Credentials, TlsSettings } from '../model';
 import { throwIfAborted } from '../util/async/abort';
 import { findMisplacedKeyProblem, findSubjectFieldProblem, findTlsProblem } from './checkContextFile';
 import { selectCredentialFields, type ContextFile, type CredentialField } from './contextFile';
-import { parseNscUser } from './fieldValue';
+import { classifyFieldValue, parseNscUser } from './fieldValue';
 import { runNsc, type NscProfile } from './secretProgram';
-import { readSecret, readTextFile, type SecretOptions } from './secretReference';
+import { expandFileReference, readSecret, readTextFile, type SecretOptions } from './secretReference';
 import { parseServerAddresses, parseSocksProxy, type ServerAddress } from './serverAddresses';
 import { parseJwt, parseSeed, parseUserCredentials } from './userCredentials';
+
+/** The fields whose values can expire. */
+const renewableFields = ['creds', 'user_jwt', 'user_seed', 'token'] as const;
 
 interface ResolveOptions {
   /**
@@ -50,7 +53,8 @@ export async function resolveContext(
   const nsc = await lookUpNsc(context, file, secretOptions);
   const addresses = parseServerAddresses(file.url || (nsc?.service ?? []).join(','), context);
   const socksProxy = file.socks_proxy ? parseSocksProxy(file.socks_proxy, context) : undefined;
-  const fileCredentials = await readCredentials(context, { ...file, ...nscCredsOverride(file, nsc) }, secretOptions);
+  const withNsc = { ...file, ...nscCredsOverride(file, nsc) };
+  const fileCredentials = await readCredentials(context, withNsc, secretOptions);
   const tls = await readTls(context, file, addresses, secretOptions);
   const usable = selectAddressesWithSameCredentials(addresses);
   // The hosts are not named, because a password with a comma is parsed as several addresses.
@@ -62,15 +66,44 @@ export async function resolveContext(
   if (!saved.cert !== !saved.key)
     options.warn?.(`Context "${context}" sends no client certificate, because that needs both "cert" and "key".`);
   const credentials = withUrlCredentials(fileCredentials, usable);
+  const credentialFiles = findCredentialFiles(withNsc, secretOptions);
+  if (credentials.token !== fileCredentials.token) delete credentialFiles.token;
   return {
     context,
     ...listServers(usable),
     ...(socksProxy === undefined ? {} : { socksProxy }),
     credentials,
+    ...(Object.keys(credentialFiles).length > 0 && { credentialFiles }),
     ...(tls === undefined ? {} : { tls }),
     ...(file.inbox_prefix ? { inboxPrefix: file.inbox_prefix } : {}),
     apiPrefix: apiPrefixOf(file),
   };
+}
+
+/**
+ * Reads the credential files of resolved settings again. Never runs a program or reads a pipe.
+ *
+ * @throws BackupError `invalidContext`
+ */
+export async function readCredentialFiles({ context, credentialFiles }: ConnectionSettings): Promise<Credentials> {
+  const credentials: Credentials = {};
+  for (const field of renewableFields) {
+    const path = credentialFiles?.[field];
+    if (path === undefined) continue;
+    const text = await readSecret(`file://${path}`, { context, field }, { env: {}, allowRelativePaths: true });
+    // A file is empty for a moment while it is being rewritten.
+    if (text !== '') Object.assign(credentials, parseCredentials(context, field, text));
+  }
+  return credentials;
+}
+
+function findCredentialFiles(file: ContextFile, options: SecretOptions) {
+  const paths: ConnectionSettings['credentialFiles'] = {};
+  for (const field of renewableFields.filter((each) => selectCredentialFields(file).includes(each))) {
+    const source = classifyFieldValue(field, file[field] ?? '', options);
+    if (source.kind === 'file') paths[field] = expandFileReference(source.path, options);
+  }
+  return paths;
 }
 
 function rejectUnsupported(context: string, file: ContextFile): void {

@@ -69,7 +69,7 @@ async function resolveReference(
  * @throws BackupError `invalidContext`
  */
 export async function readTextFile(value: string, fieldRef: ContextFieldRef, options: SecretOptions): Promise<string> {
-  const path = expandPath(expandPath(value, options).replace(/^file:\/\//i, ''), options);
+  const path = expandFileReference(value, options);
   if (path === '') throw unusableFieldError(fieldRef, 'its path is empty');
   if (/^~($|[/\\])/.test(path))
     throw unusableFieldError(fieldRef, 'its path starts with ~, but this user has no home folder and HOME is not set');
@@ -91,6 +91,11 @@ export async function readTextFile(value: string, fieldRef: ContextFieldRef, opt
       `does not exist${place}${hasUnsetVariable(value, options) ? '; a variable in its path is not set' : ''}`,
     );
   }
+}
+
+/** Returns the path that a field refers to, without `file://`, `~` or variables. */
+export function expandFileReference(value: string, options: ExpansionEnvironment): string {
+  return expandPath(expandPath(value, options).replace(/^file:\/\//i, ''), options);
 }
 
 function hasUnsetVariable(path: string, { env }: SecretOptions): boolean {

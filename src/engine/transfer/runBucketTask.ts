@@ -1,6 +1,6 @@
 import type { Bucket } from '../model';
 import { JetStreamApi } from '../nats/api/jetstreamApi';
-import { connectServer } from '../nats/connection/connect';
+import { connectOrShare } from '../nats/connection/connectOrShare';
 import { ArchivedBucket } from './entries/archivedBucket';
 import { compareBucket } from './entries/compareBucket';
 import { listEntries } from './entries/listEntries';
@@ -72,7 +72,7 @@ async function withServer<T>(
 ): Promise<T> {
   // A canceled restore still needs the connection, to confirm its last write and to purge its chunks.
   const outlivesAbort = kind === 'restoreEntries';
-  const connection = await connectServer(settings, { purpose: 'transfer', signal, outlivesAbort });
+  const connection = await connectOrShare(settings, { purpose: 'transfer', signal, outlivesAbort });
   try {
     return await body(await ServerBucket.open(await JetStreamApi.open(connection), bucket, force));
   } finally {

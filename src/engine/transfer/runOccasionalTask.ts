@@ -21,7 +21,7 @@ import { transferMerge } from './transferMerge';
 import { transferRewrite } from './transferRewrite';
 import { transferSetCopy } from './transferSetCopy';
 
-type OccasionalTask = Exclude<TransferTask, { kind: 'backup' | 'readStream' | 'verify' | 'restore' }>;
+type OccasionalTask = Exclude<TransferTask, { kind: 'backup' | 'readStream' | 'verify' | 'restore' | 'reserve' }>;
 
 /** The thread's reader, which keeps the indexes of archives between tasks. */
 const messages = new MessageReader();

@@ -95,7 +95,13 @@ async function runTransfer(
   const limiter = new RateLimiter(emit, progressIntervalMs);
   const progress = (value: TransferProgress) => limiter.push(value);
   try {
+    // The pool repeats a task that gets no connection, so a snapshot connects before it creates its files.
+    if (task.kind === 'backup' || task.kind === 'unverifiedSnapshot')
+      await thread.connections.open(task.settings, signal);
     switch (task.kind) {
+      case 'reserve':
+        await thread.connections.reserve(task.settings, signal);
+        return undefined;
       case 'backup':
         return await thread.backups.receive(task, progress, signal);
       case 'readStream':

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { credsAuthenticator } from 'nats';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
 import { eventually } from '../../support/eventually';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { createOperatorSetup } from '../../support/servers/operator';
+import { connectTestClient } from '../../support/servers/testClient';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 import { createManyStreams, createStreamsOfEveryKind } from '../../support/streams/streamsOfEveryKind';
@@ -34,6 +37,30 @@ describe('Contexts view in the workbench', () => {
     await vscode.view('Backups').locator('.pane-header').click();
     return vscode;
   }
+
+  it('keeps updating a context whose credentials file is renewed before it expires', async () => {
+    const operator = createOperatorSetup();
+    const { url } = cleanUp(await startNatsServer({ version, config: operator.config }), (each) => each.stop());
+    const connect = async (creds: string) => {
+      const authenticator = credsAuthenticator(Buffer.from(creds));
+      return cleanUp(await connectTestClient({ servers: url, authenticator, reconnect: false }), (nc) => nc.close());
+    };
+    const lasting = operator.createUser('lasting').creds;
+    const jsm = await (await connect(lasting)).jetstreamManager();
+    await jsm.streams.add({ name: 'BEFORE' });
+    const vscode = await openWorkbench({ hosted: { url, creds: temp('user.creds') } });
+    const brief = operator.createUser('brief', { expires: Math.ceil(Date.now() / 1000) + 20 }).creds;
+    writeFileSync(temp('user.creds'), brief);
+    const expiring = await connect(brief);
+    await vscode.expandTreeRow('Contexts', /^hosted/);
+    await vscode.treeRow('Contexts', /^BEFORE/);
+
+    writeFileSync(temp('user.creds'), lasting);
+    await expiring.closed();
+    await jsm.streams.add({ name: 'AFTER' });
+    await vscode.treeRow('Contexts', /^AFTER/);
+    await vscode.screenshot('contexts-renewed');
+  });
 
   it('manages contexts through menus, buttons and the context form', async () => {
     const other = cleanUp(await startNatsServer({ version }), (each) => each.stop());

@@ -1,5 +1,6 @@
 import { createHash, randomUUID } from 'node:crypto';
-import { createAccount, createOperator, createUser, type KeyPair } from 'nkeys.js';
+import type { Msg, NatsConnection } from 'nats';
+import { createAccount, createOperator, createUser, fromPublic, type KeyPair } from 'nkeys.js';
 
 /** A user in the account of an {@link Operator}. */
 export interface OperatorUser {
@@ -25,6 +26,22 @@ export interface Operator {
   /** Returns the server's configuration with a second JetStream account, and a user of that account. */
   addAccount(): { config: string; user: OperatorUser };
   createSystemUser(): OperatorUser;
+  /** Adds an auth callout that admits the clients with this token to the JetStream account. */
+  addCallout(token: string): Callout;
+}
+
+interface Callout {
+  /** Text for the server's configuration file. */
+  config: string;
+  /** The user whose credentials every client sends with its token. */
+  sentinel: OperatorUser;
+  service: OperatorUser;
+  /** Answers the server's requests on a connection of {@link service}. */
+  serve(nc: NatsConnection): Promise<void>;
+}
+
+interface CalloutRequest {
+  nats: { user_nkey: string; server_id: { id: string }; connect_opts: { auth_token?: string } };
 }
 
 const unlimited = { subs: -1, data: -1, payload: -1 };
@@ -60,13 +77,46 @@ export function createOperatorSetup(tiers?: TieredLimits): Operator {
       return { config: config.replace(/ }$/, `, ${entry} }`), user: createOperatorUser(other, 'user', {}) };
     },
     createSystemUser: () => createOperatorUser(system, 'sys', {}),
+    addCallout: (token) => createCallout(operator, account, config, token),
   };
 }
 
-function createOperatorUser(account: KeyPair, name: string, { expires, bearer, allow }: UserOptions): OperatorUser {
-  const user = createUser();
+function createCallout(operator: KeyPair, target: KeyPair, config: string, token: string): Callout {
+  const account = createAccount();
+  const service = createUser();
+  const authorization = { auth_users: [service.getPublicKey()], allowed_accounts: [target.getPublicKey()] };
+  const accountJwt = encodeJwt(operator, account, 'AUTH', { type: 'account', limits: accountLimits, authorization });
+  const callback = (_: unknown, message: Msg) => {
+    const { nats } = JSON.parse(
+      Buffer.from(message.string().split('.')[1] ?? '', 'base64url').toString(),
+    ) as CalloutRequest;
+    const user = fromPublic(nats.user_nkey);
+    const verdict =
+      nats.connect_opts.auth_token === token
+        ? { jwt: encodeJwt(target, user, 'admitted', { type: 'user', ...unlimited }) }
+        : { error: 'unknown token' };
+    const response = { type: 'authorization_response', ...verdict };
+    message.respond(encodeJwt(account, user, 'response', response, { aud: nats.server_id.id }));
+  };
+  return {
+    config: config.replace(/ }$/, `, ${account.getPublicKey()}: ${accountJwt} }`),
+    sentinel: createOperatorUser(account, 'sentinel', {}),
+    service: createOperatorUser(account, 'service', {}, service),
+    serve: async (nc) => {
+      nc.subscribe('$SYS.REQ.USER.AUTH', { callback });
+      await nc.flush();
+    },
+  };
+}
+
+function createOperatorUser(
+  account: KeyPair,
+  name: string,
+  { expires, bearer, allow }: UserOptions,
+  user = createUser(),
+): OperatorUser {
   const claims = { type: 'user', pub: { allow }, sub: {}, ...unlimited, ...(bearer ? { bearer_token: true } : {}) };
-  const jwt = encodeJwt(account, user, name, claims, expires);
+  const jwt = encodeJwt(account, user, name, claims, { exp: expires });
   const seed = new TextDecoder().decode(user.getSeed());
   const creds = [
     '-----BEGIN NATS USER JWT-----',
@@ -82,11 +132,11 @@ function createOperatorUser(account: KeyPair, name: string, { expires, bearer, a
 }
 
 /** Encodes a NATS JWT. The issuer's key signs the header and the claims. */
-function encodeJwt(issuer: KeyPair, subject: KeyPair, name: string, nats: object, exp?: number): string {
+function encodeJwt(issuer: KeyPair, subject: KeyPair, name: string, nats: object, otherClaims: object = {}): string {
   const claims = {
     jti: createHash('sha256').update(randomUUID()).digest('hex').toUpperCase(),
     iat: Math.floor(Date.now() / 1000) - 3600,
-    ...(exp === undefined ? {} : { exp }),
+    ...otherClaims,
     iss: issuer.getPublicKey(),
     name,
     sub: subject.getPublicKey(),

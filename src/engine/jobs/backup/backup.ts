@@ -114,7 +114,8 @@ async function connectAndBackUp(
   ctx: OperationContext,
 ): Promise<BackupResult> {
   const startedAt = new Date();
-  const server = await ServerWatch.connect(request, ctx.signal);
+  // A backup inside another operation must leave the last free connection to its worker.
+  const server = await ServerWatch.connect(request, ctx.signal, { prefersSharing: true });
   try {
     pool?.connect(request.settings);
     const api = await JetStreamApi.open(server.connection);

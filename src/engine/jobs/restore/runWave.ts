@@ -12,6 +12,7 @@ import { countFreeStreams } from '../safety/swapObstacles';
 import { omitStreamFromIdentity, type KnownServer } from '../server/knownServer';
 import { ServerLock, type ServerLockHandle } from '../server/serverLock';
 import { withApi } from '../server/withApi';
+import { withConnectionReserve } from '../server/withConnectionReserve';
 import { isSmallMerge } from './plan/merge/mergePlanning';
 import { needsSingleReplica } from './plan/planClosedSwap';
 import { listFreedSubjects } from './plan/repairOrder';
@@ -53,6 +54,16 @@ export async function runWave(
   swap: (planned: PlannedStream, server: KnownServer, ctx: OperationContext) => Promise<StreamRestoreResult>,
   ctx: OperationContext,
 ): Promise<StreamRestoreResult[] | undefined> {
+  return await withConnectionReserve(target.settings, ctx, (shared, reserve) =>
+    // Reserve first, because the requests of the swaps could otherwise take every free connection.
+    reserve(streams[0]?.name ?? '').then(
+      () => swapTogether(target, streams, swap, shared),
+      () => undefined,
+    ),
+  );
+}
+
+async function swapTogether(...[target, streams, swap, ctx]: Parameters<typeof runWave>): ReturnType<typeof runWave> {
   const names = streams.map(({ name }) => name);
   let lock: ServerLockHandle | undefined;
   try {

@@ -1,25 +1,25 @@
+import { toBackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
-import { connectServer, type ConnectOptions } from '../../nats/connection/connect';
+import { freeConnectionWait } from '../../nats/connection/accountLimits';
+import { connectOrShare, type ShareOptions } from '../../nats/connection/connectOrShare';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
-import { onAbort } from '../../util/async/abort';
+import { retry } from '../../util/async/retry';
 
 /**
  * Opens the connection that a run uses for API requests and listings. The signal aborts the connection attempt but does
  * not close an established connection, because a canceled run still queries the server's state. The caller must close
  * the connection.
  *
- * @throws BackupError if the connection fails or the attempt is canceled. {@link connectServer} lists the codes.
+ * @throws BackupError if the connection fails or the attempt is canceled. `connectServer` lists the codes.
  */
 export async function connectForRun(
   settings: ConnectionSettings,
   signal: AbortSignal,
-  options: Pick<ConnectOptions, 'pingIntervalMs'> = {},
+  options: Pick<ShareOptions, 'pingIntervalMs' | 'prefersSharing'> = {},
 ): Promise<ServerConnection> {
-  const attempt = new AbortController();
-  const removeAbortListener = onAbort(signal, () => attempt.abort());
-  try {
-    return await connectServer(settings, { ...options, purpose: 'shared', signal: attempt.signal });
-  } finally {
-    removeAbortListener();
-  }
+  const deadline = performance.now() + freeConnectionWait.timeoutMs;
+  return await retry(() => connectOrShare(settings, { ...options, purpose: 'shared', signal, outlivesAbort: true }), {
+    delayMs: freeConnectionWait.delayMs,
+    shouldRetry: (error) => toBackupError(error).mayBeAtConnectionLimit === true && performance.now() < deadline,
+  });
 }

@@ -18,7 +18,7 @@ const defaultUnreachableTimeoutMs = 20_000;
 /**
  * Ping interval. A connection counts as dead after two intervals, so the client reconnects well before the run aborts.
  */
-const pingIntervalMs = 5000;
+export const pingIntervalMs = 5000;
 
 /** Grace period after cancellation for querying the server's state. It ends earlier if the server is unresponsive. */
 const queryGraceMs = 1500;
@@ -90,11 +90,16 @@ export class ServerWatch {
    *
    * @param changes Whether the run modifies the server, so that cancellation must leave time to report or clean up its
    * changes.
+   * @param prefersSharing See `ShareOptions.prefersSharing`.
    * @throws BackupError if the connection fails or the attempt is canceled.
    */
-  static async connect(request: WatchOptions, signal: AbortSignal, { changes = false } = {}): Promise<ServerWatch> {
+  static async connect(
+    request: WatchOptions,
+    signal: AbortSignal,
+    { changes = false, prefersSharing = false } = {},
+  ): Promise<ServerWatch> {
     const idle = signal.aborted ? undefined : takeIdleConnection(request.settings);
-    const connection = idle ?? (await connectForRun(request.settings, signal, { pingIntervalMs }));
+    const connection = idle ?? (await connectForRun(request.settings, signal, { pingIntervalMs, prefersSharing }));
     const graceMs = changes ? changeGraceMs : queryGraceMs;
     return new ServerWatch(connection, signal, request.serverAwayMs ?? defaultUnreachableTimeoutMs, graceMs);
   }

@@ -60,6 +60,11 @@ export function isExcludedByTags({ serverText = '' }: ServerError): boolean {
   );
 }
 
+/** Returns whether the server closed a connection because the user's credentials had expired. */
+export function isLoginExpired({ serverText = '' }: ServerError): boolean {
+  return /user authentication expired/i.test(serverText);
+}
+
 /** Returns the server's reason for keeping a stream offline. */
 export function offlineReasonOf({ serverText = '' }: ServerError): string {
   return serverText.replace(/^.*?stream is offline: /s, '');

@@ -4,7 +4,9 @@ import type { BackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { rememberSecrets } from '../../redact';
 import { onAbort, throwIfAborted } from '../../util/async/abort';
+import { ClientLink } from './clientLink';
 import { toAllServersFailedError, toConnectError } from './connectErrors';
+import { renewCredentials } from './renewCredentials';
 import { ServerConnection, type ConnectionStatus } from './serverConnection';
 import type { DialOptions } from './serverTransport';
 import { parseSubjectPrefixes } from './subject';
@@ -54,27 +56,41 @@ export async function connectServer(settings: ConnectionSettings, options: Conne
   registerSecrets(settings);
   const lifetime = new AbortController();
   const removeAttemptListener = onAbort(options.signal, () => lifetime.abort());
+  const current = { ...settings };
+  const beforeDial = async () => {
+    current.credentials = await renewCredentials(current);
+    registerSecrets(current);
+  };
   const failures: BackupError[] = [];
   for (const [index, server] of settings.servers.entries()) {
     try {
       const { dial } = await import('./dial.js');
-      const nc = await dial(buildDialOptions(index, settings, options, lifetime.signal), settings.credentials);
+      const dialOptions = { ...buildDialOptions(index, settings, options, lifetime.signal), beforeDial };
+      const nc = await dial(dialOptions, () => current.credentials);
       if (options.purpose === 'shared') enableReconnect(nc, listClientServers(settings), index);
-      const connection = new ServerConnection(nc, settings, lifetime, options.onStatus);
       removeAttemptListener();
-      const removeCancelListener = onAbort(options.signal, () => void connection.cancel());
-      void connection.closed.then(removeCancelListener);
-      throwIfAborted(options.signal, operation);
-      if (options.outlivesAbort === true) removeCancelListener();
-      return connection;
+      const link = new ClientLink(nc, lifetime, current);
+      return cancelOnAbort(new ServerConnection(link, settings, options.onStatus), options);
     } catch (error) {
       throwIfAborted(options.signal, operation);
-      failures.push(toConnectError(error, settings, server));
+      failures.push(toConnectError(error, current, server));
     }
   }
   removeAttemptListener();
   lifetime.abort();
   throw toAllServersFailedError(failures, settings);
+}
+
+/** Makes the signal cancel a new connection. @throws BackupError `cancelled` if it is already aborted. */
+export function cancelOnAbort(
+  connection: ServerConnection,
+  { signal, outlivesAbort }: ConnectOptions,
+): ServerConnection {
+  const removeCancelListener = onAbort(signal, () => void connection.cancel());
+  void connection.closed.then(removeCancelListener);
+  throwIfAborted(signal, 'The operation');
+  if (outlivesAbort === true) removeCancelListener();
+  return connection;
 }
 
 /**
@@ -100,7 +116,7 @@ function buildDialOptions(
   settings: ConnectionSettings,
   options: ConnectOptions,
   lifetime: AbortSignal,
-): DialOptions {
+): Omit<DialOptions, 'beforeDial'> {
   const { tls, inboxPrefix, socksProxy, webSocketPaths: paths } = settings;
   const servers = listClientServers(settings);
   const server = servers[serverIndex] ?? '';

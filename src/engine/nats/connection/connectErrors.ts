@@ -1,6 +1,7 @@
 import { ErrorCode as NatsCode, NatsError } from 'nats/lib/nats-base-client/core';
 import { BackupError, ContextError, isBackupError, messageOf, reasonOf, type ErrorCode } from '../../errors';
 import type { ConnectionSettings } from '../../model';
+import { connectionLimitAdvice, isConnectionLimit } from './accountLimits';
 import { RouteError } from './routeError';
 import { expiryOfJwt } from './userJwt';
 
@@ -20,14 +21,15 @@ interface Diagnosis {
   code: ErrorCode;
   cause: string;
   advice: string;
+  mayBeAtConnectionLimit?: true;
 }
 
 /** Creates the error for a failed connection attempt to a server of a context. The message contains no secrets. */
 export function toConnectError(error: unknown, settings: ConnectionSettings, server: string): BackupError {
   if (isBackupError(error)) return error;
-  const { code, cause, advice: diagnosisAdvice } = diagnose(error, settings);
+  const { code, cause, advice: diagnosisAdvice, ...details } = diagnose(error, settings);
   const reason = `cannot connect to ${describeRoute(server, settings)}: ${cause}. ${diagnosisAdvice}`;
-  return new ContextError(code, settings.context, reason, { cause: error, context: settings.context });
+  return new ContextError(code, settings.context, reason, { ...details, cause: error, context: settings.context });
 }
 
 /**
@@ -47,6 +49,7 @@ export function toConnectionLostError(error: unknown, settings: ConnectionSettin
   const reason = `the connection to ${describeRoute(server, settings)} was lost: ${cause}. ${advice}`;
   return new ContextError(errorCode === 'timeout' ? 'connectionLost' : errorCode, settings.context, reason, {
     cause: error,
+    ...(code === 'unauthorized' && { serverText: messageOf(error) }),
   });
 }
 
@@ -61,7 +64,11 @@ export function toAllServersFailedError(failures: readonly BackupError[], settin
   }
   if (failures.length === 1) return first;
   const reason = `could not connect to any of its ${failures.length} servers. ${ranked.map(reasonOf).join(' ')}`;
-  return new ContextError(first.code, context, reason, { cause: first, context });
+  return new ContextError(first.code, context, reason, {
+    cause: first,
+    context,
+    ...(failures.some((each) => each.mayBeAtConnectionLimit) && { mayBeAtConnectionLimit: true }),
+  });
 }
 
 /** Returns whether a TLS handshake failed because no trusted authority signed the server's certificate. */
@@ -114,6 +121,10 @@ const natsDiagnoses: Partial<Record<string, (error: unknown, settings: Connectio
     code: 'connectionRefused',
     cause: `the server reported ${quoteServerMessage(error)}`,
     advice: "Check the server's limits and log.",
+    ...(isConnectionLimit({ serverText: messageOf(error) }) && {
+      advice: connectionLimitAdvice,
+      mayBeAtConnectionLimit: true,
+    }),
   }),
 };
 
@@ -175,9 +186,10 @@ function diagnoseSystemError(code: string, error: unknown, settings: ConnectionS
       code: settings.tls === undefined ? 'connectionRefused' : 'tlsFailed',
       cause: text,
       advice: diagnosisAdvice,
+      mayBeAtConnectionLimit: true,
     };
   }
-  if (code === 'ECONNREFUSED' || code === (NatsCode.ConnectionRefused as string)) {
+  if (code === 'ECONNREFUSED') {
     return {
       code: 'connectionRefused',
       cause: 'connection refused',
@@ -191,19 +203,31 @@ function diagnoseSystemError(code: string, error: unknown, settings: ConnectionS
       advice: 'Check the address and the network.',
     };
   }
-  if (error === undefined || code === 'EPIPE' || code === 'ECONNRESET') {
+  // The client reports a connection that was closed during its handshake as refused, without a system error.
+  if (
+    error === undefined ||
+    code === (NatsCode.ConnectionRefused as string) ||
+    code === 'EPIPE' ||
+    code === 'ECONNRESET'
+  ) {
     // With TLS 1.3, a server rejects a certificate after the handshake, and its alert may be lost when the connection
-    // closes.
+    // closes. So may the error of a server that is at its limit of connections.
+    const limitAdvice = `The server may be at its connection limit or shutting down. ${connectionLimitAdvice}`;
     if (settings.tls !== undefined) {
       const cause = 'the server closed the connection during the TLS handshake or right after it';
       return {
         code: 'tlsFailed',
         cause,
-        advice: 'Check "ca", "cert" and "key" in the context, and see the server log for the reason.',
+        advice: `Check "ca", "cert" and "key" in the context, and see the server log for the reason. ${limitAdvice}`,
+        mayBeAtConnectionLimit: true,
       };
     }
-    const diagnosisAdvice = 'The server may be at its connection limit or shutting down. Check its log.';
-    return { code: 'connectionRefused', cause: 'the server closed the connection', advice: diagnosisAdvice };
+    return {
+      code: 'connectionRefused',
+      cause: 'the server closed the connection',
+      advice: limitAdvice,
+      mayBeAtConnectionLimit: true,
+    };
   }
   if (code === 'ETIMEDOUT') {
     return { code: 'timeout', cause: 'the connection timed out', advice: 'Check the address and the network.' };

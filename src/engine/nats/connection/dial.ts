@@ -6,6 +6,7 @@ import {
   type Authenticator,
   type NatsConnection,
 } from 'nats';
+import { multiAuthenticator } from 'nats/lib/nats-base-client/authenticator';
 import { NatsConnectionImpl, setTransportFactory } from 'nats/lib/nats-base-client/internal_mod';
 import { reloadSystemAuthorities } from '../../disk/authorities/systemAuthorities';
 import type { Credentials } from '../../model';
@@ -17,9 +18,9 @@ import { ServerTransport, type DialOptions } from './serverTransport';
  * Connects to one server. This module is imported lazily on the first connection, because only it and the transport
  * need the full NATS client library, which adds about 50% to the load time.
  */
-export async function dial(options: DialOptions, credentials: Credentials): Promise<NatsConnection> {
+export async function dial(options: DialOptions, getCredentials: () => Credentials): Promise<NatsConnection> {
   try {
-    return await dialOnce(options, credentials);
+    return await dialOnce(options, getCredentials);
   } catch (error) {
     if (options.tls?.ca !== undefined || !isUntrustedCertificateError(error)) throw error;
     // The authority may have been installed since the last read, or be in a source that is slow to read. Those sources
@@ -30,16 +31,17 @@ export async function dial(options: DialOptions, credentials: Credentials): Prom
       'Connecting',
     );
     if (certificates.length === 0) throw toUntrustedError(problems);
-    return await dialOnce(options, credentials).catch((secondError: unknown) => {
+    return await dialOnce(options, getCredentials).catch((secondError: unknown) => {
       throw isUntrustedCertificateError(secondError) ? toUntrustedError(problems) : secondError;
     });
   }
 }
 
-async function dialOnce(options: DialOptions, credentials: Credentials): Promise<NatsConnection> {
+async function dialOnce(options: DialOptions, getCredentials: () => Credentials): Promise<NatsConnection> {
   // Set the factory every time, because the client's own connect() replaces it for the whole process.
   setTransportFactory({ factory: () => new ServerTransport() });
-  return await NatsConnectionImpl.connect({ ...options, authenticator: createAuthenticators(credentials) });
+  const authenticator: Authenticator = (nonce) => multiAuthenticator(createAuthenticators(getCredentials()))(nonce);
+  return await NatsConnectionImpl.connect({ ...options, authenticator });
 }
 
 function createAuthenticators({ user, password, token, jwt, seed }: Credentials): Authenticator[] {

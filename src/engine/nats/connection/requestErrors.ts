@@ -13,7 +13,8 @@ export function toNatsError(error: unknown, operationLabel: string, connectionLo
   if (connectionLostError !== undefined) {
     // `operationLabel` already names the context.
     const reason = reasonOf(connectionLostError);
-    return new BackupError(connectionLostError.code, `${operationLabel}: ${reason}`, { cause: error });
+    const { code, serverText } = connectionLostError;
+    return new BackupError(code, `${operationLabel}: ${reason}`, { cause: error, ...(serverText && { serverText }) });
   }
   if (error instanceof UnansweredRequestError) {
     return new BackupError(

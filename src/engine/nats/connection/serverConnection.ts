@@ -3,7 +3,9 @@ import { ErrorCode, NatsError } from 'nats/lib/nats-base-client/core';
 import { MsgHdrsImpl } from 'nats/lib/nats-base-client/headers';
 import type { MsgImpl, NatsConnectionImpl } from 'nats/lib/nats-base-client/internal_mod';
 import { BackupError, ContextError } from '../../errors';
-import type { ConnectionSettings } from '../../model';
+import type { ConnectionSettings, Credentials } from '../../model';
+import { minSubscriptions, subscriptionLimitError } from './accountLimits';
+import type { ClientLink } from './clientLink';
 import { toConnectionLostError } from './connectErrors';
 import { assertReadOnlyRequest } from './readOnly';
 import { toNatsError } from './requestErrors';
@@ -87,9 +89,9 @@ export class ServerConnection {
   /** A promise that resolves when the connection closes: with the reason, or with undefined after {@link close}. */
   readonly closed: Promise<BackupError | undefined>;
   private readonly prefixes;
-  readonly #client: NatsConnection;
-  /** Subjects of optional subscriptions, whose permission errors are ignored. */
-  private readonly optionalSubjects = new Set<string>();
+  readonly #link: ClientLink;
+  private readonly leaveLink: () => Promise<void>;
+  private readonly subscriptions = new Set<Subscription>();
   private readonly permissionErrorListeners = new Set<PermissionErrorListener>();
   /** Callbacks that fail the pending requests on a disconnect. */
   private readonly pendingRequestRejecters = new Set<() => void>();
@@ -97,27 +99,34 @@ export class ServerConnection {
   private cancellationError: BackupError | undefined;
   private isClosing = false;
   private hasFailed = false;
+  private isBorrowed = false;
+  /** Undefined once {@link closed} has been resolved. */
+  private resolveClosed: ((reason: BackupError | undefined) => void) | undefined;
 
-  /**
-   * Wraps an established NATS client connection.
-   *
-   * @param lifetime Aborted when the connection closes, which also stops a dial in progress.
-   */
   constructor(
-    client: NatsConnection,
+    link: ClientLink,
     readonly settings: ConnectionSettings,
-    private readonly lifetime: AbortController,
     private readonly onStatus: (status: ConnectionStatus) => void = () => undefined,
   ) {
-    this.#client = client;
+    this.#link = link;
     this.prefixes = parseSubjectPrefixes(settings);
-    void this.watchStatus();
-    this.closed = client.closed().then((error) => this.handleClosed(error));
+    this.closed = new Promise((resolve) => (this.resolveClosed = resolve));
+    this.leaveLink = link.join({
+      onStatus: (status) => this.handleStatus(status),
+      onSubscriptionLimit: () => this.handleSubscriptionLimit(),
+      onClosed: (error) => this.handleClosed(error),
+    });
+  }
+
+  /** The client, for sending. It may still be open for other connections after this one has closed. */
+  get #client(): NatsConnection {
+    if (this.isClosing) throw NatsError.errorForCode(ErrorCode.ConnectionClosed);
+    return this.#link.client;
   }
 
   get info(): ServerFacts {
     // The client's type omits the fields that the client does not use.
-    const info: (ServerInfo & { domain?: string }) | undefined = this.#client.info;
+    const info: (ServerInfo & { domain?: string }) | undefined = this.isClosing ? undefined : this.#link.client.info;
     if (info === undefined)
       throw (
         this.lostReason ?? new BackupError('connectionLost', `Context "${this.settings.context}" is not connected.`)
@@ -137,7 +146,7 @@ export class ServerConnection {
 
   /** `host:port` of the current or most recent server. */
   get server(): string {
-    return this.#client.getServer();
+    return this.#link.client.getServer();
   }
 
   /**
@@ -148,9 +157,47 @@ export class ServerConnection {
     return this.cancellationError ?? this.closeReason;
   }
 
-  /** Whether the connection is open, has never been interrupted, and has received a reply to every request. */
+  /** The credentials of the latest dial, which can be newer than those in {@link settings}. */
+  get credentials(): Credentials {
+    return this.#link.login.credentials;
+  }
+
+  /** Whether the connection is open and is not reconnecting. */
+  get isConnected(): boolean {
+    return !this.isClosing && this.protocol.connected && !this.protocol.isClosed();
+  }
+
+  /** Whether the connection has its own client, has never been interrupted, and has received a reply to every request. */
   get isReusable(): boolean {
-    return !this.hasFailed && !this.isClosing && !this.#client.isClosed() && this.pendingRequestRejecters.size === 0;
+    return this.isConnected && !this.isBorrowed && !this.hasFailed && this.pendingRequestRejecters.size === 0;
+  }
+
+  /** Returns another connection on the same client. Closing either one ends only its own requests and subscriptions. */
+  share(settings: ConnectionSettings): ServerConnection {
+    const connection = new ServerConnection(this.#link, settings);
+    connection.isBorrowed = true;
+    return connection;
+  }
+
+  /** Runs a snapshot, an upload or a read once the server's limit on subscriptions has room for it. */
+  runTransfer<T>(transfer: () => Promise<T>): Promise<T> {
+    return this.#link.runTransfer(this.newInbox(), transfer);
+  }
+
+  /** @throws BackupError `limitExceeded` if the server allows too few subscriptions for a transfer; `connectionLost` */
+  async assertTransferFits(): Promise<void> {
+    // A ping that is pending when the connection closes never settles.
+    const limit = await Promise.race([
+      this.#link.readSubscriptionLimit(this.newInbox()).catch(() => undefined),
+      this.closed,
+    ]);
+    if (typeof limit !== 'number') throw this.lostReason ?? this.lostError(undefined);
+    if (limit < minSubscriptions) throw subscriptionLimitError(this.settings.context);
+  }
+
+  /** Counts an acknowledgment as the reply to all pings so far, which may be waiting behind the data of an upload. */
+  recordAcknowledgment(): void {
+    this.protocol.heartbeats._reset();
   }
 
   /**
@@ -185,7 +232,7 @@ export class ServerConnection {
    */
   publishInPlace(subject: Subject, data: Uint8Array, reply: Subject): void {
     const { protocol } = this;
-    const canSend = protocol.connected && !protocol.isClosed() && data.length <= (protocol.info?.max_payload ?? 0);
+    const canSend = this.isConnected && data.length <= (protocol.info?.max_payload ?? 0);
     // If the message cannot be sent immediately, let the client buffer or reject it.
     if (!canSend) return this.publish(subject, data, reply);
     // Send the client's buffered data first, to preserve the order.
@@ -246,7 +293,7 @@ export class ServerConnection {
     inPlace.add(id, (subject, reply, data) => handler(null, { subject, reply, data, status: undefined }));
     return () => {
       inPlace.delete(id);
-      subscription.unsubscribe();
+      this.unsubscribe(subscription);
     };
   }
 
@@ -261,8 +308,8 @@ export class ServerConnection {
       const copy = Buffer.from(parsed.subject);
       handler({ subject: copy, reply, headers: bytes.subarray(0, headerSize), body: bytes.subarray(headerSize) });
     };
-    const subscription = this.callClient(() => this.#client.subscribe(subject, { callback }));
-    return () => subscription.unsubscribe();
+    const subscription = this.addSubscription(subject, callback);
+    return () => this.unsubscribe(subscription);
   }
 
   /** Subscribes to `<subject>.*`. Returns a function that unsubscribes. */
@@ -276,7 +323,7 @@ export class ServerConnection {
    */
   subscribeIfAllowed(subject: Subject, handler: MessageHandler): () => void {
     const wildcardSubject = `${subject}.>`;
-    this.optionalSubjects.add(wildcardSubject);
+    this.#link.optionalSubjects.add(wildcardSubject);
     return this.listen(wildcardSubject, handler);
   }
 
@@ -315,9 +362,11 @@ export class ServerConnection {
   /** Closes the connection immediately. Published data that was not flushed may be lost. Safe to call twice. */
   async close(): Promise<void> {
     this.isClosing = true;
-    this.lifetime.abort();
-    await this.#client.close();
-    await this.closed;
+    const left = this.leaveLink();
+    for (const subscription of this.subscriptions) this.unsubscribe(subscription);
+    for (const onLost of this.pendingRequestRejecters) onLost();
+    await left;
+    this.handleClosed(undefined);
   }
 
   /** Closes the connection because its operation was canceled. Requests on it then fail with `cancelled`. */
@@ -337,29 +386,41 @@ export class ServerConnection {
 
   private listen(subject: string, handler: MessageHandler): () => void {
     const subscription = this.createSubscription(subject, handler);
-    return () => subscription.unsubscribe();
+    return () => this.unsubscribe(subscription);
   }
 
   private createSubscription(subject: string, handler: MessageHandler): Subscription {
-    const callback = (error: Error | null, message: Msg) => handler(error, toReceivedMessage(message));
-    return this.callClient(() => this.#client.subscribe(subject, { callback }));
+    return this.addSubscription(subject, (error, message) => handler(error, toReceivedMessage(message)));
   }
 
-  private handleClosed(error: unknown): BackupError | undefined {
-    this.lifetime.abort();
+  private addSubscription(subject: string, callback: (error: Error | null, message: Msg) => void): Subscription {
+    const subscription = this.callClient(() => this.#client.subscribe(subject, { callback }));
+    this.subscriptions.add(subscription);
+    return subscription;
+  }
+
+  private unsubscribe(subscription: Subscription): void {
+    if (this.subscriptions.delete(subscription)) subscription.unsubscribe();
+  }
+
+  private handleClosed(error: unknown): void {
+    const { resolveClosed } = this;
+    if (resolveClosed === undefined) return;
+    this.resolveClosed = undefined;
     if (!this.isClosing) this.closeReason = this.lostError(error);
     this.onStatus({ kind: 'closed', ...(this.closeReason === undefined ? {} : { error: this.closeReason }) });
-    return this.closeReason;
+    resolveClosed(this.closeReason);
+  }
+
+  /** Closes a connection that may lack a subscription, whose silence would otherwise be taken for that of the server. */
+  private handleSubscriptionLimit(): void {
+    if ([...this.subscriptions].every((each) => this.#link.optionalSubjects.has(each.getSubject()))) return;
+    const needed = Math.max(minSubscriptions, this.protocol.subscriptions.size());
+    this.closeWithError(subscriptionLimitError(this.settings.context, needed));
   }
 
   private get protocol(): NatsConnectionImpl['protocol'] {
-    return (this.#client as NatsConnectionImpl).protocol;
-  }
-
-  private async watchStatus(): Promise<void> {
-    for await (const status of this.#client.status()) {
-      if (!this.isClosing) this.handleStatus(status);
-    }
+    return this.#link.protocol;
   }
 
   private handleStatus(status: Status): void {
@@ -383,7 +444,7 @@ export class ServerConnection {
 
   private handlePermissionError(status: Status): void {
     const subject = status.permissionContext?.subject;
-    if (subject === undefined || this.optionalSubjects.has(subject)) return;
+    if (subject === undefined || this.#link.optionalSubjects.has(subject)) return;
     this.emitPermissionError(this.toPermissionError(status), subject);
   }
 
@@ -395,7 +456,8 @@ export class ServerConnection {
   private lostError(error: unknown): BackupError {
     // The client disconnects after an authentication error, which is more informative than the disconnect.
     const { lastError } = this.protocol;
-    return toConnectionLostError(lastError?.isAuthError() ? lastError : error, this.settings, this.server);
+    const settings = { ...this.settings, credentials: this.credentials };
+    return toConnectionLostError(lastError?.isAuthError() ? lastError : error, settings, this.server);
   }
 
   private toPermissionError({ permissionContext }: Status): BackupError {

@@ -24,6 +24,8 @@ class DeadConnectionError extends Error {
 export interface DialOptions extends ConnectionOptions {
   /** Signal that destroys the transport, even during a dial. */
   lifetimeSignal: AbortSignal;
+  /** Called before each dial, including those of a reconnect. */
+  beforeDial: () => Promise<void>;
   /** Host of the context's address that was dialed first. */
   firstHost: string;
   socksProxy?: SocksProxy;
@@ -65,6 +67,7 @@ export class ServerTransport extends NodeTransport {
   override async connect(endpoint: Endpoint, options: ConnectionOptions): Promise<void> {
     this.options = options as DialOptions;
     const { lifetimeSignal: lifetime, firstHost, webSocketPaths } = this.options;
+    await this.options.beforeDial();
     lifetime.throwIfAborted();
     this.removeAbortListener = onAbort(lifetime, () => this.destroy());
     // As in the NATS CLI, a server that is advertised by IP address must have a certificate for the context's host name.

@@ -227,8 +227,9 @@ function requestRestore(
   const request = connection.apiSubject('STREAM', 'RESTORE', upload.stream);
   const inbox = connection.newInbox();
   failure.watchSubjects(request, inbox);
+  failure.unsubscribeFromReply();
   const reply = new Promise<Subject>((resolve, reject) => {
-    const unsubscribe = connection.subscribe(inbox, (error, message) => {
+    failure.unsubscribeFromReply = connection.subscribe(inbox, (error, message) => {
       try {
         if (error !== null) throw toNatsError(error, operation);
         if (message.status?.code === 503) {
@@ -248,7 +249,6 @@ function requestRestore(
         failure.fail(toBackupError(thrown));
       }
     });
-    failure.addCleanup(unsubscribe);
   });
   const body = stringifyJson({ config: upload.config, state: upload.state });
   connection.publish(request, body, inbox);
@@ -301,6 +301,8 @@ async function sendAllButLast(
 
 /** Tracks the first failure of a restore: cancellation, a closed connection, or a late error from the server. */
 class FailureTracker {
+  /** Ends the subscription of the latest request. A repeated request takes its place, to stay within `subscriptionsPerTransfer`. */
+  unsubscribeFromReply: () => void = () => undefined;
   private readonly cleanUps: (() => void)[] = [];
   private readonly pendingRejecters = new Set<(error: BackupError) => void>();
   private readonly watchedSubjects = new Set<string>();
@@ -349,11 +351,12 @@ class FailureTracker {
     }
   }
 
-  addCleanup(cleanUp: () => void): void {
+  private addCleanup(cleanUp: () => void): void {
     this.cleanUps.push(cleanUp);
   }
 
   dispose(): void {
+    this.unsubscribeFromReply();
     for (const cleanUp of this.cleanUps) cleanUp();
   }
 }

@@ -162,6 +162,7 @@ export class UploadWindow {
     const entry = this.pendingChunks.get(token);
     if (entry === undefined) return;
     this.lastActivity = performance.now();
+    this.connection.recordAcknowledgment();
     entry.acknowledged(entry.size);
     this.removePendingChunk(token);
   }

@@ -1,7 +1,11 @@
-import { connectServer } from '../../nats/connection/connect';
+import { isDeepStrictEqual } from 'node:util';
+import { isLoginExpired } from '../../nats/api/serverTexts';
+import { isSubscriptionLimit } from '../../nats/connection/accountLimits';
+import { connectOrShare } from '../../nats/connection/connectOrShare';
+import { renewCredentials } from '../../nats/connection/renewCredentials';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import type { ConnectionSettings } from '../../model';
-import { raceWithAbort } from '../../util/async/abort';
+import { neverAborted, raceWithAbort } from '../../util/async/abort';
 
 /** A pooled connection and the number of transfers that use it. */
 interface PoolEntry {
@@ -14,10 +18,12 @@ interface PoolEntry {
 
 /**
  * The connection pool of a worker thread. A connection is opened for the first stream and reused for later and
- * concurrent ones. After any error on a connection, no further transfer starts on it.
+ * concurrent ones. After any error on a connection, further transfers get a new one, unless the account is at its limit.
  */
 export class TransferConnectionPool {
   private readonly entries = new Set<PoolEntry>();
+  /** Connections that carry no transfer unless the server refuses others, by their settings. */
+  private readonly reserves = new Map<string, Promise<ServerConnection>>();
 
   /**
    * Opens a connection before the first transfer needs it. A failure is ignored here; the first transfer connects again
@@ -25,6 +31,26 @@ export class TransferConnectionPool {
    */
   prepare(settings: ConnectionSettings): void {
     this.findOrDial(settings);
+  }
+
+  /** Waits until the pool has a connection. Throws like {@link use}. */
+  async open(settings: ConnectionSettings, signal: AbortSignal): Promise<void> {
+    await this.withConnection(settings, signal, () => Promise.resolve());
+  }
+
+  /**
+   * Keeps a connection open until the thread ends, so that no other client can take its place between two transfers.
+   *
+   * @throws The same errors as `connectServer`; `limitExceeded` if the server allows too few subscriptions.
+   */
+  async reserve(settings: ConnectionSettings, signal: AbortSignal): Promise<void> {
+    const key = JSON.stringify(settings);
+    const opening = this.reserves.get(key) ?? this.dialReserve(key, settings);
+    await raceWithAbort(
+      opening.then((connection) => connection.assertTransferFits()),
+      signal,
+      'The transfer',
+    );
   }
 
   /**
@@ -37,10 +63,36 @@ export class TransferConnectionPool {
     signal: AbortSignal,
     body: (connection: ServerConnection) => Promise<T>,
   ): Promise<T> {
+    await this.retireIfOutdated(settings, signal);
+    return await this.withConnection(settings, signal, (connection) =>
+      connection
+        .runTransfer(() => body(connection))
+        .catch((error: unknown) => {
+          const { lostReason } = connection;
+          throw lostReason !== undefined && isSubscriptionLimit(lostReason) ? lostReason : error;
+        }),
+    );
+  }
+
+  /** Retires a connection whose credentials have been renewed, because the server closes it when the old ones expire. */
+  private async retireIfOutdated(settings: ConnectionSettings, signal: AbortSignal): Promise<void> {
+    if (settings.credentialFiles === undefined) return;
+    await this.withConnection(settings, signal, async ({ credentials }, entry) => {
+      if (isDeepStrictEqual(credentials, await renewCredentials({ ...settings, credentials }))) return;
+      this.entries.delete(entry);
+      await this.open(settings, signal);
+    });
+  }
+
+  private async withConnection<T>(
+    settings: ConnectionSettings,
+    signal: AbortSignal,
+    body: (connection: ServerConnection, entry: PoolEntry) => Promise<T>,
+  ): Promise<T> {
     const entry = this.findOrDial(settings);
     entry.users += 1;
     try {
-      return await body(await raceWithAbort(entry.opening, signal, 'The transfer'));
+      return await body(await raceWithAbort(entry.opening, signal, 'The transfer'), entry);
     } catch (error) {
       this.entries.delete(entry);
       throw error;
@@ -57,12 +109,23 @@ export class TransferConnectionPool {
 
   private dial(key: string, settings: ConnectionSettings): PoolEntry {
     const lifetime = new AbortController();
-    const opening = connectServer(settings, { purpose: 'transfer', signal: lifetime.signal });
+    const opening = connectOrShare(settings, { purpose: 'transfer', signal: lifetime.signal });
     const entry = { key, opening, life: lifetime, users: 0 };
     this.entries.add(entry);
     const removeEntry = () => void this.entries.delete(entry);
     opening.then((connection) => connection.closed).then(removeEntry, removeEntry);
     return entry;
+  }
+
+  private dialReserve(key: string, settings: ConnectionSettings): Promise<ServerConnection> {
+    const opening = connectOrShare(settings, { purpose: 'transfer' });
+    this.reserves.set(key, opening);
+    opening
+      .then((connection) => connection.closed)
+      .finally(() => this.reserves.delete(key))
+      .then((reason) => (reason && isLoginExpired(reason) ? this.reserve(settings, neverAborted) : undefined))
+      .catch(() => undefined);
+    return opening;
   }
 }
 

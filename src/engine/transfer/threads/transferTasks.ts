@@ -268,7 +268,16 @@ export interface HashTask {
 /** The files that differ or cannot be read, by their path in the manifest. */
 export type HashTaskResult = { path: string; error: PlainError }[];
 
+/** A task that makes its worker keep a connection open for later tasks. */
+interface ReserveTask {
+  kind: 'reserve';
+  stream: string;
+  settings: ConnectionSettings;
+  isSmall: true;
+}
+
 export type TransferTask =
+  | ReserveTask
   | HashTask
   | BackupTask
   | UnverifiedSnapshotTask
@@ -300,6 +309,7 @@ interface ResultsByKind extends BucketResultsByKind, KeyResultsByKind {
   mergeStream: MergeTaskResult;
   messages: MessagesTaskResult;
   readStream: ReadStreamTaskResult;
+  reserve: undefined;
   restore: RestoreTaskResult;
   rewrite: RewriteTaskResult;
   salvage: SalvageTaskResult;

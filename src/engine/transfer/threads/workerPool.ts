@@ -1,8 +1,12 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Worker } from 'node:worker_threads';
 import { readKeys } from '../../encryption/keyRequests';
 import type { Keyring } from '../../encryption/keyring';
-import { BackupError, fromPlainError, toBackupError, toPlainError } from '../../errors';
+import { BackupError, fromPlainError, toBackupError, toPlainError, type PlainError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
+import { freeConnectionWait } from '../../nats/connection/accountLimits';
+import { maxTransfersPerConnection } from '../../nats/connection/clientLink';
+import { recordConnectionLimit } from '../../nats/connection/connectOrShare';
 import type { TransferProgress } from '../../progress';
 import { neverAborted, onAbort, settledWithin } from '../../util/async/abort';
 import { EventLoopYielder } from '../../util/async/eventLoopYielder';
@@ -28,7 +32,7 @@ const entryRestoreAbortGraceMs = 20_000;
 const terminateGraceMs = 300;
 
 /** Maximum number of small streams that one worker receives or sends concurrently. */
-export const maxSmallTransfersPerWorker = 64;
+export const maxSmallTransfersPerWorker = maxTransfersPerConnection;
 /**
  * Maximum number of small archives that one worker verifies concurrently. A higher limit would queue work on a busy
  * worker while other workers are idle.
@@ -73,7 +77,7 @@ interface PendingTask {
 
 /**
  * The worker threads of one run. They are started on demand and terminated with the run. Each runs one task at a time,
- * or many small ones that share a connection.
+ * or many small ones that share a connection. At the account's limit of connections, tasks wait for the workers that have one.
  */
 export class WorkerPool {
   private readonly workers = new Set<TransferWorker>();
@@ -84,6 +88,12 @@ export class WorkerPool {
   private readonly yielder = new EventLoopYielder();
   /** Present while the pool is shared. */
   private exclusiveTasks: Semaphore | undefined;
+  /** Whether the server has refused the connection of a worker because of its limit. */
+  private isAtLimit = false;
+  /** Time since which the server has refused every worker. */
+  private refusedSince: number | undefined;
+  /** Callbacks of the tasks that wait for a worker with a connection. */
+  private readonly waiters: (() => void)[] = [];
 
   constructor(private readonly runtime: Runtime) {}
 
@@ -107,13 +117,14 @@ export class WorkerPool {
     waitForLock: () => Promise<void> = () => Promise.resolve(),
     write?: WriteOutput,
   ): Promise<TransferResult<T>> {
-    const runOnWorker = async () => {
-      const worker = this.selectWorker(task, signal);
-      try {
-        return await worker.run(task, progress, signal, waitForLock, write);
-      } finally {
-        if (!worker.isAlive) this.workers.delete(worker);
-        await this.yielder.yieldIfDue();
+    const runOnWorker = async (): Promise<TransferResult<T>> => {
+      for (;;) {
+        let worker;
+        while ((worker = this.selectWorker(task, signal)) === undefined)
+          await new Promise<void>((resolve) => this.waiters.push(resolve));
+        const outcome = worker.run(task, progress, signal, waitForLock, write);
+        const shouldRepeat = await this.endAttempt(worker, task, await outcome.then(errorOf, toBackupError));
+        if (!shouldRepeat) return await outcome;
       }
     };
     return await (this.exclusiveTasks && !canShareWorker(task) ? this.exclusiveTasks.run(runOnWorker) : runOnWorker());
@@ -125,11 +136,12 @@ export class WorkerPool {
   }
 
   /**
-   * Makes the pool's threads open their server connections early, while the run is still querying the server. Call
+   * Makes the pool's first thread open its server connection early, while the run is still querying the server. Call
    * this after {@link prepare}.
    */
   connect(settings: ConnectionSettings): void {
-    for (const worker of this.workers) worker.post({ type: 'connect', settings });
+    const [first] = this.workers;
+    if (!this.isAtLimit) first?.post({ type: 'connect', settings });
   }
 
   /** Terminates all threads. Does not wait for a hanging thread, which does no further work when it resumes. */
@@ -138,15 +150,49 @@ export class WorkerPool {
     this.workers.clear();
   }
 
+  /** Returns whether to repeat a task. One that was refused a connection has done nothing yet. */
+  private async endAttempt(
+    worker: TransferWorker,
+    task: TransferTask,
+    error: PlainError | undefined,
+  ): Promise<boolean> {
+    const settings = settingsOf(task);
+    const isRefused = settings !== undefined && error?.mayBeAtConnectionLimit === true;
+    if (!worker.isAlive) this.workers.delete(worker);
+    if (isRefused) {
+      this.isAtLimit = true;
+      worker.mayHaveConnection = false;
+      recordConnectionLimit(settings, 'shared');
+    } else if (settings !== undefined) {
+      worker.mayHaveConnection = true;
+      this.refusedSince = undefined;
+    }
+    const hasAlternative = this.listConnectedWorkers().length > 0;
+    for (const wake of this.waiters.splice(0)) wake();
+    await this.yielder.yieldIfDue();
+    if (!isRefused || hasAlternative) return isRefused;
+    this.refusedSince ??= performance.now();
+    return (
+      performance.now() - this.refusedSince < freeConnectionWait.timeoutMs &&
+      (await delay(freeConnectionWait.delayMs, true))
+    );
+  }
+
+  private listConnectedWorkers(): TransferWorker[] {
+    return [...this.workers].filter((worker) => worker.isAlive && worker.mayHaveConnection);
+  }
+
   /**
    * Selects a worker, preferring one with similar tasks so that they share its connection. Skips dead workers, because
-   * a worker can die while idle.
+   * a worker can die while idle. Returns undefined if the task must wait for a worker that has a connection.
    */
-  private selectWorker(task: TransferTask, signal: AbortSignal | undefined): TransferWorker {
-    const availableWorkers = [...this.workers].filter(
+  private selectWorker(task: TransferTask, signal: AbortSignal | undefined): TransferWorker | undefined {
+    const connected = this.isAtLimit && settingsOf(task) !== undefined ? this.listConnectedWorkers() : [];
+    const availableWorkers = (connected.length > 0 ? connected : [...this.workers]).filter(
       (worker) => worker.isAlive && worker.hasCapacityFor(task, signal, this.exclusiveTasks !== undefined),
     );
-    return availableWorkers.find((worker) => worker.taskCount > 0) ?? availableWorkers[0] ?? this.spawn();
+    const selected = availableWorkers.find((worker) => worker.taskCount > 0) ?? availableWorkers[0];
+    return connected.length > 0 ? selected : (selected ?? this.spawn());
   }
 
   private spawn(): TransferWorker {
@@ -178,6 +224,8 @@ export async function withWorkers<T>(
 
 class TransferWorker {
   isAlive = true;
+  /** Whether the thread was asked to connect, and has not been refused since. */
+  mayHaveConnection = false;
   private readonly worker: Worker;
   private readonly pending = new Map<number, PendingTask>();
   private lastTaskId = 0;
@@ -223,6 +271,9 @@ class TransferWorker {
     waitForLock: () => Promise<void>,
     write: WriteOutput | undefined,
   ): Promise<TransferResult<T>> {
+    // A restore that throws may have sent its archive.
+    if (signal?.aborted && task.kind === 'restore')
+      return { error: toPlainError(taskCanceledError(task)) } as TransferResult<T>;
     if (signal?.aborted) throw taskCanceledError(task);
     const id = ++this.lastTaskId;
     const done = new Promise<TransferResult<T>>((resolve, reject) => {
@@ -260,6 +311,8 @@ class TransferWorker {
 
   post(message: ToWorkerMessage): void {
     this.isSpare &&= message.type === 'prepare' || (message.type === 'run' && message.task.kind === 'verify');
+    this.mayHaveConnection ||=
+      message.type === 'connect' || (message.type === 'run' && settingsOf(message.task) !== undefined);
     this.worker.postMessage(message);
   }
 
@@ -314,6 +367,18 @@ function canShareWorker(task: TransferTask): boolean {
   return indexedReadKinds.includes(task.kind) || ('isSmall' in task && task.isSmall === true);
 }
 
+/** Returns the settings of a task that connects to a server. */
+function settingsOf(task: TransferTask): ConnectionSettings | undefined {
+  if ('settings' in task) return task.settings;
+  if ('server' in task) return task.server.settings;
+  return 'bucket' in task && 'from' in task && 'settings' in task.from ? task.from.settings : undefined;
+}
+
+/** Returns the error of a task that reports its failure in its result. */
+function errorOf(result: unknown): PlainError | undefined {
+  return (result as { error?: PlainError } | undefined)?.error;
+}
+
 function workerFailedError(cause: Error): BackupError {
   const text = `The worker failed: ${cause.message}`;
   if (toBackupError(cause).code !== 'outOfResources') return new BackupError('internal', text, { cause });
@@ -337,6 +402,7 @@ const taskDescriptions = {
   salvage: 'salvage of stream',
   unverifiedSnapshot: 'unverified copy of stream',
   verify: 'verification of stream',
+  reserve: 'restore of stream',
   restore: 'restore of stream',
   rewrite: 'rewriting of stream',
   extract: 'extraction of stream',

@@ -1,13 +1,17 @@
 import { BackupError, isDamageCode } from '../../../errors';
 import type { StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { isLoginExpired } from '../../../nats/api/serverTexts';
 
 /**
  * Returns whether a failed snapshot is likely to succeed if retried. Servers up to 2.14 abort a snapshot if the stream
  * changes, for example if a consumer is deleted (2.14.9) or a limit removes messages (2.9.10). Timeouts, network and
  * disk errors, and rejections by the server would only recur.
  */
-export function isRetryableSnapshotError({ code, serverCode }: BackupError): boolean {
+export function isRetryableSnapshotError(error: BackupError): boolean {
+  const { code, serverCode } = error;
+  // The next connection reads the renewed credentials.
+  if (isLoginExpired(error)) return true;
   return isDamageCode(code) || (code === 'serverError' && serverCode === undefined);
 }
 

@@ -12,6 +12,7 @@ import { recordStreamChanges, type SafetyBackupRequest } from '../../safety/crea
 import { SafeDeletion } from '../../safety/safeDeletion';
 import type { KnownServer } from '../../server/knownServer';
 import { withApi } from '../../server/withApi';
+import { withConnectionReserve } from '../../server/withConnectionReserve';
 import { probePlacement } from '../plan/probePlacement';
 import {
   createFailedResult,
@@ -85,6 +86,15 @@ export async function replaceWithArchive(
   source: ArchiveSource,
   ctx: OperationContext,
 ): Promise<StreamRestoreResult> {
+  return await withConnectionReserve(target.settings, ctx, (shared, reserve) => swap(target, source, reserve, shared));
+}
+
+async function swap(
+  target: Omit<ReplaceRequest, 'source'> & { server: KnownServer },
+  source: ArchiveSource,
+  reserveConnections: (stream: string) => Promise<void>,
+  ctx: OperationContext,
+): Promise<StreamRestoreResult> {
   const { stream, kind, reviewed, recreatedAs, acceptDamage } = source;
   const successor = recreatedAs
     ? { config: recreatedAs, isRecreation: true as const }
@@ -112,6 +122,7 @@ export async function replaceWithArchive(
       await awaitStableCluster(reviewed.planned);
       await checkPlacement(reviewed.planned);
     }
+    await reserveConnections(stream);
     await space.checkEstimate(reviewed?.planned);
     if (reviewed?.planned.unanswered) await deletion.deleteWithoutBackup(reviewed.planned, buildReplacement(reviewed));
     else if (reviewed?.planned.emptyOriginal)

@@ -46,10 +46,13 @@ export async function scheduleMergePlans(
         for (const pair of small) if (!planned.has(pair.source)) await plan(pair);
       },
     );
-  await pool.share(ctx, planSmall);
   const parts: PlannedMerges[] = [];
-  for (const { source, live } of pairs)
-    parts.push(planned.get(source) ?? (await planMerges([source], [live], planning, ctx)));
+  // A worker of this pool may have the account's last free connection, so no plan uses another pool.
+  await pool.share(ctx, async (shared) => {
+    await planSmall(shared);
+    for (const { source, live } of pairs)
+      parts.push(planned.get(source) ?? (await planMerges([source], [live], planning, shared)));
+  });
   return {
     names: new Set(parts.flatMap(({ names }) => [...names])),
     archives: parts.flatMap(({ archives }) => archives),
