@@ -233,7 +233,7 @@ export interface StreamRepair {
   /** Present for an unused mirror or sourcing stream that can fetch every message again, so that its replace loses none. */
   holdsOnlyCopies?: true;
   /**
-   * Present for a recreated mirror or sourcing stream that is left out, because it has messages again by its turn. It is
+   * Present for a recreated mirror or sourcing stream that is left out, because it has messages again. It is
    * replaceable if it can fetch them again.
    */
   usedFollower?: { isReplaceable: boolean; hasSubjects: boolean };

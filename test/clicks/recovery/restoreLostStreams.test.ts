@@ -89,10 +89,10 @@ describe('Restore Lost Streams in the workbench', () => {
 
     await vscode.treeRow('Contexts', /^shop.*lost data/);
     await vscode.clickRowButton('Contexts', /^shop/, 'Restore Lost Streams…');
-    await vscode.review.waitFor(/1 stream will be merged/);
+    await vscode.review.waitFor(/ORDERS will be merged/);
     await vscode.review.waitFor(/ARCHIVE.*MIRROR: The stream lost data, and is left with gaps/);
     await vscode.screenshot('lost-followers');
-    await vscode.review.repair('Restore and Merge', 'shop');
+    await vscode.review.repair('Restore', 'shop');
     await vscode.waitForNotification(/ARCHIVE and MIRROR are left with gaps/);
     await vscode.screenshot('lost-followers-left');
     await vscode.clickNotification(/are left with gaps/, 'Replace 2 Streams…');

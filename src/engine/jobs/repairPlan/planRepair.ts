@@ -61,7 +61,7 @@ export async function planRepair(
     const isFilled = origins.some((origin) => refilled.has(origin));
     return isFilled && options.existing !== 'replace' ? { ...repair, ...filledFirst } : repair;
   });
-  const used = revised.flatMap(({ name, isRecreated, actionIfNamed, backup, loss }) =>
+  const used = plan.flatMap(({ name, isRecreated, actionIfNamed, backup, loss }) =>
     loss && backup && isRecreated && actionIfNamed === 'none' ? (live?.streams.get(name)?.config ?? []) : [],
   );
   return markUsedFollowers(revised, used, input);
