@@ -14,6 +14,8 @@ import { startRelay } from '../../support/servers/network/relay';
 import { createOperatorSetup, type OperatorUser } from '../../support/servers/operator';
 import { connectTestClient } from '../../support/servers/testClient';
 
+const replace = ['restore', '--existing', 'replace', '--yes', '--confirm', 'ORDERS'];
+
 describe('the credentials of a hosted account', () => {
   const tool = useTool();
   const cleanUp = useCleanUp();
@@ -58,13 +60,27 @@ describe('the credentials of a hosted account', () => {
     const { url, nc, jsm } = await start();
     await tool.run(0, 'backup', '--server', url, '--creds', file(), ...location());
     await nc.jetstream().publish('ORDERS.x');
-    const replace = ['restore', '--existing', 'replace', '--yes', '--confirm', 'ORDERS'];
     assert.match(await runAcrossExpiry(url, swapSteps['before the upload'], 1, ...replace), /was rolled back/);
     const streams = await jsm.streams.list().next();
     assert.deepEqual(
       streams.map(({ config, state }) => [config.subjects, state.messages]),
       [[['ORDERS.*'], 2]],
     );
+  });
+
+  it('do not interrupt an upload if they were renewed after the safety backup', async () => {
+    const { url } = await start();
+    await tool.run(0, 'backup', '--server', url, '--creds', file(), ...location());
+    const brief = expiringIn(12);
+    // The server closes the connections of one user up to a second apart.
+    const expired = (await connect(url, expiringIn(14))).closed();
+    const hold = (bytes: Buffer) => {
+      if (swapSteps['before the deletion'].test(bytes.toString())) writeFileSync(file(), lasting.creds);
+      return swapSteps['before the upload'].test(bytes.toString()) ? expired : undefined;
+    };
+    const relay = cleanUp(await startRelay({ target: new URL(url).host, hold }), (each) => each.cut());
+    writeFileSync(file(), brief.creds);
+    await tool.run(0, ...replace, '--server', relay.url, '--creds', file(), ...location());
   });
 
   it('are read again if they expire during a snapshot', async () => {
