@@ -48,7 +48,9 @@ async function install(folder) {
   // The package's shrinkwrap file pins its dependencies, but npm 12 reads it only under the name of a lockfile.
   renameSync(join(unpacked, 'npm-shrinkwrap.json'), join(unpacked, 'package-lock.json'));
   const installArgs = ['install', '--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund'];
-  await runProgramOrThrow('npm', installArgs, { cwd: unpacked });
+  // The package allows the build script of one version of its logger. npm 12 reads that version from the lockfile's URL.
+  const keepUrls = '--omit-lockfile-registry-resolved=false';
+  await runProgramOrThrow('npm', [...installArgs, keepUrls], { cwd: unpacked });
   await compileLogger(unpacked);
 }
 
