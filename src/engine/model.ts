@@ -474,10 +474,17 @@ export interface AccountInfo {
    * does not apply, and a stream can be created only with a replica count that has a tier.
    */
   tiers?: Readonly<Record<string, AccountLimits>>;
-  /** Bytes in use by replication tier, including all replicas. Set together with {@link tiers}. */
-  tierUsage?: Readonly<Record<string, Pick<AccountInfo, 'memory' | 'storage'>>>;
+  /** Usage by replication tier. Set together with {@link tiers}. */
+  tierUsage?: Readonly<Record<string, TierUsage>>;
   domain?: string;
   apiLevel: number;
+}
+
+/** The usage of a replication tier. `memory` and `storage` are the bytes in use, including all replicas. */
+interface TierUsage extends Pick<AccountInfo, 'memory' | 'storage' | 'streams'> {
+  /** Sum of `max_bytes` of the memory streams and of the file streams, respectively. 0 if the server does not report it. */
+  reservedMemory: number;
+  reservedStorage: number;
 }
 
 /** Account limits. A negative value means unlimited, and so does 0 except for memory and storage. */

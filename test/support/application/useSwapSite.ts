@@ -13,7 +13,7 @@ import { DeclaringApplication, type Declarations, type Habit } from './declaring
 
 /** The traffic that marks each step of a swap, in order. A test acts before that traffic is forwarded. */
 export const swapSteps = {
-  'before the pause': /STREAM\.UPDATE\.ORDERS [^]*"name":"ORDERS".*_JETSTREAM_BACKUP_PAUSED_/,
+  'before the pause': /STREAM\.UPDATE\.ORDERS [^]*"name":"ORDERS".*_JETSTREAM_BACKUP_PAUSED_(?!\w*_UPLOAD_)/,
   'before the fence is raised': /STREAM\.UPDATE\._JETSTREAM_BACKUP_FENCE_[^]*ORDERS\._fence/,
   'during the safety backup': /STREAM\.SNAPSHOT\.ORDERS/,
   'before the deletion': /STREAM\.DELETE\.ORDERS/,
@@ -158,6 +158,11 @@ export function useSwapSite(version: string, replicas: number, serverConfig = ''
 
 export function describeServers(version: string, replicas: number): string {
   return `${replicas > 1 ? 'a cluster of ' : ''}nats-server ${version}`;
+}
+
+/** Returns the settings with which `worker` survives being declared during a swap. A 2.10 cluster cannot protect the policy `new`. */
+export function declarableWorkerOf(version: string, replicas: number): Partial<ConsumerConfig> {
+  return version === '2.10.29' && replicas > 1 ? { deliver_policy: DeliverPolicy.All } : {};
 }
 
 /** The servers that support the closed swap, each standalone and as a cluster. */

@@ -103,7 +103,7 @@ async function checkClusterReady(servers: readonly NatsServer[], { creds }: Clus
     const nc = await connect({ servers: server.url, ...credentials });
     try {
       const jsm = await nc.jetstreamManager();
-      await jsm.streams.add({ name, subjects: [name], num_replicas: servers.length });
+      await jsm.streams.add({ name, subjects: [name], num_replicas: servers.length, max_bytes: 1 });
       await jsm.streams.delete(name);
     } finally {
       await nc.close();

@@ -18,7 +18,12 @@ import type { SafetyBackupRequest } from './createSafetyBackup';
 import { withoutStreamIdentity } from './deleteStreamIfUnchanged';
 import { Fence, findFenceOrDeleteLost } from './fence';
 import { readVerifiedStream, restoreOriginalSubjects, toClosedStream } from './intakePause';
-import { findClosingObstacle, findFenceObstacle, findSingleReplicaObstacle } from './swapObstacles';
+import {
+  findClosingObstacle,
+  findFenceObstacle,
+  findSingleReplicaObstacle,
+  type SingleReplicaNeeds,
+} from './swapObstacles';
 
 type GuardedTarget = SafetyBackupRequest & { server: KnownServer };
 
@@ -76,7 +81,8 @@ export class SwapGuard {
         this.isFenceInherited = this.fence.isRaised;
       } else {
         const obstacle =
-          (await findClosingObstacle(api, config)) ?? (await findFenceObstacle(api, config, original === 'missing'));
+          (await findClosingObstacle(api, config)) ??
+          (await findFenceObstacle(api, config, { isMissing: original === 'missing', listing: ctx.wave?.listing }));
         if (obstacle === undefined) this.fence = await Fence.create(target, config, operation, ctx);
       }
       if (original === 'missing' && this.isFenceInherited) return;
@@ -121,11 +127,13 @@ export class SwapGuard {
   /**
    * Prepares the fence for an upload, and returns the configuration with which the stream accepts no message. Returns
    * undefined if the stream must be uploaded as it is.
+   *
+   * @param singleReplica Present if the stream should be uploaded with one replica.
    */
   async close(
     config: StreamConfig,
     lastSeq: bigint,
-    prefersSingleReplica: boolean,
+    singleReplica: SingleReplicaNeeds | undefined,
     signal: AbortSignal,
   ): Promise<StreamConfig | undefined> {
     const { fence, record, target } = this;
@@ -138,7 +146,7 @@ export class SwapGuard {
       if (this.isClosingDisabled || (await findClosingObstacle(api, config)) !== undefined)
         return await fence?.lower(api).then(() => undefined);
       if (fence?.isRaised === false) await fence.raise(api, config);
-      const isSingle = prefersSingleReplica && (await this.canScaleUp(api, config));
+      const isSingle = singleReplica && (await this.canScaleUp(api, config, singleReplica));
       return { ...config, subjects: [createUploadSubject(lastSeq)], ...(isSingle && { num_replicas: 1 }) };
     });
   }
@@ -197,9 +205,9 @@ export class SwapGuard {
     await this.record?.interrupt(this.fence?.token);
   }
 
-  private async canScaleUp(api: JetStreamApi, { placement }: StreamConfig): Promise<boolean> {
-    if ((await findSingleReplicaObstacle(api)) !== undefined) return false;
-    if (this.fence?.current === undefined || placement?.cluster || !api.isHandledLocally) return true;
+  private async canScaleUp(api: JetStreamApi, config: StreamConfig, needs: SingleReplicaNeeds): Promise<boolean> {
+    if ((await findSingleReplicaObstacle(api, config, needs)) !== undefined) return false;
+    if (this.fence?.current === undefined || config.placement?.cluster || !api.isHandledLocally) return true;
     // A supercluster puts one replica into the client's cluster, even if only another cluster has room for all of them.
     const { cluster } = await api.streamInfo(fenceNameOf(this.stream));
     return cluster?.name === api.server.clusterName;

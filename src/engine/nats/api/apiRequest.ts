@@ -42,6 +42,7 @@ export const serverCodes = {
   maxBytesAboveLimit: 10122,
   noLimitsForTier: 10120,
   accountResourcesExceeded: 10002,
+  tooManyConsumers: 10026,
   tooManyStreams: 10027,
   insufficientMemory: 10028,
   insufficientStorage: 10047,
@@ -61,7 +62,7 @@ export function isAccountLimit(serverCode: number | undefined): boolean {
     'accountResourcesExceeded',
     'tooManyStreams',
     'ackPendingAboveLimit',
-    'restoreFailed',
+    'tooManyConsumers',
   ] as const;
   return isOutOfSpace(serverCode) || names.some((name) => serverCodes[name] === serverCode);
 }

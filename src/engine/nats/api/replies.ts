@@ -76,7 +76,13 @@ export function toAccountInfo(reply: JsonObject): AccountInfo {
     limits: toAccountLimits(objectOf(reply['limits'])),
     ...(tiers.length > 0 && {
       tiers: mapTiers((tier) => toAccountLimits(objectOf(tier['limits']))),
-      tierUsage: mapTiers((tier) => ({ memory: numberOf(tier['memory']), storage: numberOf(tier['storage']) })),
+      tierUsage: mapTiers((tier) => ({
+        memory: numberOf(tier['memory']),
+        storage: numberOf(tier['storage']),
+        streams: numberOf(tier['streams']),
+        reservedMemory: numberOf(tier['reserved_memory']),
+        reservedStorage: numberOf(tier['reserved_storage']),
+      })),
     }),
     apiLevel: numberOf(objectOf(reply['api'])['level']),
     ...(domain === '' ? {} : { domain }),

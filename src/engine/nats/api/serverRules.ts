@@ -85,6 +85,11 @@ export interface ServerRules {
    * applies the declaration to the old replicas, so that the consumer keeps one replica, or loses its position and skips messages.
    */
   scalesDeclaredConsumers: boolean;
+  /**
+   * Whether the replicas that a consumer gains continue at its position (2.11+). On older servers, each selects a start from the
+   * deliver policy, and keeps a later one when it becomes the leader (`applyState` in `consumer.go`).
+   */
+  scaleUpKeepsPositions: boolean;
   /** Whether a consumer request can specify create or update (2.10+). Older servers do whichever applies. */
   supportsConsumerActions: boolean;
   /** Whether a consumer can be moved to a sequence without changing its configuration (2.14+). */
@@ -206,6 +211,7 @@ function buildRules(version: string): ServerRules {
     updateReservesExtraByte: !isVersionAtLeast(11, 12) || (isVersionAtLeast(12) && !isVersionAtLeast(12, 4)),
     tierLimitsArePerReplica: isVersionAtLeast(10),
     scalesDeclaredConsumers: isVersionAtLeast(12, 15),
+    scaleUpKeepsPositions: isVersionAtLeast(11),
     supportsClosedUpload: isVersionAtLeast(10),
     supportsConsumerActions: isVersionAtLeast(10),
     supportsConsumerReset: isVersionAtLeast(14),

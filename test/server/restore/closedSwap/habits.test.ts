@@ -3,6 +3,7 @@ import { AckPolicy, DeliverPolicy, RetentionPolicy } from 'nats';
 import { habits, type DeclaringApplication } from '../../../support/application/declaringApplication';
 import {
   backlog,
+  declarableWorkerOf,
   describeServers,
   history,
   mergeCommand,
@@ -24,6 +25,7 @@ const tagOf = (...parts: unknown[]) => mainCases[parts.join(' ')] ?? '@matrix';
 for (const { version, replicas } of swapServers) {
   describe(`an application that interferes at every step of a swap on ${describeServers(version, replicas)}`, () => {
     const site = useSwapSite(version, replicas);
+    const worker = declarableWorkerOf(version, replicas);
 
     async function assertSurvives(app: DeclaringApplication, command: string[]) {
       const listRepeats = app.watchForRepeats(history);
@@ -39,7 +41,7 @@ for (const { version, replicas } of swapServers) {
     for (const retention of Object.values(RetentionPolicy)) {
       for (const habit of habits) {
         it(`gets every message of a merged ${retention} stream if it ${habit} ${tagOf('merge', version, replicas, retention, habit)}`, async () => {
-          await site.loseBacklog({ retention });
+          await site.loseBacklog({ retention }, habit === 'only retries' ? {} : worker);
           const app = await site.startApplication(habit);
           await app.work(5);
           await assertSurvives(app, mergeCommand);
@@ -47,7 +49,7 @@ for (const { version, replicas } of swapServers) {
       }
 
       it(`gets every message of a missing ${retention} stream that repair restores ${tagOf('repair', version, replicas, retention)}`, async () => {
-        await site.loseBacklog({ retention });
+        await site.loseBacklog({ retention }, worker);
         await deleteStream(site.url(), 'ORDERS');
         await assertSurvives(await site.startApplication('declares its consumer again'), [
           'repair',
@@ -90,25 +92,47 @@ describe('a plain restore', () => {
   }
 });
 
-describe('a repair on a cluster of nats-server 2.10.29', () => {
+describe('a consumer with the deliver policy new that is declared on a cluster of nats-server 2.10.29', () => {
   const site = useSwapSite('2.10.29', 3);
 
-  it('uploads a stream again if a client has reset its consumer', async () => {
-    await site.loseBacklog();
-    await deleteStream(site.url(), 'ORDERS');
-    const reset = () =>
-      withClient(site.url(), async (_, jsm) => {
-        const { config } = await eventually(() => jsm.consumers.info('ORDERS', 'worker'));
-        await jsm.consumers.delete('ORDERS', 'worker');
-        await jsm.consumers.add('ORDERS', config);
-      });
-    const { code, out, log } = await site.start(['repair', '--stream', 'ORDERS'], (step) =>
-      step === 'before the comparison' ? reset() : undefined,
-    ).ended;
-    assert.equal(code, 0, out + log);
-    assert.match(out, /It was uploaded again/);
-    const app = await site.startApplication('only retries');
-    assert.deepEqual(await app.listUndelivered(backlog), []);
-    await site.assertOpen();
-  });
+  for (const retention of [RetentionPolicy.Limits, RetentionPolicy.Interest]) {
+    it(`gets the backlog of a repaired ${retention} stream unless the result reports it`, async () => {
+      await site.loseBacklog({ retention });
+      await deleteStream(site.url(), 'ORDERS');
+      const app = await site.startApplication('declares its consumer again');
+      const { code, out, log } = await site.start(['repair', '--stream', 'ORDERS'], () => app.interfere()).ended;
+      assert.match(out, /Stop the applications that use ORDERS first, .* skips or repeats messages/);
+      if (code === 0) assert.deepEqual(await app.listUndelivered(backlog), []);
+      else assert.match(out, /ORDERS: consumer worker/, out + log);
+      await site.assertOpen();
+    });
+  }
 });
+
+for (const [version, resetStep] of [
+  ['2.10.29', 'before the comparison'],
+  ['2.14.9', 'before the replication'],
+] as const) {
+  describe(`a repair on ${describeServers(version, 3)}`, () => {
+    const site = useSwapSite(version, 3);
+
+    it(`uploads a stream again if its consumer is reset ${resetStep}`, async () => {
+      await site.loseBacklog({}, { deliver_policy: DeliverPolicy.All });
+      await deleteStream(site.url(), 'ORDERS');
+      const reset = () =>
+        withClient(site.url(), async (_, jsm) => {
+          const { config } = await eventually(() => jsm.consumers.info('ORDERS', 'worker'));
+          await jsm.consumers.delete('ORDERS', 'worker');
+          await jsm.consumers.add('ORDERS', config);
+        });
+      const { code, out, log } = await site.start(['repair', '--stream', 'ORDERS'], (step) =>
+        step === resetStep ? reset() : undefined,
+      ).ended;
+      assert.equal(code, 0, out + log);
+      assert.match(out, /It was uploaded again/);
+      const app = await site.startApplication('only retries');
+      assert.deepEqual([await app.listUndelivered(backlog), app.deliveries[0]], [[], backlog[0]]);
+      await site.assertOpen();
+    });
+  });
+}

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { RetentionPolicy } from 'nats';
 import {
   backlog,
+  declarableWorkerOf,
   describeServers,
   history,
   mergeCommand,
@@ -15,6 +16,7 @@ import { deleteStream } from '../../../support/streams/sampleStreams';
 for (const { version, replicas } of swapServers) {
   describe(`a swap that is killed on ${describeServers(version, replicas)}`, () => {
     const site = useSwapSite(version, replicas);
+    const worker = declarableWorkerOf(version, replicas);
     const steps = (Object.keys(swapSteps) as SwapStep[]).filter(
       (step) => replicas > 1 || step !== 'before the replication',
     );
@@ -23,7 +25,7 @@ for (const { version, replicas } of swapServers) {
 
     for (const step of steps) {
       it(`${step} of a merge is finished by the next repair, and loses no message${tagOf(step)}`, async () => {
-        await site.loseBacklog({ retention: RetentionPolicy.Interest });
+        await site.loseBacklog({ retention: RetentionPolicy.Interest }, worker);
         const app = await site.startApplication('declares its stream again');
         await app.work(5);
         const listRepeats = app.watchForRepeats(history);
@@ -38,7 +40,7 @@ for (const { version, replicas } of swapServers) {
 
     for (const step of ['in the middle of the upload', 'after the comparison'] as const) {
       it(`${step} of a missing stream is finished by the same command${tagOf(step)}`, async () => {
-        await site.loseBacklog({ retention: RetentionPolicy.Interest });
+        await site.loseBacklog({ retention: RetentionPolicy.Interest }, worker);
         await deleteStream(site.url(), 'ORDERS');
         const command = ['repair', '--stream', 'ORDERS'];
         await site.kill(command, step);

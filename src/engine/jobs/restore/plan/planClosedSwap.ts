@@ -4,20 +4,28 @@ import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/j
 import { inParallel } from '../../../util/async/inParallel';
 import { fenceNameOf } from '../../../util/fenceName';
 import { describeFence, guardsUpload, isRaised, parseFence, type FoundFence } from '../../safety/fenceState';
-import { findClosingObstacle, findFenceObstacle, findConsumerObstacle } from '../../safety/swapObstacles';
+import {
+  findClosingObstacle,
+  findFenceObstacle,
+  findConsumerObstacle,
+  type SingleReplicaNeeds,
+} from '../../safety/swapObstacles';
+import { hasResettablePolicy } from '../../server/consumerPositioning';
+import { minPeakBytesOf } from '../checks/listUploadVariants';
 import type { RestoreTarget } from './readTarget';
 import { subtractStreamUsage } from './replacement';
-import type { PlannedStream, PlannedUpload, RestoreRequest } from './restorePlan';
+import { uploadsOf, type PlannedStream, type PlannedUpload, type RestoreRequest } from './restorePlan';
 
 /** Marks the missing streams that are restored closed, and warns about each stream for which a step of that is impossible. */
 export async function planClosedSwaps(
   api: JetStreamApi,
   streams: PlannedStream[],
   listing: StreamListing,
-  { isRepair, followsDeletion, isTrial, liveBackup }: RestoreRequest,
+  { isRepair, followsDeletion, isTrial, liveBackup, plannedEarlier = [] }: RestoreRequest,
 ): Promise<PlannedStream[]> {
   // These plans are steps of a swap that is already running.
   if (isTrial === true || liveBackup !== undefined) return streams;
+  const configs = uploadsOf([...plannedEarlier, ...streams]).map(({ config }) => config);
   return await inParallel(streams, maxConcurrentApiRequests, async (planned) => {
     const { name, action, upload } = planned;
     if (upload === undefined || (action !== 'restore' && action !== 'replace' && action !== 'merge')) return planned;
@@ -26,10 +34,11 @@ export async function planClosedSwaps(
     const isAtRisk =
       needsSingleReplica(upload) || (listDurableConsumers(upload).length > 0 && upload.config.retention === 'interest');
     if (isMissing && !hasFence(listing, name) && !followsDeletion && !(isRepair && isAtRisk)) return planned;
+    const needs = findSingleReplicaNeeds(planned);
     const obstacle =
       (await findClosingObstacle(api, upload.config)) ??
-      (fence ? undefined : await findFenceObstacle(api, upload.config, isMissing)) ??
-      (needsSingleReplica(upload) ? await findConsumerObstacle(api) : undefined);
+      (fence ? undefined : await findFenceObstacle(api, upload.config, { isMissing, listing, planned: configs })) ??
+      (needs && (await findConsumerObstacle(api, upload.config, needs)));
     const warnings = [
       ...(isMissing && !followsDeletion && fence && isRaised(fence) ? [describeFence(fence)] : []),
       ...(fence === undefined && hasFence(listing, name) && !followsDeletion
@@ -48,6 +57,16 @@ export async function planClosedSwaps(
  */
 export function needsSingleReplica(upload: PlannedUpload): boolean {
   return (upload.config.num_replicas ?? 1) > 1 && listDurableConsumers(upload).length > 0;
+}
+
+/** Returns undefined unless the stream {@link needsSingleReplica}. */
+export function findSingleReplicaNeeds({ upload, variants }: PlannedStream): SingleReplicaNeeds | undefined {
+  if (upload === undefined || !needsSingleReplica(upload)) return undefined;
+  return {
+    storedBytes: upload.summary.bytes,
+    peakBytes: variants ? minPeakBytesOf(variants) : 0,
+    hasStartAtEnd: listDurableConsumers(upload).some(({ config }) => !hasResettablePolicy(config)),
+  };
 }
 
 /** Returns the account without what a failed swap has uploaded under these names. The next upload deletes that first. */

@@ -40,7 +40,7 @@ export function subtractStreamUsage(account: AccountInfo, streams: readonly Stre
   };
   const tierUsage = Object.entries(account.tierUsage ?? {}).map(([tier, usage]) => {
     const inTier = streams.filter(({ config }) => tierNameOf(config.num_replicas ?? 1) === tier);
-    return [tier, subtract(usage, inTier)] as const;
+    return [tier, { ...usage, ...subtract(usage, inTier) }] as const;
   });
   return {
     ...account,

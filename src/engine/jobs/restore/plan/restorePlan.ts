@@ -291,7 +291,7 @@ export interface PlannedUpload {
   config: StreamConfig;
   /** The final configuration, if `config` has a placeholder subject and possibly a single replica. */
   openConfig?: StreamConfig;
-  /** Whether a closed upload fails with `changedMeanwhile` if a client disturbs its consumers, so that it can be repeated. */
+  /** Whether a closed upload fails with `changedMeanwhile` if its consumers are disturbed, so that it can be repeated. */
   canRepeat?: boolean;
   /**
    * Set if the archive's push consumers get different deliver subjects during the upload. `summary` already contains

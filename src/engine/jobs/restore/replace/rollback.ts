@@ -108,7 +108,7 @@ export async function recreateEmptyStream(
   const { target } = guard;
   const withRetries = <T>(work: () => Promise<T>) =>
     retryWhileUnavailable(target, `Stream ${config.name} will be rolled back`, ctx.emit, work);
-  const closed = await withRetries(() => guard.close(config, state.lastSeq, false, neverAborted));
+  const closed = await withRetries(() => guard.close(config, state.lastSeq, undefined, neverAborted));
   await withRetries(() =>
     // Creating a stream during a restore endangers a standalone server as much as deleting one.
     withDeleteLock(target, config.name, withoutCancellation(ctx), async (api) => {

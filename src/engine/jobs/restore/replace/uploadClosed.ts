@@ -6,7 +6,7 @@ import type { StreamRestoreResult } from '../../../results/runResults';
 import type { OperationContext } from '../../run/operationContext';
 import type { SwapGuard } from '../../safety/swapGuard';
 import { ServerMismatchError } from '../../server/knownServer';
-import { needsSingleReplica } from '../plan/planClosedSwap';
+import { findSingleReplicaNeeds } from '../plan/planClosedSwap';
 import {
   createFailedResult,
   createNotRestoredResult,
@@ -19,11 +19,11 @@ import { fillLastSequence } from '../upload/fillLastSequence';
 import { uploadStreams } from '../upload/uploadStreams';
 import { deleteClosedUpload } from './deleteClosedUpload';
 
-/** Maximum number of uploads if clients keep disturbing the consumers. See `ServerRules.scalesDeclaredConsumers`. */
-const maxAttempts = 8;
+/** Maximum number of uploads with one replica if the consumers keep changing. One upload with all replicas follows. */
+const maxSingleReplicaAttempts = 7;
 
 const repetitionWarning =
-  'It was uploaded again, because a client disturbed one of its consumers. Its consumers may have received some messages twice.';
+  'It was uploaded again, because one of its consumers lost its position or its replicas. Its consumers may have received some messages twice.';
 
 interface ClosedUpload {
   request: RestoreRequest;
@@ -43,25 +43,25 @@ interface ClosedUpload {
 export async function uploadClosed(upload: ClosedUpload, ctx: OperationContext): Promise<StreamRestoreResult> {
   const { planned, guard } = upload;
   try {
-    let isSingle = planned.upload !== undefined && needsSingleReplica(planned.upload);
+    let canBeSingle = true;
     let wasDisturbed = false;
     for (let attempt = 1; ; attempt += 1) {
-      const canRepeat = attempt < maxAttempts && !ctx.signal.aborted;
-      const { result, hadSingleReplica } = await uploadAndOpen(upload, { isSingle, canRepeat }, ctx);
+      const canRepeat = !ctx.signal.aborted;
+      const { result, hadSingleReplica } = await uploadAndOpen(upload, { canBeSingle, canRepeat }, ctx);
       const { error, leftBehind } = result;
       // Some applications delete a stream that they cannot update.
       const hasVanished = attempt === 1 && error?.code === 'streamNotFound';
-      // The account's tier for one replica can have lower limits.
-      const isRejected = hadSingleReplica && isAccountLimit(error?.serverCode) && leftBehind === 'nothing';
+      // The account's tier for one replica can have limits that were not predicted.
+      const isRejected = hadSingleReplica && isAccountLimit(error?.serverCode);
       const isDisturbed = canRepeat && hadSingleReplica && error?.code === 'changedMeanwhile';
       if (!hasVanished && !isRejected && !isDisturbed)
         return wasDisturbed ? { ...result, advice: [{ text: repetitionWarning }] } : result;
-      const text = isRejected
+      canBeSingle = !isRejected && attempt < maxSingleReplicaAttempts;
+      const text = !canBeSingle
         ? `Uploading stream ${planned.name} with all its replicas instead. Stop the applications that declare its consumers.`
         : `Stream ${planned.name} was ${hasVanished ? 'deleted' : 'changed'} before it could be opened. Uploading it again.`;
       ctx.emit({ kind: 'message', level: 'warning', text });
-      await deleteClosedUpload(guard, ctx);
-      isSingle = hadSingleReplica && !isRejected;
+      await deleteClosedUpload(guard, ctx, leftBehind === 'name');
       wasDisturbed ||= isDisturbed;
     }
   } catch (thrown) {
@@ -74,14 +74,15 @@ export async function uploadClosed(upload: ClosedUpload, ctx: OperationContext):
 
 async function uploadAndOpen(
   { request, plan, planned, guard, canRollBack, observe }: ClosedUpload,
-  { isSingle, canRepeat }: Record<'isSingle' | 'canRepeat', boolean>,
+  { canBeSingle, canRepeat }: Record<'canBeSingle' | 'canRepeat', boolean>,
   ctx: OperationContext,
 ): Promise<{ result: StreamRestoreResult; hadSingleReplica: boolean }> {
   const { upload } = planned;
   if (upload === undefined || planned.action === 'refused')
     return { result: createNotRestoredResult(planned), hadSingleReplica: false };
   const { config } = upload;
-  const closed = await guard.close(config, upload.summary.lastSeq, isSingle, ctx.signal);
+  const needs = canBeSingle ? findSingleReplicaNeeds(planned) : undefined;
+  const closed = await guard.close(config, upload.summary.lastSeq, needs, ctx.signal);
   const sent = closed === undefined ? upload : { ...upload, config: closed, openConfig: config, canRepeat };
   const hadSingleReplica = sent.config.num_replicas !== config.num_replicas;
   const { streams } = await uploadStreams(

@@ -90,12 +90,12 @@ export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, 
 }
 
 /**
- * Fails an upload that differs from its archive, if a client can have caused that and another attempt follows.
+ * Fails an upload whose consumers differ from its archive, if another attempt follows.
  *
  * @throws BackupError `changedMeanwhile`
  */
-export function rejectDisturbedUpload({ rules }: JetStreamApi, { config, canRepeat }: PlannedUpload): void {
-  if (canRepeat && !rules.scalesDeclaredConsumers)
+export function rejectDisturbedUpload({ config, canRepeat }: PlannedUpload): void {
+  if (canRepeat)
     throw new BackupError(
       'changedMeanwhile',
       `A consumer of stream ${config.name} changed before the stream could be opened.`,
@@ -136,8 +136,12 @@ async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas:
     seenStates.add(state);
     const isConfirmed = wasSettled && groups.every(isSettled);
     wasSettled = groups.every(isSettled);
-    if (isLeftUnreplicated(groups) && performance.now() - lastProgressTime > consumerMigrationTimeoutMs)
-      rejectDisturbedUpload(api, upload);
+    if (
+      !api.rules.scalesDeclaredConsumers &&
+      isLeftUnreplicated(groups) &&
+      performance.now() - lastProgressTime > consumerMigrationTimeoutMs
+    )
+      rejectDisturbedUpload(upload);
     const timeoutMs = isMigratingConsumers(groups) ? consumerMigrationTimeoutMs : stallTimeoutMs;
     return isConfirmed || performance.now() - lastProgressTime > timeoutMs;
   };

@@ -140,17 +140,21 @@ export class RestoreFinisher {
     const first = await compare();
     const { name, num_replicas: replicas = 1 } = upload.openConfig ?? upload.config;
     if (replicas === (upload.config.num_replicas ?? 1)) return { ...first, nextSteps: [] };
+    const canClientsDisturb = !this.api.rules.scalesDeclaredConsumers;
     // The consumers of a queue also affect its messages.
-    const isQueue = (upload.config.retention ?? 'limits') !== 'limits';
+    const countsMessages = canClientsDisturb && (upload.config.retention ?? 'limits') !== 'limits';
     const isDisturbed = ({ differences, lost }: RestoreComparison) =>
-      !lost && !this.ctx.signal.aborted && differences.some(({ what }) => isQueue || what.startsWith('consumer'));
-    if (isDisturbed(first)) rejectDisturbedUpload(this.api, upload);
+      !lost &&
+      !this.ctx.signal.aborted &&
+      differences.some(({ what }) => countsMessages || what.startsWith('consumer'));
+    if (canClientsDisturb && isDisturbed(first)) rejectDisturbedUpload(upload);
     const text = `Replicating stream ${name} to ${replicas} servers`;
     this.ctx.emit({ kind: 'message', level: 'info', text, brief: text });
     await this.assertOwner?.(this.api);
     const { differences, nextSteps } = await replicateStream(this.api, upload, replicas);
     const found = first.differences.length > 0 ? first : await compare();
-    if (isDisturbed(found)) rejectDisturbedUpload(this.api, upload);
+    // The new replicas of a consumer can elect a leader before they have received its position (seen on 2.12.15).
+    if (found !== first && isDisturbed(found)) rejectDisturbedUpload(upload);
     return { ...found, differences: [...found.differences, ...differences], nextSteps };
   }
 

@@ -1,0 +1,31 @@
+/** Accounts with the storage limits of a hosted service. Pass one to `startNatsServer` or `startCluster`. */
+import { createOperatorSetup, type TieredLimits } from './operator';
+
+export interface LimitedAccount {
+  /** Text for each server's configuration file. */
+  config: string;
+  /** Contents of the user's credentials file. Undefined if clients need no credentials. */
+  creds?: string;
+}
+
+/**
+ * Returns an account whose file storage is fully reserved once the `max_bytes` of its streams add up to `bytes`.
+ *
+ * @param replicas The replica count of all its streams.
+ */
+export function createReservedAccount(bytes: number, replicas: number, isMaxBytesRequired = true): LimitedAccount {
+  const limits = `max_file: ${bytes * replicas}, max_bytes_required: ${isMaxBytesRequired}`;
+  return {
+    config: `accounts { APP { jetstream { ${limits} }, users: [{ user: app, password: app }] } }\nno_auth_user: app`,
+  };
+}
+
+/** Returns an account with tiers for one and for three replicas, which are unlimited except for `limits`. */
+export function createTieredAccount(limits: TieredLimits): LimitedAccount {
+  const unlimited = { mem_storage: -1, disk_storage: -1, streams: -1, consumer: -1 };
+  const operator = createOperatorSetup({
+    R1: { ...unlimited, ...limits['R1'] },
+    R3: { ...unlimited, ...limits['R3'] },
+  });
+  return { config: operator.config, creds: operator.createUser('app').creds };
+}
