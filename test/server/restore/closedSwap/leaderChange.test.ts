@@ -9,7 +9,6 @@ import { deleteStream, withClient } from '../../../support/streams/sampleStreams
 
 /** A new replica chooses a wrong start only if the messages reach it before the consumer, so each kind has several consumers. */
 const consumers = {
-  atZero: numbered('atZero', 6),
   unused: numbered('unused', 6),
   new: ['worker', ...numbered('new', 5)],
   last: numbered('last', 6),
@@ -30,6 +29,8 @@ async function drain(nc: NatsConnection, name: string, end: string): Promise<str
 for (const version of ['2.10.29', '2.11.17', '2.12.15', '2.15.2']) {
   describe(`idle consumers whose leaders change on ${describeServers(version, 3)} @versions`, () => {
     const site = useRecreationSite(version, 3);
+    // No upload keeps a position of 0 on a 2.10 cluster. See the suite below.
+    const atZero = version === '2.10.29' ? [] : numbered('atZero', 6);
 
     beforeEach(() =>
       withClient(site.url(), async (nc, jsm) => {
@@ -40,7 +41,7 @@ for (const version of ['2.10.29', '2.11.17', '2.12.15', '2.15.2']) {
             ),
           );
         await jsm.streams.add({ name: 'ORDERS', subjects: ['ORDERS.*'], num_replicas: 3 });
-        await add([...consumers.atZero, ...consumers.new], DeliverPolicy.New);
+        await add([...atZero, ...consumers.new], DeliverPolicy.New);
         await nc.jetstream().publish('ORDERS.old', 'old');
         await add(consumers.unused, DeliverPolicy.New);
         await add(consumers.last, DeliverPolicy.Last);
@@ -51,12 +52,12 @@ for (const version of ['2.10.29', '2.11.17', '2.12.15', '2.15.2']) {
 
     const assertDeliversBacklog = () =>
       withClient(site.url(), async (nc) => {
-        const names = Object.values(consumers).flat();
+        const names = [...atZero, ...Object.values(consumers).flat()];
         await Promise.all(names.map((name) => moveConsumerLeader(nc, 'ORDERS', name)));
         await nc.jetstream().publish('ORDERS.new', 'end');
         assert.deepEqual(
           await Promise.all(names.map(async (name) => [name, ...(await drain(nc, name, 'end'))].join())),
-          names.map((name) => [name, ...(consumers.atZero.includes(name) ? ['old'] : []), ...backlog, 'end'].join()),
+          names.map((name) => [name, ...(atZero.includes(name) ? ['old'] : []), ...backlog, 'end'].join()),
         );
       });
 
@@ -74,3 +75,25 @@ for (const version of ['2.10.29', '2.11.17', '2.12.15', '2.15.2']) {
     });
   });
 }
+
+describe('the plan of a repair on a cluster of nats-server 2.10.29', () => {
+  const site = useRecreationSite('2.10.29', 3);
+
+  it('names a consumer with the deliver policy new that is still at sequence 0', async () => {
+    await withClient(site.url(), async (nc, jsm) => {
+      await jsm.streams.add({ name: 'ORDERS', num_replicas: 3 });
+      for (const durable_name of ['atZero', 'later']) {
+        await jsm.consumers.add('ORDERS', {
+          durable_name,
+          deliver_policy: DeliverPolicy.New,
+          ack_policy: AckPolicy.Explicit,
+        });
+        await nc.jetstream().publish('ORDERS');
+      }
+    });
+    await site.tool.run(0, 'backup', ...site.target());
+    await deleteStream(site.url(), 'ORDERS');
+    const { out } = await site.tool.start('repair', '--stream', 'ORDERS', ...site.target()).ended;
+    assert.match(out, /these consumers can skip messages, .*: atZero\./);
+  });
+});

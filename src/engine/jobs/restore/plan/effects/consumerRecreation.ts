@@ -75,12 +75,18 @@ export function describeConsumerStarts({ config, summary, source }: PlannedUploa
   const durable = source.missingConsumers.filter((each) => isUsersDurableConsumer(each.config));
   const select = (strategy: RecreationStrategy) =>
     durable.filter((each) => chooseRecreationStrategy(each, target) === strategy);
+  // A replica that has stored its own start takes a restored position of 0 for no position (`stateWithCopyLocked` in `filestore.go`).
+  const storesOwnStart = !rules.scaleUpKeepsPositions && (config.num_replicas ?? 1) > 1 && summary.messages > 0;
+  const losesZero = (each: ConsumerSnapshot) =>
+    storesOwnStart && each.position.delivered.stream === 0n && !hasResettablePolicy(each.config);
   const change =
     "get the deliver policy by_start_sequence with their position as its start, so their applications' own create calls will fail";
   return [
     ...nameConsumers(
       `Unless the stream is restored with one replica, these consumers can skip messages, because nats-server ${rules.version} applies their deliver policy again on the other replicas`,
-      summary.consumers.filter((each) => isUsersDurableConsumer(each.config) && maySkipOnReplica(each, config, rules)),
+      summary.consumers.filter(
+        (each) => isUsersDurableConsumer(each.config) && (maySkipOnReplica(each, config, rules) || losesZero(each)),
+      ),
     ),
     ...nameConsumers(
       `The server cannot position these consumers with their own configuration. They ${change}`,
