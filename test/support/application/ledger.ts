@@ -1,6 +1,25 @@
 import assert from 'node:assert/strict';
 import { eventually } from '../eventually';
 
+/** The messages that one reader must get. */
+export interface Owed {
+  payloads: readonly string[];
+  /** Number of further deliveries that the plan has announced. Default: 0. */
+  maxRepeats?: number;
+}
+
+export function assertReceived(reader: string, received: readonly string[], { payloads, maxRepeats = 0 }: Owed): void {
+  const missing = new Set(payloads);
+  const repeats = received.filter((payload) => !missing.delete(payload));
+  const describe = (list: string[]) =>
+    `${list.length} (${list
+      .slice(0, 20)
+      .map((payload) => payload.slice(0, 20))
+      .join()})`;
+  assert.ok(missing.size === 0, `${reader} missed messages: ${describe([...missing])}`);
+  assert.ok(repeats.length <= maxRepeats, `${reader} got more than ${maxRepeats} repeats: ${describe(repeats)}`);
+}
+
 /** An application's record of one stream: the acknowledged messages, and the readers that received them. */
 export class Ledger {
   /** The acknowledged messages, in order. Every payload is unique. */

@@ -8,11 +8,10 @@ export type Fields = Record<string, unknown>;
 /** Like `useSwapSite`, with a folder of configuration files for ORDERS and its consumer `worker`. */
 export function useRecreationSite(version: string, replicas: number, serverConfig?: string) {
   const site = useSwapSite(version, replicas, serverConfig);
-  const files = () => site.tool.folder('config');
+  const { files } = site;
   const readWorker = () => withClient(site.url(), (_, jsm) => jsm.consumers.info('ORDERS', 'worker'));
   return {
     ...site,
-    files,
     readWorker,
     command: () => ['apply', files(), '--update-streams', '--recreate'],
 

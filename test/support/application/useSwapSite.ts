@@ -4,11 +4,12 @@ import { findOperations } from '../../../src/engine/jobs/journal/findOperations'
 import { numbered } from '../engine/useMergeSite';
 import { useTool } from '../engine/useTool';
 import { eventually } from '../eventually';
-import { startCluster } from '../servers/cluster';
-import { startNatsServer } from '../servers/natsServer';
+import { startCluster, type Cluster } from '../servers/cluster';
+import { startNatsServer, type NatsServer } from '../servers/natsServer';
 import { startRelay, type Relay } from '../servers/network/relay';
 import { useServerVersion } from '../servers/useServerVersion';
 import { withClient } from '../streams/sampleStreams';
+import { checkAftermath, type UsedStream } from './checkAftermath';
 import { DeclaringApplication, type Declarations, type Habit } from './declaringApplication';
 
 /** The traffic that marks each step of a swap, in order. A test acts before that traffic is forwarded. */
@@ -50,7 +51,8 @@ export const mergeCommand = ['restore', '--existing', 'merge'];
 export function useSwapSite(version: string, replicas: number, serverConfig = '') {
   useServerVersion(version);
   const tool = useTool();
-  let servers: { url: string; stop(): Promise<void> };
+  let servers: NatsServer | Cluster;
+  let restarted: NatsServer | undefined;
   let relay: Relay;
   let app: DeclaringApplication | undefined;
   let declarations: Omit<Declarations, 'habit'>;
@@ -65,34 +67,48 @@ export function useSwapSite(version: string, replicas: number, serverConfig = ''
     app = undefined;
     hold = undefined;
     await relay.cut();
+    await restarted?.stop();
+    restarted = undefined;
     await servers.stop();
   });
 
   const location = () => ['--name', 'test', '--directory', tool.folder('sets')];
   const target = () => ['--server', relay.url, ...location()];
   const approved = (args: string[]) => [...args, ...target(), '--yes', '--confirm', 'ORDERS'];
+  const toDeclarations = (config: Partial<StreamConfig>, consumerConfig: Partial<ConsumerConfig>) => ({
+    stream: { name: 'ORDERS', subjects: ['ORDERS.*'], num_replicas: replicas, ...config },
+    consumer: {
+      durable_name: 'worker',
+      ack_policy: AckPolicy.Explicit,
+      deliver_policy: config.retention === RetentionPolicy.Workqueue ? DeliverPolicy.All : DeliverPolicy.New,
+      ack_wait: 2e9,
+      ...consumerConfig,
+    },
+  });
   const site = {
     tool,
     location,
     target,
     url: () => servers.url,
+    servers: () => ('servers' in servers ? servers.servers : [servers]),
+    files: () => tool.folder('config'),
     stopServers: () => servers.stop(),
     run: (exitCode: number, ...args: string[]) => tool.run(exitCode, ...approved(args)),
     readInfo: () => withClient(servers.url, (_, jsm) => jsm.streams.info('ORDERS')),
     listStreams: () => withClient(servers.url, (_, jsm) => jsm.streams.names().next()),
 
+    /** Creates an empty stream and its worker. */
+    async declare(config: Partial<StreamConfig> = {}, consumerConfig: Partial<ConsumerConfig> = {}) {
+      const { stream, consumer } = (declarations = toDeclarations(config, consumerConfig));
+      await withClient(servers.url, async (_, jsm) => {
+        await jsm.streams.add({ ...stream });
+        await jsm.consumers.add('ORDERS', { ...consumer });
+      });
+    },
+
     /** Creates a stream with its history and its backlog. */
     async createBacklog(config: Partial<StreamConfig> = {}, consumerConfig: Partial<ConsumerConfig> = {}) {
-      const stream = { name: 'ORDERS', subjects: ['ORDERS.*'], num_replicas: replicas, ...config };
-      const isQueue = stream.retention === RetentionPolicy.Workqueue;
-      const consumer = {
-        durable_name: 'worker',
-        ack_policy: AckPolicy.Explicit,
-        deliver_policy: isQueue ? DeliverPolicy.All : DeliverPolicy.New,
-        ack_wait: 2e9,
-        ...consumerConfig,
-      };
-      declarations = { stream, consumer };
+      const { stream, consumer } = (declarations = toDeclarations(config, consumerConfig));
       await withClient(servers.url, async (nc, jsm) => {
         const js = nc.jetstream();
         await jsm.streams.add({ ...stream });
@@ -142,6 +158,29 @@ export function useSwapSite(version: string, replicas: number, serverConfig = ''
       const { code, out, log } = await ended;
       assert.equal(code, null, out + log);
       relay.dropConnections();
+    },
+
+    /** Restarts a standalone server. */
+    async restart() {
+      assert.ok('restart' in servers);
+      await (restarted ?? servers).end();
+      await restarted?.stop();
+      restarted = await servers.restart();
+    },
+
+    /** Saves the team's files, which `checkAftermath` deploys. */
+    exportFiles: () => tool.run(0, 'export', site.files(), '--server', relay.url),
+
+    async checkAftermath(readers: Pick<UsedStream, 'consumers' | 'followers'>) {
+      const aftermathSite = {
+        url: servers.url,
+        files: site.files(),
+        location: location(),
+        connection: ['--server', relay.url],
+        run: (...args: string[]) => tool.run(0, ...args),
+        restart: () => site.restart(),
+      };
+      await checkAftermath(aftermathSite, [{ name: 'ORDERS', subject: 'ORDERS.later', ...readers }]);
     },
 
     /** Asserts that the stream has its own configuration, and that neither a fence nor a record remains. */
