@@ -3,6 +3,7 @@ import { createFileKey, decryptFileKey, findHeader } from '../archive/age/ageHea
 import { AgeDecryptor, encryptBytes } from '../archive/age/agePayload';
 import type { TransferProgress } from '../progress';
 import { receiveUnverifiedSnapshot } from './backup/receiveUnverifiedSnapshot';
+import { countQueueRemovals } from './countQueueRemovals';
 import { runDrillTask } from './drill/runDrillTask';
 import type { TaskContext } from './entries/taskContext';
 import { MessageReader } from './messageReader';
@@ -50,6 +51,8 @@ export async function runOccasionalTask(
       return await (await import('./transferSalvage.js')).transferSalvage(task, emit, signal, workerFile);
     case 'rewrite':
       return await transferRewrite(task, emit, signal, workerFile);
+    case 'queueRemovals':
+      return await countQueueRemovals(task, signal, workerFile);
     case 'extract':
       await transferExtract(task, emit, signal);
       return undefined;

@@ -154,7 +154,13 @@ for (const version of natsServerVersions.filter((each) => isServerVersionAtLeast
         clockAhead: 0,
         recoveryStartTime: performance.now(),
       };
-      const { differences, explained } = await compareRestoredStream(api, expected, upload ?? assert.fail(), reply);
+      const { differences, explained } = await compareRestoredStream(
+        api,
+        expected,
+        upload ?? assert.fail(),
+        reply,
+        () => assert.fail(),
+      );
       assert.deepEqual([differences, explained.length], [[], 1]);
     });
   });

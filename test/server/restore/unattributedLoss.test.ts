@@ -50,6 +50,7 @@ eachServer(
         statisticsOfState(saved.state),
         upload as unknown as PlannedUpload,
         reply,
+        () => assert.fail(),
       );
     }
 

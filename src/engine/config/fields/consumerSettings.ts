@@ -111,6 +111,18 @@ export function seemsReset(
 }
 
 /**
+ * The deliver subject with which the consumer of a mirror or sourcing stream is restored. A server restarts the delivery count of
+ * such a consumer as it loads it, and before 2.15.3 a follower that is still subscribed discards the messages with lower numbers.
+ * Without deliveries, the follower connects again and sets a subject of its own.
+ */
+const unusedDeliverSubject = '$JS.S.unused';
+
+/** Returns whether this is the restored consumer of a mirror or sourcing stream that has not connected again. */
+export function isAwaitingFollower(config: ConsumerConfig): boolean {
+  return config['deliver_subject'] === unusedDeliverSubject;
+}
+
+/**
  * Returns the fields that a restore must change in a saved consumer, because the server would otherwise reject the
  * entire stream. None of these changes affects which messages the consumer delivers.
  *

@@ -1,13 +1,12 @@
-import type { ArchivedConsumer, ConsumerState } from '../../archive/bytes/consumerState';
+import type { ArchivedConsumer } from '../../archive/bytes/consumerState';
 import type { MessageBatches, MessageRecord } from '../../archive/messages/messageSource';
+import { QueueRemovals } from '../../archive/messages/queueRemovals';
 import { readMessages } from '../../archive/messages/readSections';
 import { createArchiveVerifier } from '../../archive/open';
 import { filterSubjectsOf } from '../../config/fields/consumerSettings';
-import type { ConsumerConfig } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { connectServer } from '../../nats/connection/connect';
 import { bucketOf, entryNounOf } from '../../util/bucketNames';
-import { createSubjectMatcher } from '../../util/subjectFilter';
 import { ArchivedBucket, type OpenArchive } from '../entries/archivedBucket';
 import { findObjectProblem } from '../entries/readObject';
 import { readRevisions, toRevision, type Revision } from '../entries/revisions';
@@ -104,18 +103,8 @@ async function readBucket(
   return result;
 }
 
-/** The messages that one consumer of a backup is responsible for. */
-interface ConsumerInterest {
-  matches: (subject: string) => boolean;
-  /** Returns whether a matching message is undelivered or unacknowledged. */
-  needs: (seq: bigint) => boolean;
-}
-
 /**
  * Returns a function that tests whether a stream's retention policy allows a server to remove a message of the archive.
- * An archive can contain such messages because its consumers are saved last, and because servers remove some only when
- * they load the stream. A work queue removes a message that its consumer has acknowledged, and an interest stream
- * removes one that no consumer needs.
  *
  * @throws BackupError of the archive
  */
@@ -124,32 +113,15 @@ async function createRetentionTest(
   archive: OpenArchive,
 ): Promise<(message: MessageRecord) => boolean> {
   if (retention !== 'workqueue' && retention !== 'interest') return () => false;
-  const recreated = recreatedConsumers.map(({ config, position }) => ({
-    config,
-    // The manifest does not record which delivered messages are unacknowledged.
-    state: { delivered: position.delivered, pending: [] },
-  }));
-  const interests = [...(await readConsumers(archive)), ...recreated].map(({ config, state }) =>
-    buildInterest(config, state),
-  );
-  return ({ seq, subject }) => {
-    const subjectText = String(subject);
-    const matching = interests.filter(({ matches }) => matches(subjectText));
-    const needing = matching.filter(({ needs }) => needs(seq));
-    return needing.length === 0 && (retention === 'interest' || matching.length > 0);
-  };
-}
-
-function buildInterest(
-  config: ConsumerConfig,
-  { delivered, pending }: Pick<ConsumerState, 'delivered' | 'pending'>,
-): ConsumerInterest {
-  const matchers = filterSubjectsOf(config).map(createSubjectMatcher);
-  const unacknowledged = new Set(pending.map(({ seq }) => seq));
-  return {
-    matches: (subject) => matchers.length === 0 || matchers.some((matches) => matches(subject)),
-    needs: (seq) => seq > delivered.stream || unacknowledged.has(seq),
-  };
+  const archived = await readConsumers(archive);
+  // The manifest does not record which delivered messages of a recreated consumer are unacknowledged.
+  const readers = [...archived, ...recreatedConsumers].map((each) => {
+    const savedSeq = Number(('state' in each ? each.state : each.position).delivered.stream);
+    const subjects = filterSubjectsOf(each.config);
+    return { name: each.name, subjects, savedSeq, reachedSeq: savedSeq, deliveries: 0, acknowledgments: 0 };
+  });
+  const removals = new QueueRemovals(retention === 'workqueue', readers, archived);
+  return (message) => removals.isUnneeded(message);
 }
 
 /** Reads the whole archive, because its summary and index lack the sequences of the unacknowledged messages. */

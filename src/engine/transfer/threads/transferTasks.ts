@@ -1,5 +1,6 @@
 import type { ArchiveAdjustments } from '../../archive/adaptArchiveForServer';
 import type { FileKey } from '../../archive/age/ageHeader';
+import type { QueueReader } from '../../archive/messages/queueRemovals';
 import type { StreamChanges } from '../../archive/v1/tarRewriter';
 import type { CopiedFile } from '../../backupSet/location/location';
 import type { ManifestFileEntry } from '../../backupSet/manifest/manifest';
@@ -11,6 +12,7 @@ import type {
   ArchiveSummary,
   ConnectionSettings,
   JsonObject,
+  SequenceRange,
   StreamConfig,
   StreamState,
 } from '../../model';
@@ -276,7 +278,17 @@ interface ReserveTask {
   isSmall: true;
 }
 
+/** A task that counts the missing messages of a restored queue that its consumers have finished. */
+export interface QueueRemovalsTask extends Omit<VerifyTask, 'kind'> {
+  kind: 'queueRemovals';
+  isWorkQueue: boolean;
+  readers: QueueReader[];
+  /** The sequences that the stream is known to have. */
+  present: SequenceRange[];
+}
+
 export type TransferTask =
+  | QueueRemovalsTask
   | ReserveTask
   | HashTask
   | BackupTask
@@ -308,6 +320,7 @@ interface ResultsByKind extends BucketResultsByKind, KeyResultsByKind {
   combine: CombineTaskResult;
   mergeStream: MergeTaskResult;
   messages: MessagesTaskResult;
+  queueRemovals: number;
   readStream: ReadStreamTaskResult;
   reserve: undefined;
   restore: RestoreTaskResult;

@@ -415,6 +415,7 @@ const taskDescriptions = {
   listRevisions: 'reading of stream',
   compareBucket: 'comparison of stream',
   drill: 'comparison of stream',
+  queueRemovals: 'comparison of stream',
   planEntries: 'restore into stream',
   restoreEntries: 'restore into stream',
   generateKey: 'creation of',

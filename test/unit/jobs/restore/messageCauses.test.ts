@@ -39,13 +39,12 @@ describe('explaining message differences between a restored stream and its archi
   const explain = (sent: Partial<StreamConfig>, remaining: number, options: ExplainOptions = {}, exact = true) => {
     const { format = 'v1', lastSeq = 200n, delivered = 0, expiring = 0, above = 0, bytes = 100 * remaining } = options;
     const { saved = [] } = options;
-    const position = { ackFloor: { consumer: 0n, stream: 0n }, ackPending: 0, redelivered: 0 };
-    const consumer = { name: 'C', position: { ...position, delivered: { consumer: BigInt(delivered), stream: 0n } } };
     const spread = { parts, abovePerSubject: { messages: above, exact: true } };
     const stream: RestoredStream = {
-      summary: { format, messages: 200, firstSeq: 1n, expiring, bytes: 20_000, exact, consumers: saved, spread },
+      summary: { format, messages: 200, expiring, bytes: 20_000, exact, consumers: saved, spread },
       sent: { name: 'S', ...sent },
-      consumers: [consumer, ...saved] as ConsumerInfo[],
+      consumers: saved as ConsumerInfo[],
+      consumed: { maxRemoved: delivered, cause: 'messages have been consumed since the restore' },
       now,
       rules: { discardNewKeepsAll: options.discardNewKeepsAll ?? true },
     };
@@ -90,20 +89,6 @@ describe('explaining message differences between a restored stream and its archi
     assert.equal(explain({ max_age: 30 * minute }, 0), 'max_age is 30 min');
   });
 
-  it('does not attribute the loss of messages that one consumer of an interest stream needs to another consumer', () => {
-    const createConsumer = (name: string, stream: bigint, config = {}) => {
-      const pair = { consumer: 0n, stream };
-      return { name, config, position: { delivered: pair, ackFloor: pair, ackPending: 0, redelivered: 0 } };
-    };
-    const explainFor = (config: object, remaining: number) => {
-      const saved = [createConsumer('AHEAD', 200n), createConsumer('BEHIND', 50n, config)];
-      return explain({ retention: 'interest' }, remaining, { saved });
-    };
-    assert.equal(explainFor({}, 150), 'no consumer needs the removed messages');
-    assert.equal(explainFor({}, 149), 'unexplained');
-    assert.equal(explainFor({ filter_subject: 'rare' }, 10), 'no consumer needs the removed messages');
-  });
-
   it('attributes no missing messages to limits if discard is "new", except on the oldest servers', () => {
     assert.equal(explain({ max_msgs: 10, discard: 'new' }, 10), 'unexplained');
     assert.equal(explain({ max_bytes: 5000, discard: 'new' }, 50), 'unexplained');
@@ -120,7 +105,6 @@ describe('explaining message differences between a restored stream and its archi
       'messages have been consumed since the restore',
     );
     assert.equal(explain({ retention: 'workqueue' }, 0, { delivered: 199 }), 'unexplained');
-    assert.equal(explain({ retention: 'limits' }, 0, { delivered: 200 }), 'unexplained');
   });
 
   it('combines several causes if no single cause is sufficient', () => {

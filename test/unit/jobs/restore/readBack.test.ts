@@ -133,7 +133,9 @@ describe('compareRestoredStream for a consumer that has been used since the rest
     const api = { rules: {}, streamInfo: read, findStream: read, listConsumers } as unknown as JetStreamApi;
     const expected = { messages: 30, bytes: 900, firstSeq: '1', lastSeq: '30', consumers: 1 };
     const reply = { state, clockAhead: 0, recoveryStartTime: performance.now() };
-    return (await compareRestoredStream(api, expected, upload, reply)).differences.map(({ what }) => what);
+    return (await compareRestoredStream(api, expected, upload, reply, () => assert.fail())).differences.map(
+      ({ what }) => what,
+    );
   }
 
   it('reports a difference only if it is ahead of its stream', async () => {

@@ -310,6 +310,11 @@ export interface PlannedUpload {
   rewritten?: RewrittenUpload;
 }
 
+/** Returns the path of the local file that is uploaded. */
+export function archivePathOf({ rewritten, download, source }: PlannedUpload): string {
+  return rewritten?.path ?? download?.path ?? source.archivePath;
+}
+
 export interface RewrittenUpload extends RewrittenArchive {
   /** The stream state that the backup recorded. */
   originalState: JsonObject;

@@ -1,8 +1,9 @@
-import { isBackupError } from '../../../errors';
-import type { ConsumerSnapshot, StreamInfo, StreamState } from '../../../model';
+import { isBackupError, type BackupError } from '../../../errors';
+import type { ConsumerInfo, ConsumerSnapshot, StreamInfo, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import { toStreamState } from '../../../nats/api/replies';
+import { readLiveSequences, type LiveSequences } from '../../../nats/messages/readLiveSequences';
 import type { Difference, Explained, StreamFigures } from '../../../results/runResults';
 import { poll } from '../../../util/async/retry';
 import { countOf, groupDigits } from '../../../util/text/format';
@@ -21,10 +22,11 @@ import {
   findRestartedConsumers,
   findSkippingConsumers,
 } from './compareConsumers';
+import { countConsumedMessages, type RunRemovalsTask } from './countConsumedMessages';
 import { createRestoredInfoReader } from './createRestoredInfoReader';
 import { diffValues } from './diffValues';
 import { findConsumersPastBacklog, findWaitingConsumers } from './findWaitingConsumers';
-import { explainMessageDifference, findRollup, type RestoredStream } from './messageCauses';
+import { explainMessageDifference, findRollup, removesAckedMessages, type RestoredStream } from './messageCauses';
 
 /**
  * Time without progress after which consumer differences are final. A cluster proposes restored consumers one by one
@@ -59,59 +61,28 @@ export interface RestoreComparison {
   notComparedBecause?: string;
 }
 
+/** A restored stream at one moment, and how its consumers compare with the backup. */
+interface Reading extends Pick<RestoreComparison, 'differences' | 'explained' | 'earlyConsumers'> {
+  info: StreamInfo & Partial<LiveSequences>;
+  /** The consumers, or the denial of their listing. */
+  listing: ConsumerInfo[] | BackupError;
+  /** Number of differences that a cluster may still resolve. */
+  unsettled: number;
+}
+
 /** Reads a restored stream and compares its statistics, consumers and consumer positions with the backup. */
 export async function compareRestoredStream(
   api: JetStreamApi,
   expected: StreamFigures,
   upload: PlannedUpload,
   reply: RestoreSuccessReply,
+  runTask: RunRemovalsTask,
 ): Promise<RestoreComparison> {
-  let minUnsettled = Infinity;
-  let deadline = Infinity;
-  let startedAt = 0;
-  const readInfo = createRestoredInfoReader(api, upload.config.name, reply.state);
-  const restarts = new Map<string, Difference>();
-  const read = () => {
-    // Listing consumers waits 4 seconds for a consumer that has no leader yet, so compare the deadline with the start
-    // of the read, not its end.
-    startedAt = performance.now();
-    return readAndCompareOnce(api, readInfo, expected, upload, reply, restarts);
-  };
-  const isDone = ({ unsettled }: { unsettled: number }) => {
-    if (unsettled === 0 || !api.clustered) return true;
-    if (unsettled < minUnsettled) {
-      minUnsettled = unsettled;
-      deadline = performance.now() + consumerSettleTimeoutMs;
-    }
-    return startedAt > deadline;
-  };
-  const { comparison } = await poll(read, { delayMs: 200, isDone });
-  return comparison;
-}
-
-/**
- * Reads and compares the stream once. `unsettled` counts the differences that a cluster may still resolve.
- *
- * @param restarts The restarted consumers of all readings, by name. A consumer that has caught up can look as if it had continued.
- */
-async function readAndCompareOnce(
-  api: JetStreamApi,
-  readInfo: () => Promise<StreamInfo>,
-  expected: StreamFigures,
-  upload: PlannedUpload,
-  reply: RestoreSuccessReply,
-  restarts: Map<string, Difference>,
-): Promise<{ comparison: RestoreComparison; unsettled: number }> {
   const { summary, config: sent } = upload;
-  // Read the stream before its consumers, so that the consumer positions account for every message that has been
-  // removed.
-  const info = await readInfo();
-  const { state } = info;
-  const listing = hasNoConsumers(api, info) ? [] : await orDenial(api.listConsumers(sent.name));
-  const isUnlisted = isBackupError(listing) && expected.consumers + state.consumerCount > 0;
-  const listed = isBackupError(listing) ? [] : listing;
-  const consumers = isUnlisted ? undefined : listed;
-  const restoredStream = {
+  const { info, listing, differences, explained, earlyConsumers } = await readSettled(api, expected, upload, reply);
+  const { state, ranges } = info;
+  const consumers = isBackupError(listing) ? undefined : listing;
+  const stream: RestoredStream = {
     summary,
     sent,
     consumers,
@@ -119,29 +90,94 @@ async function readAndCompareOnce(
     rules: api.rules,
     relaxedLimits: reply.limits ?? [],
   };
-  let messages = compareMessages(restoredStream, expected, reply.state, state);
-  if (messages.differences.length > 0 && state.lastSeq > summary.lastSeq) {
-    const rollups = await findRollup(api, info, summary.lastSeq);
-    messages = compareMessages({ ...restoredStream, rollups }, expected, reply.state, state);
-  }
+  const compare = () => compareMessages(stream, expected, reply.state, state);
+  if (compare().differences.length > 0 && removesAckedMessages(sent) && consumers !== undefined)
+    stream.consumed = await countConsumedMessages(upload, { state, ranges, consumers }, runTask);
+  if (compare().differences.length > 0 && state.lastSeq > summary.lastSeq)
+    stream.rollups = await findRollup(api, info, summary.lastSeq);
+  const messages = compare();
   const comparison: RestoreComparison = {
     ...messages,
-    differences: [...messages.differences, ...findDisplacedMessages(restoredStream, upload, state)],
+    differences: [...messages.differences, ...findDisplacedMessages(stream, upload, state), ...differences],
     actual: statisticsOfState(state, consumers?.length ?? state.consumerCount),
-    explained: [...messages.explained, ...explainLostLastSequence(upload, state)],
-    earlyConsumers: [],
-    changedConsumers: findChangedConsumers(upload, listed),
+    explained: [...messages.explained, ...explainLostLastSequence(upload, state), ...explained],
+    earlyConsumers,
+    changedConsumers: findChangedConsumers(upload, consumers ?? []),
   };
-  if (isUnlisted) {
-    const unchecked =
-      messages.notComparedBecause === undefined
-        ? 'Only its messages were checked, not its consumers'
-        : `${messages.notComparedBecause} Its consumers were not checked`;
-    const notComparedBecause =
-      `${unchecked}: the backup has ${expected.consumers}, and the server ` +
-      `reports ${state.consumerCount}. ${listing.message}`;
-    return { comparison: { ...comparison, notComparedBecause }, unsettled: 0 };
-  }
+  if (!isBackupError(listing)) return comparison;
+  const unchecked =
+    messages.notComparedBecause === undefined
+      ? 'Only its messages were checked, not its consumers'
+      : `${messages.notComparedBecause} Its consumers were not checked`;
+  const notComparedBecause =
+    `${unchecked}: the backup has ${expected.consumers}, and the server ` +
+    `reports ${state.consumerCount}. ${listing.message}`;
+  return { ...comparison, notComparedBecause };
+}
+
+/** Reads a restored stream until a cluster has settled its consumers. */
+async function readSettled(
+  api: JetStreamApi,
+  expected: StreamFigures,
+  upload: PlannedUpload,
+  reply: RestoreSuccessReply,
+): Promise<Reading> {
+  let minUnsettled = Infinity;
+  let deadline = Infinity;
+  let startedAt = 0;
+  const readInfo = createRestoredInfoReader(api, upload.config.name, reply.state);
+  const restarts = new Map<string, Difference>();
+  const read = async () => {
+    // Listing consumers waits 4 seconds for a consumer that has no leader yet, so compare the deadline with the start
+    // of the read, not its end.
+    startedAt = performance.now();
+    const info = await withQueueSequences(api, await readInfo(), upload);
+    return await readConsumers(api, info, expected, upload, reply, restarts);
+  };
+  const isDone = ({ unsettled }: Reading) => {
+    if (unsettled === 0 || !api.clustered) return true;
+    if (unsettled < minUnsettled) {
+      minUnsettled = unsettled;
+      deadline = performance.now() + consumerSettleTimeoutMs;
+    }
+    return startedAt > deadline;
+  };
+  return await poll(read, { delayMs: 200, isDone });
+}
+
+/** Reads a queue again with the sequences of its messages, if it has removed some. */
+async function withQueueSequences(
+  api: JetStreamApi,
+  info: StreamInfo,
+  { config, summary }: PlannedUpload,
+): Promise<Reading['info']> {
+  const { messages, lastSeq } = info.state;
+  if (!removesAckedMessages(config) || messages >= summary.messages + Number(lastSeq - summary.lastSeq)) return info;
+  const live = await readLiveSequences(api.connection, config.name);
+  // A replica that is still catching up may have replied.
+  return live.state.lastSeq < lastSeq ? info : live;
+}
+
+/**
+ * Reads the consumers of a stream once, and compares them. Call this after reading the stream, so that their positions account for
+ * every message that has been removed.
+ *
+ * @param restarts The restarted consumers of all readings, by name. A consumer that has caught up can look as if it had continued.
+ */
+async function readConsumers(
+  api: JetStreamApi,
+  info: Reading['info'],
+  expected: StreamFigures,
+  upload: PlannedUpload,
+  reply: RestoreSuccessReply,
+  restarts: Map<string, Difference>,
+): Promise<Reading> {
+  const { summary, config } = upload;
+  const { state } = info;
+  const listing = hasNoConsumers(api, info) ? [] : await orDenial(api.listConsumers(config.name));
+  if (isBackupError(listing) && expected.consumers + state.consumerCount > 0)
+    return { info, listing, differences: [], explained: [], earlyConsumers: [], unsettled: 0 };
+  const listed = isBackupError(listing) ? [] : listing;
   const ageMs = performance.now() - reply.recoveryStartTime;
   const { differences, explained, earlyConsumers, unsettled } = compareConsumers(
     expected,
@@ -165,9 +201,8 @@ async function readAndCompareOnce(
   const skips = (await findConsumersPastBacklog(api, info, summary.lastSeq, candidates)).map(({ name, position }) =>
     describeSkip(name, position.delivered.stream),
   );
-  comparison.differences.push(...differences, ...restarts.values(), ...skips, ...ahead);
-  comparison.explained.push(...explained);
-  return { comparison: { ...comparison, earlyConsumers }, unsettled: unsettled + skips.length };
+  differences.push(...restarts.values(), ...skips, ...ahead);
+  return { info, listing: listed, differences, explained, earlyConsumers, unsettled: unsettled + skips.length };
 }
 
 /**

@@ -12,10 +12,12 @@ import { predictLimitRemovals, type ArchiveWithLimits, type LimitRemoval } from 
 
 /** The details of a restored stream that can explain why it has fewer messages than its archive. */
 export interface RestoredStream extends ArchiveWithLimits {
-  summary: ArchiveWithLimits['summary'] & Pick<ArchiveSummary, 'format' | 'expiring' | 'firstSeq' | 'consumers'>;
+  summary: ArchiveWithLimits['summary'] & Pick<ArchiveSummary, 'format' | 'expiring' | 'consumers'>;
   /** The stream's consumers. Undefined if the user may not list them. */
   consumers: readonly ConsumerInfo[] | undefined;
   rollups?: Rollups | undefined;
+  /** The result of `countConsumedMessages`, for a queue. */
+  consumed?: RemovalCause | undefined;
 }
 
 /**
@@ -25,7 +27,7 @@ export interface RestoredStream extends ArchiveWithLimits {
 type MessageComparison = { same: true } | { same: false; why?: string; isUnverified?: true };
 
 /** A reason why messages are removed, and the maximum number that it can account for. */
-interface RemovalCause {
+export interface RemovalCause {
   maxRemoved: number;
   cause: string;
 }
@@ -67,7 +69,7 @@ function isStored(seq: bigint | undefined, { lastSeq }: StreamState): boolean {
   return seq !== undefined && seq <= lastSeq;
 }
 
-function removesAckedMessages({ retention }: RestoredStream['sent']): boolean {
+export function removesAckedMessages({ retention }: RestoredStream['sent']): boolean {
   return retention === 'workqueue' || retention === 'interest';
 }
 
@@ -85,7 +87,7 @@ function explainFewerMessages(causes: readonly RemovalCause[], removedCount: num
 
 /** Lists the possible causes of missing messages. Each cause can remove different messages, so their counts add up. */
 function listRemovalCauses(stream: RestoredStream, state: StreamState, newMessageCount: number): RemovalCause[] {
-  const { summary, sent, rollups } = stream;
+  const { summary, sent, rollups, consumed } = stream;
   const newCount = Math.max(0, newMessageCount);
   const limits = predictLimitRemovals(stream).map((removal) => ({
     removal,
@@ -102,7 +104,7 @@ function listRemovalCauses(stream: RestoredStream, state: StreamState, newMessag
   return [
     ...oldestFirstLimits.sort((a, b) => b.maxRemoved - a.maxRemoved).slice(0, 1),
     ...perSubject,
-    estimateConsumerRemovals(stream),
+    ...(consumed === undefined ? [] : [consumed]),
     // An overdue message schedule fires during the restore, and the published message replaces the schedule's own
     // message.
     {
@@ -171,50 +173,6 @@ function explainLowerSequence({ summary }: RestoredStream): string | undefined {
 
 function explainExtraMessages({ summary }: RestoredStream): string | undefined {
   return summary.exact ? undefined : 'the archive does not record all deletions';
-}
-
-/**
- * Returns the maximum number of messages that consumers can have removed: those delivered since the restore, and those
- * that were pending acknowledgment or before a consumer's position at backup time. If the stream was in use, consumers
- * are saved last and may have acknowledged messages that the archive still contains. Other messages precede the start
- * of every consumer.
- */
-function estimateConsumerRemovals(stream: RestoredStream): RemovalCause {
-  const { summary, sent, consumers } = stream;
-  const saved = new Map(summary.consumers.map(({ name, position }) => [name, position]));
-  let consumedSinceRestore = 0;
-  let consumedBeforeBackup = 0;
-  if (removesAckedMessages(sent)) {
-    for (const { name, position } of consumers ?? []) {
-      const savedPosition = saved.get(name);
-      consumedSinceRestore += Number(position.delivered.consumer - (savedPosition?.delivered.consumer ?? 0n));
-      const passed = Math.max(0, Number((savedPosition?.delivered.stream ?? 0n) - summary.firstSeq) + 1);
-      consumedBeforeBackup += Math.max(passed, savedPosition?.ackPending ?? 0);
-    }
-  }
-  // A server keeps some messages that no consumer needs until it restarts or restores the stream (measured on 2.14.9
-  // and 2.15.2).
-  const cause =
-    consumedSinceRestore > 0
-      ? 'messages have been consumed since the restore'
-      : 'no consumer needs the removed messages';
-  const maxRemoved = Math.min(consumedSinceRestore + consumedBeforeBackup, countPassedByAll(stream));
-  return { maxRemoved, cause };
-}
-
-/**
- * Returns the number of sequences that every unfiltered consumer of an interest stream has passed. The stream must keep
- * all later messages.
- */
-function countPassedByAll({ summary, sent, consumers = [] }: RestoredStream): number {
-  if (sent.retention !== 'interest') return Infinity;
-  const live = new Map(consumers.map(({ name, position }) => [name, position]));
-  return summary.consumers.reduce((min, { name, config, position }) => {
-    const current = live.get(name);
-    if (current === undefined || filterSubjectsOf(config).length > 0) return min;
-    const passed = [position, current].map(({ delivered }) => Number(delivered.stream - summary.firstSeq) + 1);
-    return Math.min(min, Math.max(0, ...passed));
-  }, Infinity);
 }
 
 const maxInspectedMessages = 100;

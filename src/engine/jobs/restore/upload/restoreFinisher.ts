@@ -3,6 +3,7 @@ import type { StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { stepsFieldOf, type Advice } from '../../../nextStep';
 import type { Compared, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
+import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { neverAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
 import { countOf } from '../../../util/text/format';
@@ -30,6 +31,7 @@ export class RestoreFinisher {
    */
   constructor(
     private readonly api: JetStreamApi,
+    private readonly pool: WorkerPool,
     private readonly ctx: OperationContext,
     private readonly querySignal: AbortSignal,
     private readonly cleanupSignal: AbortSignal,
@@ -171,7 +173,9 @@ export class RestoreFinisher {
   ) {
     const { config } = upload;
     for (let attempt = 1; ; attempt += 1) {
-      const found = await compareRestoredStream(this.api, expected, upload, reply);
+      const found = await compareRestoredStream(this.api, expected, upload, reply, (task) =>
+        this.pool.run(task, () => undefined, upload.openConfig ? neverAborted : this.querySignal),
+      );
       if (found.earlyConsumers.length === 0 || config.retention === 'interest' || attempt === maxConsumerAttempts)
         return found;
       for (const consumer of found.earlyConsumers) await this.api.deleteConsumer(name, consumer.name);

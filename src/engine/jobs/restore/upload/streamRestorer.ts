@@ -32,6 +32,7 @@ import {
 import type { UploadVariant } from '../checks/listUploadVariants';
 import { buildAddedConsumers } from '../plan/addOmittedConsumers';
 import {
+  archivePathOf,
   createFailedResult,
   createNotRestoredResult,
   type PlannedStream,
@@ -72,7 +73,7 @@ export class StreamRestorer {
   ) {
     this.querySignal = createDelayedSignal(ctx.signal, queryGraceMs);
     this.cleanupSignal = createDelayedSignal(ctx.signal, cleanupGraceMs);
-    this.finisher = new RestoreFinisher(api, ctx, this.querySignal, this.cleanupSignal, request.assertOwner);
+    this.finisher = new RestoreFinisher(api, pool, ctx, this.querySignal, this.cleanupSignal, request.assertOwner);
   }
 
   /**
@@ -184,7 +185,7 @@ export class StreamRestorer {
     const { source, config, sha256, identity, summary, redirectsConsumers, suspendsExpiry, laterEnd } = upload;
     const { archiveBytes, format, index, ahead } = summary;
     const { state } = source;
-    const archivePath = upload.rewritten?.path ?? upload.download?.path ?? source.archivePath;
+    const archivePath = archivePathOf(upload);
     const { settings, idleTimeoutMs, confirmedDeletions } = this.request;
     const idleTimeoutOption = idleTimeoutMs === undefined ? {} : { idleTimeoutMs };
     const abortOptions = confirmedDeletions.includes(stream) ? { abortReplyTimeoutMs: cleanupAbortReplyTimeoutMs } : {};

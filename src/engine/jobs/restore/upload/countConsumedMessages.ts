@@ -1,0 +1,109 @@
+import type { QueueReader } from '../../../archive/messages/queueRemovals';
+import {
+  configuredStartSequence,
+  filterSubjectsOf,
+  inactiveThresholdMsOf,
+  isAwaitingFollower,
+} from '../../../config/fields/consumerSettings';
+import type { ConsumerSnapshot, SequenceRange, StreamState } from '../../../model';
+import type { QueueRemovalsTask } from '../../../transfer/threads/transferTasks';
+import { maxBigint } from '../../../util/bigintBounds';
+import { clipRanges, countSequences } from '../../../util/sequenceRanges';
+import { archivePathOf, type PlannedUpload } from '../plan/restorePlan';
+import type { RemovalCause } from './messageCauses';
+
+export type RunRemovalsTask = (task: QueueRemovalsTask) => Promise<number>;
+
+/** A restored work queue or interest stream. */
+export interface QueueReading {
+  state: StreamState;
+  /** The sequences of its messages. Undefined if the server cannot list them. */
+  ranges: SequenceRange[] | undefined;
+  /** Its consumers, read after the state, so that their positions account for every message that has been removed. */
+  consumers: readonly ConsumerSnapshot[];
+}
+
+const unusedPosition = {
+  delivered: { consumer: 0n, stream: 0n },
+  ackFloor: { consumer: 0n, stream: 0n },
+  ackPending: 0,
+  redelivered: 0,
+};
+
+/** Returns the number of missing messages that no consumer is still owed. Reads the archive, because only it has their subjects. */
+export async function countConsumedMessages(
+  upload: PlannedUpload,
+  { state, ranges: present = [], consumers }: QueueReading,
+  runTask: RunRemovalsTask,
+): Promise<RemovalCause> {
+  const { config, source, summary } = upload;
+  const isWorkQueue = config.retention === 'workqueue';
+  const readers = listReaders(upload, consumers, isWorkQueue);
+  const archive = { archivePath: archivePathOf(upload), stream: source.name, anyStream: true };
+  // An interest stream without consumers needs no message, but its messages are the reason for the restore.
+  const archivedCount =
+    readers.length === 0 ? 0 : await runTask({ kind: 'queueRemovals', ...archive, isWorkQueue, readers, present });
+  const deliveries = readers.reduce((sum, each) => sum + each.deliveries, 0);
+  const newerMissingCount =
+    Math.max(0, Number(state.lastSeq - summary.lastSeq)) -
+    countSequences(clipRanges(present, Number(summary.lastSeq) + 1));
+  return {
+    maxRemoved: archivedCount + Math.min(deliveries, newerMissingCount),
+    cause: deliveries > 0 ? 'messages have been consumed since the restore' : 'no consumer needs the removed messages',
+  };
+}
+
+function listReaders(
+  { summary, source }: PlannedUpload,
+  consumers: readonly ConsumerSnapshot[],
+  isWorkQueue: boolean,
+): QueueReader[] {
+  const live = new Map(consumers.map((each) => [each.name, each]));
+  const recreated = new Set(source.missingConsumers);
+  const saved = [...summary.consumers, ...recreated];
+  const savedNames = new Set(saved.map(({ name }) => name));
+  const hasExpired = ({ name, config }: ConsumerSnapshot) =>
+    !live.has(name) && inactiveThresholdMsOf(config) < Infinity;
+  // Server 2.15.2 restarts a consumer of a V2 archive at the first message if its ack floor is before that.
+  const countsFromZero = (each: ConsumerSnapshot) =>
+    recreated.has(each) || (summary.format === 'v2' && each.position.ackFloor.stream < summary.firstSeq - 1n);
+  // A new consumer can take the jobs of a work queue. An interest stream may have removed any message before it existed.
+  const startOfNew = isWorkQueue ? 0n : summary.lastSeq;
+  const newPosition = { ...unusedPosition, delivered: { consumer: 0n, stream: startOfNew } };
+  return [
+    ...saved
+      .filter((each) => !hasExpired(each))
+      .map((each) =>
+        toReader(each, live.get(each.name) ?? { ...each, position: unusedPosition }, countsFromZero(each)),
+      ),
+    ...consumers
+      .filter(({ name, position }) => !savedNames.has(name) && position.delivered.consumer > 0n)
+      .map((each) => toReader({ ...each, position: newPosition }, each, true)),
+  ];
+}
+
+function toReader(saved: ConsumerSnapshot, live: ConsumerSnapshot, countsFromZero: boolean): QueueReader {
+  const { name, config, position: from } = saved;
+  const { delivered, ackPending } = live.position;
+  const hasRestarted = countsFromZero || delivered.consumer < from.delivered.consumer;
+  const deliveries = canPassUncounted(saved, live)
+    ? Infinity
+    : Number(delivered.consumer - (hasRestarted ? 0n : from.delivered.consumer));
+  return {
+    name,
+    subjects: filterSubjectsOf(config),
+    savedSeq: Number(maxBigint(from.delivered.stream, configuredStartSequence(config) - 1n)),
+    reachedSeq: Number(delivered.stream),
+    deliveries,
+    acknowledgments: Math.max(0, deliveries + from.ackPending - ackPending),
+  };
+}
+
+/** Returns whether a healthy consumer can pass its messages without a delivery that its count still shows. */
+function canPassUncounted({ config, position }: ConsumerSnapshot, live: ConsumerSnapshot): boolean {
+  // A follower restarts the count whenever it connects.
+  if (config['ack_policy'] === 'flow_control') return !isAwaitingFollower(live.config);
+  const policy = config['deliver_policy'] ?? 'all';
+  // A server applies the deliver policy again if the archive has no position.
+  return policy === 'last_per_subject' || (policy === 'by_start_time' && position.delivered.stream === 0n);
+}
