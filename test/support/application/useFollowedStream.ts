@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DeliverPolicy, type RetentionPolicy } from 'nats';
@@ -30,9 +31,25 @@ export function useFollowedStream(version: string, replicas: number, serverConfi
     for (const name of followers.names)
       assertReceived(name, await readFollower(followers.url, name, published.at(-1)!), { payloads: published });
   };
+  /** A follower acknowledges its messages only with its next heartbeat. */
+  const awaitAcknowledgments = () =>
+    withClient(site.url(), (_, jsm) =>
+      eventually(async () => {
+        for await (const { num_ack_pending } of jsm.consumers.list('ORDERS')) assert.equal(num_ack_pending, 0);
+      }),
+    );
   const editFile = (name: string, fields: object) => {
     const file = join(site.files(), name);
     writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), ...fields }));
+  };
+  /** A plain restore changes no other stream, so its plan asks the user to set the start of a source. */
+  const followStartAdvice = async (command: string[]) => {
+    const { out } = await site.tool.run(0, ...command, '--dry-run', ...site.target());
+    const [, start] = /set opt_start_seq (\d+) on source ORDERS of ORDERS_ARCHIVE before/.exec(out) ?? [];
+    if (start === undefined) return;
+    const sources = [{ name: 'ORDERS', opt_start_seq: Number(start) }];
+    await withClient(site.url(), (_, jsm) => jsm.streams.update('ORDERS_ARCHIVE', { sources }));
+    editFile('stream_ORDERS_ARCHIVE.json', { sources });
   };
 
   return {
@@ -53,6 +70,7 @@ export function useFollowedStream(version: string, replicas: number, serverConfi
       waiting = [];
       await publish('lost', backlog);
       await assertFollowers();
+      await awaitAcknowledgments();
       await site.exportFiles();
       await site.tool.run(0, 'backup', ...site.target());
     },
@@ -63,6 +81,7 @@ export function useFollowedStream(version: string, replicas: number, serverConfi
       switch (operation) {
         case 'restore':
           await withClient(site.url(), (_, jsm) => jsm.streams.delete('ORDERS'));
+          await followStartAdvice(['restore', ...selection]);
           return ['restore', ...selection];
         case 'replace':
           await publish('bad', numbered('bad', 5));
@@ -104,10 +123,10 @@ export function useFollowedStream(version: string, replicas: number, serverConfi
       await assertFollowers();
     },
 
-    async checkAftermath() {
+    async checkAftermath({ hasWorker = true } = {}) {
       const local = followers.url === site.url() ? followers.names : [];
       await site.checkAftermath({
-        consumers: { worker: { payloads: waiting } },
+        consumers: hasWorker ? { worker: { payloads: waiting } } : {},
         followers: Object.fromEntries(local.map((name) => [name, { payloads: published }])),
       });
     },

@@ -1,6 +1,4 @@
-import { filterSubjectsOf } from '../../config/fields/consumerSettings';
 import { isUsersDurableConsumer } from '../../config/names/serverOwned';
-import { filtersOverlap } from '../../config/names/subjects';
 import type { BackupError } from '../../errors';
 import type { SequencePair, StreamConfig } from '../../model';
 import { minBigint } from '../../util/bigintBounds';
@@ -15,6 +13,7 @@ import {
 } from './mergedConsumer';
 import { mergeRefusedError } from './mergeInput';
 import type { MergeLayout } from './mergeLayout';
+import { competeForJobs } from './redefineConsumers';
 
 /** The consumers of a merged stream. */
 export interface MergedConsumers {
@@ -45,13 +44,13 @@ export async function mergeConsumers(
   const canReturn = (consumer: InputConsumer) =>
     restoresMissing &&
     shifts.returning === 0 &&
-    (retention !== 'workqueue' || !inputs.live.some((other) => haveCommonSubjects(consumer, other)));
+    (retention !== 'workqueue' || !inputs.live.some((other) => competeForJobs(consumer.config, other.config)));
   const restored = missing.filter(canReturn);
   const isNeededByRestored = createInterestTest(restored);
   const isKeptWithoutDelivery = (message: MessageRecord) =>
     retention === 'interest'
       ? isNeededByRestored(message)
-      : retention !== 'workqueue' || !merged.some(({ matches }) => matches(message));
+      : retention !== 'workqueue' || isNeededByRestored(message) || !merged.some(({ matches }) => matches(message));
   let unneededCount = 0;
   if (merged.length > 0 || retention === 'interest') {
     const last = merged.reduce(
@@ -97,11 +96,6 @@ function createInterestTest(consumers: readonly InputConsumer[]): (message: Mess
     isDone: createAcknowledgmentTest(each),
   }));
   return (message) => tests.some(({ matches, isDone }) => matches(message) && !isDone(sequenceOf(message)));
-}
-
-/** Returns whether a work queue would reject one of two consumers. */
-function haveCommonSubjects(one: InputConsumer, other: InputConsumer): boolean {
-  return filtersOverlap(filterSubjectsOf(one.config), filterSubjectsOf(other.config));
 }
 
 /** Keeps a saved consumer that had passed the end of its archive from skipping the newer messages. */

@@ -1,4 +1,5 @@
 import { configuredStartSequence, filterSubjectsOf } from '../../config/fields/consumerSettings';
+import { isSourcingConsumer } from '../../config/names/serverOwned';
 import { filtersOverlap } from '../../config/names/subjects';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { minBigint } from '../../util/bigintBounds';
@@ -18,12 +19,16 @@ export function redefineConsumers<T extends NamedConsumer>(
 ): T[] {
   const byName = new Map(configs.map((config) => [config.durable_name, config]));
   const isDisplaced = ({ config }: T) =>
-    retention === 'workqueue' &&
-    configs.some((other) => filtersOverlap(filterSubjectsOf(config), filterSubjectsOf(other)));
+    retention === 'workqueue' && configs.some((other) => competeForJobs(config, other));
   return saved.flatMap((consumer) => {
     const config = byName.get(consumer.name);
     return config !== undefined ? { ...consumer, config } : isDisplaced(consumer) ? [] : consumer;
   });
+}
+
+/** Returns whether a work queue would reject one of two consumers. It accepts the consumer of a follower next to any other. */
+export function competeForJobs(one: ConsumerConfig, other: ConsumerConfig): boolean {
+  return ![one, other].some(isSourcingConsumer) && filtersOverlap(filterSubjectsOf(one), filterSubjectsOf(other));
 }
 
 /** Returns an unused consumer for each configuration that has no saved one. It starts at the end, unless its deliver policy names a sequence. */

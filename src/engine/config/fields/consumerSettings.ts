@@ -1,6 +1,7 @@
 import type { ConsumerConfig, ConsumerSnapshot, JsonObject, SequencePair } from '../../model';
 import { maxBigint, minBigint } from '../../util/bigintBounds';
 import { isServerVersionAtLeast } from '../../util/serverVersion';
+import { isSourcingConsumer } from '../names/serverOwned';
 
 /** The threshold of an ephemeral consumer that specifies none, in milliseconds. */
 const defaultThresholdMs = 5000;
@@ -124,7 +125,7 @@ export function isAwaitingFollower(config: ConsumerConfig): boolean {
 
 /**
  * Returns the fields that a restore must change in a saved consumer, because the server would otherwise reject the
- * entire stream. None of these changes affects which messages the consumer delivers.
+ * entire stream, or a follower would skip messages. None of these changes affects which messages the consumer delivers.
  *
  * @param stream Configuration that the stream is restored with.
  * @returns The new values, or undefined if the consumer needs no change.
@@ -138,6 +139,7 @@ export function adaptConsumer(consumer: JsonObject, stream: JsonObject, version:
   const { priority_policy: policy, priority_groups: groups, priority_timeout: timeout } = consumer;
   const rejectsPriorityFields = (policy ?? 'none') === 'none' && isServerVersionAtLeast(version, 12);
   const changes = {
+    ...(isSourcingConsumer(consumer) && { deliver_subject: unusedDeliverSubject }),
     ...(hasWrongReplicas && { num_replicas: 0 }),
     ...(rejectsPriorityFields && Array.isArray(groups) && groups.length > 0 && { priority_groups: [] }),
     ...(rejectsPriorityFields && Number(timeout) > 0 && { priority_timeout: 0 }),

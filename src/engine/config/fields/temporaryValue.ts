@@ -6,17 +6,18 @@ const numericFields = ['max_msg_size', 'max_consumers', 'max_age', 'max_msgs', '
 
 /** A field of a stream's configuration that has another value while the stream is uploaded. */
 export interface TemporaryValue {
-  field: (typeof numericFields)[number] | 'discard';
+  field: (typeof numericFields)[number] | 'discard' | 'retention';
   /** The value during the upload. */
-  relaxed: number | 'new';
+  relaxed: number | 'new' | 'limits';
   /** The value that the restored stream must have. */
-  planned: Integer | 'old';
+  planned: Integer | 'old' | 'interest';
 }
 
 export function isTemporaryValue(value: unknown): value is TemporaryValue {
   if (!isObject(value)) return false;
   const { field, relaxed, planned } = value;
   if (field === 'discard') return relaxed === 'new' && planned === 'old';
+  if (field === 'retention') return relaxed === 'limits' && planned === 'interest';
   return numericFields.some((each) => each === field) && Number.isInteger(relaxed) && isInteger(planned);
 }
 

@@ -17,7 +17,7 @@ import { DeclinedReplacementError } from '../restore/replace/replaceStream';
 import type { OperationContext } from '../run/operationContext';
 import { canStopIntake } from '../safety/intakeWarnings';
 import { withApi } from '../server/withApi';
-import { findRecreationObstacle, findSourcingObstacle } from './recreationObstacles';
+import { findFollowerObstacle, findRecreationObstacle } from './recreationObstacles';
 
 const pauseWarning =
   'The stream is paused, backed up and recreated. During that time, publishers get errors, and messages that are published without JetStream are dropped. ' +
@@ -43,7 +43,7 @@ export async function checkRecreation(
   return await withPlanningBackup({ settings, stream: live.name, refuse }, ctx, async (source) => {
     const { plan, planned, upload } = await planRecreation(settings, recreation, source, ctx);
     await discardRestorePlan(plan);
-    const obstacle = await withApi({ settings }, ctx.signal, (api) => findSourcingObstacle(api, upload));
+    const obstacle = await withApi({ settings }, ctx.signal, (api) => findFollowerObstacle(api, planned, upload));
     if (obstacle !== undefined) throw refusalOf(recreation, obstacle);
     return [pauseWarning, ...describeRedeliveries(listDurableConsumers(upload)), ...planned.warnings];
   });

@@ -7,12 +7,13 @@ import { withoutServerMetadata } from '../../config/text/canonicalJson';
 import type { ConsumerConfig, ConsumerInfo, ConsumerSnapshot, StreamConfig } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { ServerRules } from '../../nats/api/serverRules';
-import { countOf, groupDigits } from '../../util/text/format';
+import { countOf, groupDigits, joinNames } from '../../util/text/format';
 import type { Recreation } from '../configuration/plan/recreations';
 import { describeConsumerStarts } from '../restore/plan/effects/consumerRecreation';
-import { getsNewIdentity } from '../restore/plan/effects/dependents';
+import { getsNewIdentity } from '../restore/plan/effects/planFollowers';
 import { findSourcesReadingOrigin } from '../restore/plan/effects/restoredReaders';
-import type { PlannedUpload } from '../restore/plan/restorePlan';
+import type { PlannedStream, PlannedUpload } from '../restore/plan/restorePlan';
+import { findClosingObstacle } from '../safety/swapObstacles';
 
 export function findRecreationObstacle(
   { live, consumers: configs }: Recreation,
@@ -37,13 +38,26 @@ export function findRecreationObstacle(
 }
 
 /** Lists the account, so it must not run while the stream is paused. */
-export async function findSourcingObstacle(api: JetStreamApi, upload: PlannedUpload): Promise<string | undefined> {
-  if (!getsNewIdentity(api.rules, upload.summary)) return undefined;
+export async function findFollowerObstacle(
+  api: JetStreamApi,
+  { resumedFollowers = [], awaitedFollowers }: PlannedStream,
+  upload: PlannedUpload,
+): Promise<string | undefined> {
+  const obstacle = awaitedFollowers && (await findClosingObstacle(api, upload.config));
+  if (obstacle)
+    return `${joinNames(awaitedFollowers)} would miss new messages before reconnecting, because ${obstacle}.`;
+  if (!getsNewIdentity(api, upload.summary)) return undefined;
   const { streams } = await api.listStreams();
-  const reader = streams.find(({ config }) => findSourcesReadingOrigin(config, upload).length > 0);
+  // The user's own consumer keeps its position in the archive.
+  const reader = streams.find(
+    ({ config }) =>
+      !resumedFollowers.includes(config.name) &&
+      config.sealed !== true &&
+      findSourcesReadingOrigin(config, upload).some((source) => source['consumer'] === undefined),
+  );
   return (
     reader &&
-    `With memory storage, it would get a new creation time, so ${reader.config.name} would copy all its messages again.`
+    `It would get a new creation time, so ${reader.config.name} would copy all its messages again. Preventing that needs permission to update ${reader.config.name}.`
   );
 }
 

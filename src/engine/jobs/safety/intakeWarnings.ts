@@ -50,7 +50,12 @@ export async function canStopIntake(api: JetStreamApi, config: StreamConfig): Pr
 
 /** Returns whether clients can publish to a stream, and replacing its subjects would stop them. Changes nothing. */
 export async function canBlockPublishers(api: JetStreamApi, config: StreamConfig): Promise<boolean> {
-  return acceptsPublishes(config) && (await probeSubjectSwap(api, config)) === undefined;
+  return acceptsPublishes(config) && (await canUpdateStream(api, config));
+}
+
+/** Returns whether the user may update a stream that is not a mirror. Changes nothing. */
+export async function canUpdateStream(api: JetStreamApi, config: StreamConfig): Promise<boolean> {
+  return (await probeSubjectSwap(api, config)) === undefined;
 }
 
 /** Returns whether clients can publish to the stream. Mirrors have no subjects, and sealed streams reject messages. */

@@ -1,3 +1,4 @@
+import { isSourcingConsumer } from '../../config/names/serverOwned';
 import { formatConfiguration } from '../../config/text/canonicalJson';
 import type { ConsumerListing, StreamConfig, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
@@ -26,7 +27,10 @@ export async function readFingerprint(api: JetStreamApi, stream: string): Promis
 }
 
 export function toFingerprint(info: StreamInfo, { consumers, missing }: ConsumerListing): StreamFingerprint {
-  const durable = consumers.flatMap(({ config }) => (config.durable_name === undefined ? [] : stringifyJson(config)));
+  // A follower changes the deliver subject of its consumer whenever it connects, which a full one does every few seconds.
+  const durable = consumers
+    .filter(({ config }) => config.durable_name !== undefined)
+    .map(({ name, config }) => (isSourcingConsumer(config) ? name : stringifyJson(config)));
   return { info, consumers: [...durable.sort(), ...missing].join('\n'), consumersInUse: listConsumersInUse(consumers) };
 }
 

@@ -3,7 +3,7 @@ import type { StreamInfo } from '../../model';
 import { apiRequest } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';
 import { safeReplyBytes } from './leafNodeLimits';
-import { numberOf, objectOf, toStreamInfo } from './replies';
+import { listOf, numberOf, objectOf, toStreamInfo } from './replies';
 import { countMessagesBySubject, readSubjectPage } from './streamDetails';
 
 /**
@@ -44,6 +44,21 @@ export async function readMirrorState(api: JetStreamApi, stream: string): Promis
     hearsOrigin: inactiveNs > 0 && inactiveNs < originTimeoutNs,
     subjects: await readSubjects(api, info),
   };
+}
+
+/**
+ * Returns the longest time in milliseconds for which a mirror or sourcing stream has received nothing from an origin of its own
+ * account. Returns Infinity if it has not reached that origin.
+ *
+ * @throws BackupError as `apiRequest`
+ */
+export async function readOriginSilenceMs(api: JetStreamApi, stream: string, origin: string): Promise<number> {
+  const reply = await apiRequest(api.connection, ['STREAM', 'INFO', stream], `Reading stream ${stream}`);
+  const times = [reply['mirror'], ...listOf(reply['sources'])]
+    .map(objectOf)
+    .filter((link) => link['name'] === origin && link['external'] === undefined)
+    .map((link) => numberOf(link['active']) / 1e6);
+  return times.length > 0 && times.every((time) => time > 0) ? Math.max(...times) : Infinity;
 }
 
 async function readSubjects(api: JetStreamApi, info: StreamInfo): Promise<string[]> {

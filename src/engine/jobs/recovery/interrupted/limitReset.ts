@@ -3,6 +3,8 @@ import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { BackupError } from '../../../errors';
 import type { StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { countOf } from '../../../util/text/format';
+import { countMessagesAtRisk } from '../../configuration/plan/messagesAtRisk';
 import type { OperationRecord } from '../../journal/operationRecord';
 import { findAssignedStream } from '../../server/findAssignedStream';
 import { assertSameServer, omitStreamFromIdentity } from '../../server/knownServer';
@@ -18,7 +20,7 @@ export interface LimitReset {
 
 /** Plans setting back the recorded limits. A limit that the user has changed since is kept. Changes nothing. */
 export async function planLimitReset(api: JetStreamApi, operation: OperationRecord): Promise<LimitReset> {
-  return buildLimitReset(operation, await readStream(api, operation));
+  return await buildLimitReset(api, operation, await readStream(api, operation));
 }
 
 /**
@@ -33,10 +35,10 @@ export async function applyLimitReset(
   isConfirmed: boolean,
 ): Promise<void> {
   const live = await readStream(api, operation);
-  const { limits, removesMessages } = buildLimitReset(operation, live);
+  const { limits, removesMessages } = await buildLimitReset(api, operation, live);
   if (live === undefined || limits.length === 0) return;
   if (removesMessages && !isConfirmed) {
-    const text = `Setting back the limits of stream ${operation.stream} removes its oldest messages. Confirm that by specifying the stream's name.`;
+    const text = `Setting back the limits of stream ${operation.stream} removes messages. Confirm that by specifying the stream's name.`;
     throw new BackupError('confirmationRequired', text, { option: 'confirm' });
   }
   const values = Object.fromEntries(limits.map(({ field, planned }) => [field, planned]));
@@ -48,19 +50,31 @@ async function readStream(api: JetStreamApi, { server, stream }: OperationRecord
   return await findAssignedStream(api, stream);
 }
 
-function buildLimitReset({ stream, limits: recorded = [] }: OperationRecord, live: StreamInfo | undefined): LimitReset {
+async function buildLimitReset(
+  api: JetStreamApi,
+  { stream, limits: recorded = [] }: OperationRecord,
+  live: StreamInfo | undefined,
+): Promise<LimitReset> {
   if (live === undefined)
     return { limits: [], removesMessages: false, warnings: [`Stream ${stream} does not exist. Restore it again.`] };
   const limits = recorded.filter(({ field, relaxed }) => live.config[field] === relaxed);
   const exceeded = limits.filter((limit) => isExceeded(live, limit));
+  const unneeded = limits.some(({ field }) => field === 'retention')
+    ? await countMessagesAtRisk(api, live, { ...live.config, retention: 'interest' })
+    : undefined;
   const warnings = [
+    ...(unneeded === undefined
+      ? []
+      : [
+          `Interest retention deletes ${unneeded.exact ? '' : 'up to '}${countOf(unneeded.messages, 'message')} of stream ${stream} that no existing consumer needs. If a consumer is missing, restore it first.`,
+        ]),
     ...exceeded.map(
       ({ field, planned }) =>
         `Stream ${stream} exceeds ${field} ${planned}, so the server may remove its oldest messages.`,
     ),
     `If the restore reported no result, stream ${stream} may lack messages or consumers. To be sure, replace it with its backup.`,
   ];
-  return { limits, removesMessages: exceeded.length > 0, warnings };
+  return { limits, removesMessages: exceeded.length > 0 || unneeded !== undefined, warnings };
 }
 
 function isExceeded({ state }: StreamInfo, { field, planned }: TemporaryValue): boolean {

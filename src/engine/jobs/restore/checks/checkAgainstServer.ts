@@ -51,7 +51,7 @@ export async function checkAgainstServer(
   checkMessages(stream, server);
   const configWarnings = await checkConfiguration(stream, server);
   const limitedArchive = { summary, sent: config, now: server.now.getTime(), rules: server.rules };
-  const relaxed = findRelaxedLimits(stream, server.rules);
+  const relaxed = findRelaxedLimits(stream, server);
   const relaxedLimits = [...relaxed, ...(variants[0]?.limits ?? [])];
   const limitWarnings = describeLimitRemovals({ ...limitedArchive, relaxedLimits });
   const warnings = [

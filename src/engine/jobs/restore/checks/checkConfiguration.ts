@@ -1,6 +1,7 @@
 import { adaptConsumer } from '../../../config/fields/consumerSettings';
 import { splitUnknownFields } from '../../../config/fields/serverFields';
 import { originStreamNamesOf } from '../../../config/names/origins';
+import { isSourcingConsumer } from '../../../config/names/serverOwned';
 import { configurationToSend, evaluateRestore } from '../../../config/verdict/evaluateConfiguration';
 import { checkMaxWaitingCrash } from '../../../config/verdict/server/serverCrashRules';
 import { BackupError } from '../../../errors';
@@ -25,7 +26,7 @@ export async function checkConfiguration(stream: StreamToRestore, server: Target
   const yielder = new EventLoopYielder();
   const consumers: ConsumerConfig[] = [];
   const { version } = validationContext;
-  const uploaded = withRelaxedLimits(stream.config, findRelaxedLimits(stream, server.rules));
+  const uploaded = withRelaxedLimits(stream.config, findRelaxedLimits(stream, server));
   const namesByChange = new Map<string, string[]>();
   for (const { name, config: saved } of stream.summary.consumers) {
     await yielder.yieldIfDue();
@@ -59,7 +60,7 @@ export async function checkConfiguration(stream: StreamToRestore, server: Target
 
 /** Describes how a restored consumer differs from the saved one. Each text continues "is restored". */
 function describeConsumerChanges(saved: ConsumerConfig, stream: StreamConfig, version: string): string[] {
-  const adapted = Object.keys(adaptConsumer(saved, stream, version) ?? {}).join(', ');
+  const adapted = isSourcingConsumer(saved) ? '' : Object.keys(adaptConsumer(saved, stream, version) ?? {}).join(', ');
   const { unknown } = splitUnknownFields('consumer', configurationToSend('consumer', saved, version), version);
   const dropped = unknown.map(({ field }) => field).join(', ');
   return [

@@ -2,10 +2,9 @@ import type { TemporaryValue } from '../../../config/fields/temporaryValue';
 import { isSourcingConsumer } from '../../../config/names/serverOwned';
 import { defaultMaxConsumers } from '../../../config/verdict/consumers/consumerLimitRules';
 import type { StreamConfig } from '../../../model';
-import type { ServerRules } from '../../../nats/api/serverRules';
 import { countOf } from '../../../util/text/format';
 import { exceedsTotalBeforeSubjectLimit, mayIgnoreTtls } from './limitRemovals';
-import type { StreamToRestore } from './targetServer';
+import type { StreamToRestore, TargetServer } from './targetServer';
 
 /** A limit that has another value during the upload, because the server would otherwise reject or lose part of the backup. */
 export interface RelaxedLimit extends TemporaryValue {
@@ -22,7 +21,7 @@ export const subjectLimitReason =
  */
 export function findRelaxedLimits(
   { config, summary, missingConsumers }: Omit<StreamToRestore, 'state'>,
-  rules: Pick<ServerRules, 'canUpdateMaxConsumers' | 'streamIndexVersion' | 'discardNewKeepsAll'>,
+  { rules, clustered }: Pick<TargetServer, 'rules' | 'clustered'>,
 ): RelaxedLimit[] {
   const limits: RelaxedLimit[] = [];
   const raise = (field: RelaxedLimit['field'], needed: number, reason: string, relaxed = needed) => {
@@ -45,6 +44,12 @@ export function findRelaxedLimits(
   }
   if (exceedsTotalBeforeSubjectLimit('max_msgs', { summary, sent: config, rules }))
     limits.push({ field: 'max_msgs', relaxed: -1, planned: config.max_msgs ?? -1, reason: subjectLimitReason });
+  // A standalone server resets a follower's consumer as it loads it, and then removes the messages that no loaded consumer needs.
+  const isFollowed = summary.consumers.some((each) => isSourcingConsumer(each.config));
+  if (isFollowed && !clustered && format === 'v1' && config.retention === 'interest' && rules.supportsConsumerReset) {
+    const reason = 'the server would otherwise remove its messages before it has loaded all consumers';
+    limits.push({ field: 'retention', relaxed: 'limits', planned: 'interest', reason });
+  }
   return limits;
 }
 

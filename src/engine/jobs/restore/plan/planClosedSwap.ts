@@ -3,6 +3,7 @@ import type { ConsumerSnapshot, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { inParallel } from '../../../util/async/inParallel';
 import { fenceNameOf } from '../../../util/fenceName';
+import { joinNames } from '../../../util/text/format';
 import { describeFence, guardsUpload, isRaised, parseFence, type FoundFence } from '../../safety/fenceState';
 import {
   findClosingObstacle,
@@ -32,11 +33,15 @@ export async function planClosedSwaps(
     const fence = findListedFence(listing, name);
     const isMissing = action === 'restore';
     const isAtRisk =
-      needsSingleReplica(upload) || (listDurableConsumers(upload).length > 0 && upload.config.retention === 'interest');
-    if (isMissing && !hasFence(listing, name) && !followsDeletion && !(isRepair && isAtRisk)) return planned;
+      planned.awaitedFollowers !== undefined ||
+      needsSingleReplica(upload) ||
+      (listDurableConsumers(upload).length > 0 && upload.config.retention === 'interest');
+    if (isMissing && !hasFence(listing, name) && !followsDeletion && !(isRepair && isAtRisk))
+      return { ...planned, warnings: [...planned.warnings, ...describeAwaitedFollowers(planned, false)] };
     const needs = findSingleReplicaNeeds(planned);
+    const closingObstacle = await findClosingObstacle(api, upload.config);
     const obstacle =
-      (await findClosingObstacle(api, upload.config)) ??
+      closingObstacle ??
       (fence ? undefined : await findFenceObstacle(api, upload.config, { isMissing, listing, planned: configs })) ??
       (needs && (await findConsumerObstacle(api, upload.config, needs)));
     const warnings = [
@@ -45,10 +50,21 @@ export async function planClosedSwaps(
         ? [`An operation on stream ${name} did not finish, and its safety backup may have newer messages.`]
         : []),
       ...planned.warnings,
+      ...describeAwaitedFollowers(planned, closingObstacle === undefined),
       ...(obstacle === undefined ? [] : [`Stop the applications that use ${name} first, because ${obstacle}.`]),
     ];
     return { ...planned, warnings, ...(isMissing && { isClosed: true }), ...(isRepair && { isRepair }) };
   });
+}
+
+function describeAwaitedFollowers({ name, awaitedFollowers }: PlannedStream, isClosed: boolean): string[] {
+  if (awaitedFollowers === undefined) return [];
+  const followers = joinNames(awaitedFollowers);
+  return [
+    isClosed
+      ? `${name} stays closed until these streams have reconnected to it, which usually takes 10 to 30 seconds: ${followers}.`
+      : `Stop the publishers of ${name} until these streams have reconnected, because it keeps no message for them: ${followers}.`,
+  ];
 }
 
 /**

@@ -34,7 +34,7 @@ import type { StoredBytes, TargetServer } from '../checks/targetServer';
 import { addOmittedConsumers } from './addOmittedConsumers';
 import { chooseStreams } from './chooseStreams';
 import { describeConsumerStarts } from './effects/consumerRecreation';
-import { addDependentWarnings } from './effects/dependents';
+import { planDependents } from './effects/dependents';
 import { describeFilterEffects } from './effects/filterWarnings';
 import { buildInterestRetentionWarnings } from './effects/interest';
 import { withOmittedEntries } from './effects/withOmittedEntries';
@@ -203,10 +203,7 @@ async function createPlan(
     const accepted = await planStreams(preparedStreams, request, { ...server, validations }, { kept, replaced });
     const advised = await withOmittedEntries(accepted, request, ctx.signal);
     const checked = await planServerSpace(api, advised, request, listing.streams, ctx.signal);
-    // A recreated stream ends where the original does, so its readers are ahead only of the backup that tests the plan.
-    const streamsWithWarnings = request.isRecreation
-      ? checked
-      : await addDependentWarnings(api, checked, request.plannedEarlier ?? [], staying);
+    const streamsWithWarnings = await planDependents(api, checked, request, { staying, replaced });
     const run = [...(request.plannedEarlier ?? []), ...checked];
     const planned = await inParallel(streamsWithWarnings, maxConcurrentApiRequests, async (stream) => {
       const live = replaced.get(stream.name);

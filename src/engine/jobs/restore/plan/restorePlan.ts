@@ -198,6 +198,10 @@ export interface PlannedStream extends WarningFields {
   holdsOnlyCopies?: true;
   /** The configuration that a repair did not choose for a recreated stream. It is saved, so that the user can apply it. */
   displacedConfig?: StreamConfig;
+  /** Existing sourcing streams that get a start sequence, so that they do not copy the restored stream again. */
+  resumedFollowers?: string[];
+  /** Existing followers for which the restored queue keeps no message until they have connected to it. */
+  awaitedFollowers?: string[];
   /** Sourcing consumers of the backup that no stream will use again. They are deleted after the restore. */
   staleConsumers?: string[];
   /** Whether the stream's limits remove messages of the backup as soon as they are restored. */
@@ -300,6 +304,8 @@ export interface PlannedUpload {
   redirectsConsumers?: true;
   /** Set if the archive's consumers are kept from expiring. `summary` already contains their new thresholds. */
   suspendsExpiry?: true;
+  /** The last sequence that each resumed follower has, by the name of its durable consumer. */
+  followerPositions?: ReadonlyMap<string, bigint>;
   /** Names of the consumers that the archive lacks and the upload adds. `summary` already contains them. */
   addedConsumers?: string[];
   /** Set if the upload raises the last sequence. `summary` and the state of `source` already contain it. */

@@ -17,6 +17,7 @@ import {
 import { describeDifference } from '../upload/diffValues';
 import { fillLastSequence } from '../upload/fillLastSequence';
 import { uploadStreams } from '../upload/uploadStreams';
+import { awaitFollowers } from './awaitFollowers';
 import { deleteClosedUpload } from './deleteClosedUpload';
 
 /** Maximum number of uploads with one replica if the consumers keep changing. One upload with all replicas follows. */
@@ -95,12 +96,13 @@ async function uploadAndOpen(
   if (closed === undefined || actual === undefined) return { result, hadSingleReplica };
   try {
     if (canRollBack === true) assertKeepsMessages(result, config, request);
+    const followed = await awaitFollowers(guard.target, planned, result, ctx);
     await guard.open(
       config,
       closed,
       compared === 'equal' ? { state: actual, observations: observe?.(result) } : undefined,
     );
-    return { result: await fillLastSequence(guard.target, planned, result, ctx.emit), hadSingleReplica };
+    return { result: await fillLastSequence(guard.target, planned, followed, ctx.emit), hadSingleReplica };
   } catch (thrown) {
     ctx.emit({ kind: 'message', level: 'error', text: toPlainError(thrown).message });
     return { result: { ...createFailedResult(planned, thrown), leftBehind: 'unknown' }, hadSingleReplica };

@@ -2,6 +2,7 @@ import {
   configuredStartSequence,
   filterSubjectsOf,
   inactiveThresholdMsOf,
+  isAwaitingFollower,
   resumeAfterSequence,
 } from '../../../config/fields/consumerSettings';
 import { limitFields, limitOf } from '../../../config/fields/streamLimits';
@@ -10,7 +11,6 @@ import type {
   ArchiveSummary,
   ConsumerConfig,
   ConsumerInfo,
-  ConsumerPosition,
   ConsumerSnapshot,
   SequencePair,
   StreamInfo,
@@ -58,7 +58,7 @@ export function compareConsumers(
     .filter((saved) => !isRemoved(saved))
     .map((saved) => {
       const found = live.get(saved.name);
-      const change = found && explainPositionChange(saved, found.position, state.firstSeq, summary.lastSeq);
+      const change = found && explainPositionChange(saved, found, state.firstSeq, summary.lastSeq);
       const because = change ?? (waiting.has(saved.name) ? consumerActivity.used : undefined);
       return { because, differences: compareConsumerPosition(saved, found, state.firstSeq) };
     });
@@ -224,14 +224,16 @@ function explainRemoval(config: ConsumerSnapshot['config'], ageMs: number): stri
 /** Explains why a consumer's position differs from the backup. Returns undefined if there is no explanation. */
 function explainPositionChange(
   { config, position: saved }: ConsumerSnapshot,
-  live: ConsumerPosition,
+  { config: liveConfig, position: live }: ConsumerSnapshot,
   firstSeq: bigint,
   lastSeq: bigint,
 ): string | undefined {
   // A standalone server resets a sourcing consumer to its ack floor when it loads the consumer (2.14+).
   if (isSourcingConsumer(config) && live.delivered.consumer === 0n && live.delivered.stream <= saved.delivered.stream)
     return 'the server resets its own sourcing consumers';
-  if (live.delivered.consumer > saved.delivered.consumer) return consumerActivity.used;
+  // A follower restarts the delivery count when it connects.
+  const isFollowed = isSourcingConsumer(config) && !isAwaitingFollower(liveConfig);
+  if (isFollowed || live.delivered.consumer > saved.delivered.consumer) return consumerActivity.used;
   // A V2 archive records a position beyond the end of the stream as its last sequence. The server then starts an unused
   // consumer from its configuration again (measured on 2.15.2).
   const isUnused = saved.delivered.consumer === 0n && live.delivered.consumer === 0n;

@@ -18,6 +18,7 @@ import { compareRestoredStream, type RestoreComparison, type RestoreSuccessReply
 import { fillLastSequence } from './fillLastSequence';
 import { recreateConsumers } from './recreateConsumers';
 import { rejectDisturbedUpload, replicateStream } from './replicateStream';
+import { advanceFollowerConsumers } from './resumeFollowers';
 import type { TemporaryLimits } from './temporaryLimits';
 
 /** Maximum attempts to create a consumer if it starts at an earlier sequence than expected. */
@@ -45,7 +46,13 @@ export class RestoreFinisher {
     reply: RestoreSuccessReply,
     temporary: TemporaryLimits,
   ): Promise<StreamRestoreResult> {
-    const result = await this.check(planned, upload, reply, temporary);
+    const advanced = await advanceFollowerConsumers(
+      this.api,
+      upload,
+      upload.openConfig ? neverAborted : this.querySignal,
+    );
+    const result = await this.check(planned, advanced.upload, reply, temporary);
+    if (advanced.nextSteps.length > 0) result.nextSteps = [...(result.nextSteps ?? []), ...advanced.nextSteps];
     return upload.openConfig === undefined ? await fillLastSequence(this.api, planned, result, this.ctx.emit) : result;
   }
 

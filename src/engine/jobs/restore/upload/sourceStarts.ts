@@ -97,7 +97,7 @@ function explainSourceStart(source: JsonObject, start: bigint): Explained {
   const name = textOf(source['name']);
   const because =
     `the stream resumes reading ${name} at this sequence instead of copying all of it again; ` +
-    `you can remove the setting once the stream has a new message from ${name}`;
+    `an apply removes the setting once the stream has a new message from ${name}`;
   const expected = source['opt_start_seq'] === undefined ? 'none' : String(bigintOf(source['opt_start_seq']));
   return { what: `source ${name}: opt_start_seq`, expected, actual: String(start), because };
 }

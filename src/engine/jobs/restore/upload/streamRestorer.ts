@@ -87,10 +87,10 @@ export class StreamRestorer {
     if (upload === undefined) return createNotRestoredResult(planned);
     const { config, summary, source } = upload;
     const limits = [
-      ...findRelaxedLimits({ config, summary, missingConsumers: source.missingConsumers }, this.api.rules),
+      ...findRelaxedLimits({ config, summary, missingConsumers: source.missingConsumers }, this.api),
       ...(variant?.limits ?? []),
     ];
-    const temporary = new TemporaryLimits(config, limits);
+    const temporary = new TemporaryLimits(upload, limits);
     await temporary.record(this.request, this.ctx.emit);
     const uploadResult = withSourceAddress(await this.uploadOncePlaced(planned, upload, limits, lock), upload);
     // After a takeover, a stream of this name is not from this upload, and must be neither changed nor deleted.
@@ -202,6 +202,7 @@ export class StreamRestorer {
       adaptsConsumers: summary.consumers.some(
         (each) => adaptConsumer(each.config, config, rules.version) !== undefined,
       ),
+      dropsCreationTime: rules.identifiesSourcesByCreationTime && (config.num_replicas ?? 1) > 1,
       dropsSubjectFiles: rules.trustsSubjectFiles && (summary.spread?.abovePerSubject?.messages ?? 0) > 0,
     };
     const renamed = format === 'v1' && source.name !== stream ? { renamed: true as const } : {};

@@ -1,16 +1,17 @@
 import { describePlannedValues } from '../../../config/fields/temporaryValue';
 import { hasPlaceholderSubject } from '../../../config/names/pausedSubject';
-import { messageOf, toBackupError } from '../../../errors';
-import type { StreamConfig } from '../../../model';
+import { BackupError, messageOf, toBackupError } from '../../../errors';
 import { isOutOfSpace } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { Emit } from '../../../progress';
 import type { StreamRestoreResult } from '../../../results/runResults';
+import { joinFirstNames } from '../../../util/text/format';
 import { RecordedOperation } from '../../journal/recordedOperation';
 import type { KnownServer } from '../../server/knownServer';
 import { retryRequest } from '../../server/retryRequest';
 import type { RelaxedLimit } from '../checks/findRelaxedLimits';
-import type { RestoreRequest } from '../plan/restorePlan';
+import { listDurableConsumers } from '../plan/planClosedSwap';
+import type { PlannedUpload, RestoreRequest } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
 
 /**
@@ -20,9 +21,8 @@ import { diffValues } from './diffValues';
 export class TemporaryLimits {
   private operation: RecordedOperation | undefined;
 
-  /** @param config The configuration that the restored stream must have. */
   constructor(
-    private readonly config: StreamConfig,
+    private readonly upload: PlannedUpload,
     readonly limits: readonly RelaxedLimit[],
   ) {}
 
@@ -32,7 +32,7 @@ export class TemporaryLimits {
     emit: Emit,
   ): Promise<void> {
     if (this.limits.length === 0 || safetyFolder === undefined) return;
-    const { name: stream } = this.config;
+    const { name: stream } = this.upload.config;
     const limits = this.limits.map(({ field, relaxed, planned }) => ({ field, relaxed, planned }));
     try {
       this.operation = await RecordedOperation.begin(safetyFolder, {
@@ -53,9 +53,11 @@ export class TemporaryLimits {
     api: JetStreamApi,
     signal: AbortSignal,
   ): Promise<Pick<StreamRestoreResult, 'differences' | 'nextSteps' | 'steps'>> {
-    const { config, limits } = this;
+    const { upload, limits } = this;
+    const { config } = upload;
     if (limits.length === 0) return { differences: [] };
     try {
+      if (limits.some(({ field }) => field === 'retention')) await assertConsumersExist(api, upload, signal);
       await retryRequest(api.connection, `Updating stream ${config.name}`, signal, async () => {
         // A client may have opened a closed upload. Closing it again would make it look as if it had accepted no message.
         const { subjects } = hasPlaceholderSubject(config) ? (await api.streamInfo(config.name)).config : config;
@@ -88,4 +90,15 @@ export class TemporaryLimits {
   async abandon({ keepsRecord }: { keepsRecord: boolean }): Promise<void> {
     await (keepsRecord ? this.operation?.interrupt() : this.operation?.end());
   }
+}
+
+/** @throws BackupError `restoredDiffers` if interest retention would remove the messages of a consumer that is missing. */
+async function assertConsumersExist(api: JetStreamApi, upload: PlannedUpload, signal: AbortSignal): Promise<void> {
+  const { name: stream } = upload.config;
+  const live = await retryRequest(api.connection, `Reading stream ${stream}`, signal, () => api.listConsumers(stream));
+  const existing = new Set(live.map(({ name }) => name));
+  const missing = listDurableConsumers(upload).flatMap(({ name }) => (existing.has(name) ? [] : name));
+  if (missing.length === 0) return;
+  const text = `Restore these consumers first, because interest retention would delete their messages: ${joinFirstNames(missing, 10)}.`;
+  throw new BackupError('restoredDiffers', text);
 }

@@ -2,7 +2,7 @@
  * A restored stream (`origin`), a stream that mirrors or sources it (`reader`), and the origin's last sequence in the
  * backup (`end`).
  */
-interface OriginDependentPair {
+export interface OriginDependentPair {
   origin: string;
   reader: string;
   end: bigint;
@@ -50,6 +50,10 @@ export function describeUnknownPosition({ origin, reader, end }: OriginDependent
 
 export function describeFullRecopy({ origin, reader }: OriginDependentPair, version: string): string {
   return `${reader} will copy all of ${origin} again, because nats-server ${version} treats a restored stream as a new stream.`;
+}
+
+export function describeRepeatedHistory({ origin, reader }: OriginDependentPair): string {
+  return `${reader} may copy the backup's messages a second time, because it started over when ${origin} was created again.`;
 }
 
 /** Returns advice for a mirror or sourcing stream whose start position cannot be changed. */

@@ -1,48 +1,55 @@
 import { originStreamNamesOf } from '../../../../config/names/origins';
-import { effectiveSubjects } from '../../../../config/names/subjects';
 import type { JsonObject, StreamInfo } from '../../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../../nats/api/jetstreamApi';
-import { bigintOf } from '../../../../nats/api/replies';
+import { bigintOf, toStreamState } from '../../../../nats/api/replies';
 import type { ServerRules } from '../../../../nats/api/serverRules';
-import { readSourcePosition } from '../../../../nats/api/sourcePosition';
 import { EventLoopYielder } from '../../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../../util/async/inParallel';
+import { maxBigint } from '../../../../util/bigintBounds';
 import { countOf, joinNames } from '../../../../util/text/format';
-import { uploadsOf, type PlannedStream, type PlannedUpload } from '../restorePlan';
+import { uploadsOf, type PlannedStream, type PlannedUpload, type RestoreRequest } from '../restorePlan';
 import {
-  describeFullRecopy,
   adviseRecreatingDependent,
-  describeSkippedMessages,
   adviseResettingSource,
   adviseResettingSourceAfterRestore,
   adviseStartSequence,
-  describeUnknownPosition,
+  describeFullRecopy,
+  describeRepeatedHistory,
+  describeSkippedMessages,
   describeSourceResumeRisk,
+  describeUnknownPosition,
+  type OriginDependentPair,
 } from './dependentTexts';
+import { getsNewIdentity, planFollowers } from './planFollowers';
 import {
-  buildUnrestoredOriginWarnings,
   buildMirrorAndSourceWarnings,
-  readsFromOrigin,
+  buildUnrestoredOriginWarnings,
   findSourcesReadingOrigin,
+  readResumePosition,
+  readsFromOrigin,
 } from './restoredReaders';
 
 /** Maximum number of mirrors and sourcing streams that are reported individually. The rest are only counted. */
 const maxReportedDependents = 5;
 
+interface PlannedOrigin extends PlannedStream {
+  upload: PlannedUpload;
+  /** The existing stream that the upload replaces. */
+  original: StreamInfo | undefined;
+}
+
 /**
- * Adds warnings about how a restore affects the streams that mirror or source the restored streams. Such a stream
+ * Plans the steps for, and warns about the effects on, the streams that mirror or source the restored streams. Such a stream
  * resumes after the last sequence that it read, whatever the origin contains by then, so it silently misses new
  * messages up to that sequence. Mirrors and sourcing streams in other accounts and domains are not visible.
  *
- * @param plannedEarlier Streams from other backups that are restored in the same run.
- * @param live The streams that exist on the server.
- * @returns The planned streams with the warnings added.
+ * @param existing The streams on the server that the plan keeps, and those that it replaces.
  */
-export async function addDependentWarnings(
+export async function planDependents(
   api: JetStreamApi,
   planned: readonly PlannedStream[],
-  plannedEarlier: readonly PlannedStream[],
-  live: readonly StreamInfo[],
+  { plannedEarlier = [], isRecreation, isRepair, followsDeletion, isTrial }: RestoreRequest,
+  { staying: live, replaced }: { staying: readonly StreamInfo[]; replaced: ReadonlyMap<string, StreamInfo> },
 ): Promise<PlannedStream[]> {
   const earlierUploads = uploadsOf(plannedEarlier);
   const currentUploads = uploadsOf(planned);
@@ -51,11 +58,17 @@ export async function addDependentWarnings(
   const liveDependents = filterMirrorsAndSourcingStreams(live);
   const knownNames = new Set([...earlierUploads, ...currentUploads, ...live].map(({ config }) => config.name));
   const yielder = new EventLoopYielder();
-  return await inParallel(planned, maxConcurrentApiRequests, async (stream) => {
+  return await inParallel(planned, maxConcurrentApiRequests, async (each) => {
     await yielder.yieldIfDue();
-    const [upload] = uploadsOf([stream]);
-    if (upload === undefined) return stream;
-    const liveWarnings = await collectLiveDependentWarnings(api, upload, liveDependents);
+    const [upload] = uploadsOf([each]);
+    if (upload === undefined || isTrial) return each;
+    const original = replaced.get(each.name);
+    const followers = liveDependents.filter(({ config }) => readsFromOrigin(config, upload));
+    const mayUpdate = original !== undefined || followsDeletion === true || isRepair === true;
+    const stream = { ...each, ...(await planFollowers(api, upload, followers, mayUpdate)) };
+    // A recreated stream ends where the original does, so its readers are ahead only of the backup that tests the plan.
+    if (isRecreation) return stream;
+    const liveWarnings = await collectLiveDependentWarnings(api, { ...stream, upload, original }, followers);
     const warnings = [
       ...restoredDependents.flatMap((reader) => buildMirrorAndSourceWarnings(api.rules, upload, reader)),
       ...earlierUploads.flatMap((origin) => buildMirrorAndSourceWarnings(api.rules, origin, upload)),
@@ -75,14 +88,14 @@ function filterMirrorsAndSourcingStreams<T extends Pick<StreamInfo, 'config'>>(s
 
 async function collectLiveDependentWarnings(
   api: JetStreamApi,
-  origin: PlannedUpload,
-  liveDependents: readonly StreamInfo[],
+  planned: PlannedOrigin,
+  dependents: readonly StreamInfo[],
 ): Promise<string[]> {
-  const dependents = liveDependents.filter(({ config }) => readsFromOrigin(config, origin));
+  const { upload: origin } = planned;
   const dependentWarnings = await inParallel(dependents.slice(0, maxReportedDependents), 1, async (reader) =>
     reader.config.mirror === undefined
-      ? await collectLiveSourceWarnings(api, origin, reader)
-      : buildLiveMirrorWarnings(api.rules, origin, reader),
+      ? await collectLiveSourceWarnings(api, planned, reader)
+      : buildLiveMirrorWarnings(api.rules, await readPair(api, planned, reader), reader),
   );
   const unlistedCount = dependents.length - maxReportedDependents;
   return [
@@ -104,8 +117,26 @@ function describeKeptCopies({ rewritten }: PlannedUpload, dependents: readonly S
     : [`Messages that are newer than the backup and were already copied to ${names} stay there.`];
 }
 
-function buildLiveMirrorWarnings(rules: ServerRules, { config, summary }: PlannedUpload, mirror: StreamInfo): string[] {
-  const pair = { origin: config.name, reader: mirror.config.name, end: summary.lastSeq };
+/**
+ * Returns the names, and the sequence after which the restored origin continues. Call this after reading the follower's position,
+ * because a merge, or a replace that continues the sequences, also covers the messages that arrive after the plan.
+ */
+async function readPair(
+  api: JetStreamApi,
+  { name, upload, original, merge, nextSequence }: PlannedOrigin,
+  reader: StreamInfo,
+): Promise<OriginDependentPair> {
+  const isContinued =
+    original !== undefined && upload.config.mirror === undefined && (merge ?? nextSequence) !== undefined;
+  const live = isContinued ? await api.findStream(name).catch(() => original) : undefined;
+  return {
+    origin: name,
+    reader: reader.config.name,
+    end: maxBigint(upload.summary.lastSeq, live?.state.lastSeq ?? 0n),
+  };
+}
+
+function buildLiveMirrorWarnings(rules: ServerRules, pair: OriginDependentPair, mirror: StreamInfo): string[] {
   const { lastSeq } = mirror.state;
   return lastSeq <= pair.end
     ? []
@@ -116,57 +147,61 @@ function buildLiveMirrorWarnings(rules: ServerRules, { config, summary }: Planne
 
 async function collectLiveSourceWarnings(
   api: JetStreamApi,
-  origin: PlannedUpload,
+  origin: PlannedOrigin,
   reader: StreamInfo,
 ): Promise<string[]> {
-  const subjects = effectiveSubjects(origin.config);
-  // If a source is reset while the stream to be replaced still exists, it copies that stream's newer messages again and
-  // ends up at the same position. Resetting it after the restore works in either case.
-  const isOriginMissing = await api.findStream(origin.config.name).then(
-    (found) => found === undefined,
-    () => false,
-  );
-  const adviseReset = isOriginMissing ? adviseResettingSource : adviseResettingSourceAfterRestore;
-  const warnings = await inParallel(findSourcesReadingOrigin(reader.config, origin), 1, async (source) =>
-    buildSourceWarnings(
-      api.rules,
-      origin,
-      reader.config.name,
-      source,
-      await tryReadSourcePosition(api, reader, source, subjects),
-      adviseReset,
-    ),
-  );
+  const { upload, resumedFollowers = [] } = origin;
+  const warnings = await inParallel(findSourcesReadingOrigin(reader.config, upload), 1, async (source) => {
+    const position = await tryReadSourcePosition(api, reader, source, upload);
+    const pair = await readPair(api, origin, reader);
+    if (api.rules.identifiesSourcesByCreationTime && hasStartedOver(origin, reader, position))
+      return [describeRepeatedHistory(pair)];
+    return resumedFollowers.includes(pair.reader) ? [] : buildSourceWarnings(api, origin, pair, source, position);
+  });
   return [...new Set(warnings.flat())];
+}
+
+/** Returns whether a sourcing stream's position belongs to a stream that took the origin's name after the backup. */
+function hasStartedOver(
+  { original, merge, upload }: PlannedOrigin,
+  reader: StreamInfo,
+  position: bigint | undefined,
+): boolean {
+  if (original === undefined || position === undefined) return false;
+  const { lastSeq, lastTime } = toStreamState(
+    merge?.source.state ?? upload.rewritten?.originalState ?? upload.source.state,
+  );
+  const isBefore = (time: string) => Date.parse(time) < Date.parse(original.created);
+  const hasOlderMessages = ({ state }: StreamInfo) => state.messages > 0 && isBefore(state.firstTime);
+  return position < lastSeq && isBefore(lastTime) && hasOlderMessages(reader) && !hasOlderMessages(original);
 }
 
 /**
  * Returns how far a sourcing stream has read one of its sources, or undefined if that cannot be determined. A stream
  * without a leader, or a missing permission to read its messages, must not prevent planning.
  */
-async function tryReadSourcePosition(api: JetStreamApi, ...args: [StreamInfo, JsonObject, readonly string[]]) {
+async function tryReadSourcePosition(api: JetStreamApi, ...args: [StreamInfo, JsonObject, PlannedUpload]) {
   try {
-    return await readSourcePosition(api, ...args);
+    return await readResumePosition(api, ...args);
   } catch (error) {
     if (api.connection.lostReason !== undefined) throw error;
     return undefined;
   }
 }
 
-/**
- * Returns the warnings for one source of an existing sourcing stream. On 2.15, a sourcing stream treats an origin
- * restored from a V1 archive as the same stream, unless the origin was recreated after the backup.
- */
+/** Returns the warnings for one source of an existing sourcing stream that the restore does not update. */
 function buildSourceWarnings(
-  rules: ServerRules,
-  { config, summary }: PlannedUpload,
-  reader: string,
+  api: JetStreamApi,
+  { upload, original }: PlannedOrigin,
+  pair: OriginDependentPair,
   source: JsonObject,
   position: bigint | undefined,
-  adviseReset: typeof adviseResettingSource,
 ): string[] {
-  const pair = { origin: config.name, reader, end: summary.lastSeq };
-  if (getsNewIdentity(rules, summary)) {
+  const { rules } = api;
+  // If a source is reset while the stream to be replaced still exists, it copies that stream's newer messages again and
+  // ends up at the same position. Resetting it after the restore works in either case.
+  const adviseReset = original === undefined ? adviseResettingSource : adviseResettingSourceAfterRestore;
+  if (getsNewIdentity(api, upload.summary)) {
     const requiredStartSeq = (position === undefined || position > pair.end ? pair.end : position) + 1n;
     const configuredStartSeq = bigintOf(source['opt_start_seq']);
     if (position === 0n || configuredStartSeq === requiredStartSeq) return [];
@@ -184,12 +219,4 @@ function buildSourceWarnings(
   if (position <= pair.end) return [];
   if (!rules.sourcesSkipReadSequences) return [describeSourceResumeRisk(pair, position)];
   return [`${describeSkippedMessages(pair, position, true)} ${adviseReset(pair)}`];
-}
-
-/** Returns whether sourcing streams treat the origin as a different stream after its restore. */
-export function getsNewIdentity(
-  { identifiesSourcesByCreationTime: usesCreationTime }: ServerRules,
-  { format }: PlannedUpload['summary'],
-): boolean {
-  return usesCreationTime && format === 'v2';
 }

@@ -1,8 +1,11 @@
+import { listAddedStarts } from '../../../../config/fields/addedStarts';
 import { originStreamNamesOf } from '../../../../config/names/origins';
-import type { ArchiveSummary, JsonObject, StreamConfig } from '../../../../model';
+import { effectiveSubjects } from '../../../../config/names/subjects';
+import type { ArchiveSummary, JsonObject, StreamConfig, StreamInfo } from '../../../../model';
+import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { textOf } from '../../../../nats/api/replies';
 import type { ServerRules } from '../../../../nats/api/serverRules';
-import { findArchivedSourcePosition } from '../../../../nats/api/sourcePosition';
+import { findArchivedSourcePosition, readSourcePosition } from '../../../../nats/api/sourcePosition';
 import { computeStreamIdentity } from '../../../../nats/api/streamIdentity';
 import type { PlannedUpload } from '../restorePlan';
 import {
@@ -71,12 +74,28 @@ export function buildUnrestoredOriginWarnings(
  */
 export function mayRecopySource(rules: ServerRules, summary: ArchiveSummary, source: JsonObject): boolean {
   // A source with a dedicated consumer keeps its position.
-  if (!rules.identifiesSourcesByCreationTime || summary.format === 'v1' || source['consumer'] !== undefined)
-    return false;
+  if (!rules.identifiesSourcesByCreationTime || source['consumer'] !== undefined) return false;
   const position = findArchivedSourcePosition(summary, source);
+  // Only a V1 archive that was converted from V2 has an identity.
+  if (summary.format === 'v1') return position?.identity !== undefined;
   // If no message was ever removed, the stream never received one from this source.
   if (position === undefined) return BigInt(summary.messages) < summary.lastSeq;
   return position.identity !== undefined || !position.source.includes(' ');
+}
+
+/**
+ * Returns the last sequence that an existing stream has from an origin, or undefined if that is unknown. After an earlier restore
+ * of the origin, the server reports none until the next message, but the added start still shows it.
+ */
+export async function readResumePosition(
+  api: JetStreamApi,
+  reader: StreamInfo,
+  source: JsonObject,
+  { config }: PlannedUpload,
+): Promise<bigint | undefined> {
+  const position = await readSourcePosition(api, reader, source, effectiveSubjects(config));
+  const start = listAddedStarts(reader.config).find((each) => each.source === source);
+  return position === 0n && start !== undefined ? start.added - 1n : position;
 }
 
 export function readsFromOrigin(config: StreamConfig, { config: { name } }: PlannedUpload): boolean {

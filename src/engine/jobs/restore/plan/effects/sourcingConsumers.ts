@@ -1,3 +1,4 @@
+import { filterSubjectsOf } from '../../../../config/fields/consumerSettings';
 import { originStreamNamesOf } from '../../../../config/names/origins';
 import { isSourcingConsumer } from '../../../../config/names/serverOwned';
 import type { ConsumerSnapshot, StreamConfig } from '../../../../model';
@@ -13,6 +14,7 @@ export interface StreamLocation {
 /** A consumer that the server created for a mirror or sourcing stream, which is its reader. */
 interface SourcingConsumer {
   name: string;
+  subjects: string[];
   reader: { stream: string; account: string; domain: string };
 }
 
@@ -77,5 +79,9 @@ export function planSourcingConsumers(
 function toSourcingConsumer({ name, config }: ConsumerSnapshot): SourcingConsumer {
   const prefix = name.startsWith('JS_MIRROR_') ? '_nats.mirror' : '_nats.src';
   const read = (key: string) => textOf(objectOf(config['metadata'])[`${prefix}.${key}`]);
-  return { name, reader: { stream: read('stream'), account: read('acc'), domain: read('domain') } };
+  return {
+    name,
+    subjects: filterSubjectsOf(config),
+    reader: { stream: read('stream'), account: read('acc'), domain: read('domain') },
+  };
 }

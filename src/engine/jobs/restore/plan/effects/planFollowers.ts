@@ -1,0 +1,55 @@
+import type { StreamConfig, StreamInfo } from '../../../../model';
+import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
+import { objectOf } from '../../../../nats/api/replies';
+import { canUpdateStream } from '../../../safety/intakeWarnings';
+import type { PlannedStream, PlannedUpload } from '../restorePlan';
+import { findSourcesReadingOrigin } from './restoredReaders';
+import { findSourcingConsumers } from './sourcingConsumers';
+
+/**
+ * Decides what a restore does for the existing mirrors and sourcing streams of a stream.
+ *
+ * @param mayUpdate Whether the restore may update them. A plain restore of a missing stream changes no other stream.
+ */
+export async function planFollowers(
+  api: JetStreamApi,
+  origin: PlannedUpload,
+  followers: readonly StreamInfo[],
+  mayUpdate: boolean,
+): Promise<Pick<PlannedStream, 'resumedFollowers' | 'awaitedFollowers'>> {
+  const configs = followers.map(({ config }) => config).filter(({ sealed }) => sealed !== true);
+  const resumed: string[] = [];
+  if (mayUpdate && getsNewIdentity(api, origin.summary))
+    for (const config of configs) if (await canResume(api, config, origin)) resumed.push(config.name);
+  const awaited = configs.filter((config) => isUnprotected(config, origin)).map(({ name }) => name);
+  return {
+    ...(resumed.length > 0 && { resumedFollowers: resumed }),
+    ...(awaited.length > 0 && { awaitedFollowers: awaited }),
+  };
+}
+
+/**
+ * Returns whether sourcing streams treat the origin as a different stream after its restore. Only a standalone server keeps the
+ * creation time of a V1 archive.
+ */
+export function getsNewIdentity(
+  { rules, clustered }: Pick<JetStreamApi, 'rules' | 'clustered'>,
+  { format }: PlannedUpload['summary'],
+): boolean {
+  return rules.identifiesSourcesByCreationTime && (clustered || format === 'v2');
+}
+
+async function canResume(api: JetStreamApi, follower: StreamConfig, origin: PlannedUpload): Promise<boolean> {
+  const sources = findSourcesReadingOrigin(follower, origin);
+  // A source with the user's own consumer accepts no start.
+  if (sources.length === 0 || sources.some((source) => source['consumer'] !== undefined)) return false;
+  return await canUpdateStream(api, follower);
+}
+
+/** Returns whether a queue has no durable consumer for a follower, as on every server before 2.14. */
+function isUnprotected(follower: StreamConfig, origin: PlannedUpload): boolean {
+  if ((origin.config.retention ?? 'limits') === 'limits') return false;
+  const links = follower.mirror ? [objectOf(follower.mirror)] : findSourcesReadingOrigin(follower, origin);
+  const consumers = findSourcingConsumers(origin).filter(({ reader }) => reader.stream === follower.name);
+  return links.filter((link) => link['consumer'] === undefined).length > consumers.length;
+}

@@ -1,0 +1,56 @@
+import { isBackupError } from '../../../errors';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { readOriginSilenceMs } from '../../../nats/api/mirrorState';
+import type { StreamRestoreResult } from '../../../results/runResults';
+import { neverAborted } from '../../../util/async/abort';
+import { poll } from '../../../util/async/retry';
+import { joinNames } from '../../../util/text/format';
+import type { OperationContext } from '../../run/operationContext';
+import { withApi, type ServerTarget } from '../../server/withApi';
+import type { PlannedStream } from '../plan/restorePlan';
+import { diffValues } from '../upload/diffValues';
+import { withShortfall } from '../upload/resumeFollowers';
+
+/** A follower waits up to 30 seconds for a reply from its origin, and up to 2 minutes before its next attempt. */
+const reconnectTimeoutMs = 160_000;
+const pollIntervalMs = 250;
+
+/**
+ * Waits until the followers for which a closed queue keeps no message have connected to it. Its workers would otherwise finish
+ * the new messages first. Cancellation ends the wait. Never throws.
+ *
+ * @returns The result, with a difference for each follower that has not connected.
+ */
+export async function awaitFollowers(
+  target: ServerTarget,
+  { name, awaitedFollowers = [] }: PlannedStream,
+  result: StreamRestoreResult,
+  ctx: OperationContext,
+): Promise<StreamRestoreResult> {
+  if (awaitedFollowers.length === 0) return result;
+  const text = `Waiting for ${joinNames(awaitedFollowers)} to reconnect to stream ${name}`;
+  ctx.emit({ kind: 'message', level: 'info', text, brief: text });
+  const startTime = performance.now();
+  const remaining = new Set(awaitedFollowers);
+  const check = async (api: JetStreamApi) => {
+    for (const follower of remaining) {
+      const elapsedMs = performance.now() - startTime;
+      const silenceMs = await readOriginSilenceMs(api, follower, name).catch((error: unknown) => {
+        if (api.connection.lostReason !== undefined || !isBackupError(error) || error.code === 'permissionDenied')
+          throw error;
+        return error.code === 'streamNotFound' ? 0 : Infinity;
+      });
+      if (silenceMs < elapsedMs) remaining.delete(follower);
+    }
+  };
+  const isDone = () => remaining.size === 0 || ctx.signal.aborted || performance.now() - startTime > reconnectTimeoutMs;
+  await withApi(target, neverAborted, (api) => poll(() => check(api), { delayMs: pollIntervalMs, isDone })).catch(
+    () => undefined,
+  );
+  return withShortfall(result, {
+    differences: [...remaining].flatMap((follower) => diffValues(`stream ${follower}`, 'connected', 'not connected')),
+    nextSteps: [
+      `Stop the publishers of ${name} until these streams have reconnected, because they miss the messages that are acknowledged before that: ${joinNames([...remaining])}.`,
+    ],
+  });
+}

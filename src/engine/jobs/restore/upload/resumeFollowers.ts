@@ -1,0 +1,125 @@
+/** Keeps the existing sourcing streams from copying a restored origin again. See `getsNewIdentity`. */
+import { withAddedStarts } from '../../../config/fields/addedStarts';
+import { filterSubjectsOf, isAwaitingFollower } from '../../../config/fields/consumerSettings';
+import { withoutServerMetadata } from '../../../config/text/canonicalJson';
+import { BackupError, messageOf } from '../../../errors';
+import type { ConsumerSnapshot, JsonObject } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { listOf, objectOf, textOf } from '../../../nats/api/replies';
+import type { StreamRestoreResult } from '../../../results/runResults';
+import { neverAborted } from '../../../util/async/abort';
+import { maxBigint, minBigint } from '../../../util/bigintBounds';
+import { findStreamWithLeader } from '../../safety/intakePause';
+import { retryRequest } from '../../server/retryRequest';
+import { findSourcesReadingOrigin, readResumePosition } from '../plan/effects/restoredReaders';
+import { findSourcingConsumers } from '../plan/effects/sourcingConsumers';
+import type { PlannedStream, PlannedUpload } from '../plan/restorePlan';
+import { diffValues } from './diffValues';
+
+type Shortfall = Required<Pick<StreamRestoreResult, 'differences' | 'nextSteps'>>;
+
+/**
+ * Gives each follower a start after its position, and then restores the origin. The origin is missing at that time, so the
+ * positions are final. A follower that cannot be updated is a difference, because it must not keep the origin from returning.
+ */
+export async function restoreWithFollowerStarts(
+  api: JetStreamApi,
+  planned: PlannedStream,
+  restoreStream: (planned: PlannedStream) => Promise<StreamRestoreResult>,
+): Promise<StreamRestoreResult> {
+  const { name, upload, resumedFollowers } = planned;
+  if (upload === undefined || resumedFollowers === undefined) return await restoreStream(planned);
+  const followerPositions = new Map<string, bigint>();
+  const shortfall: Shortfall = { differences: [], nextSteps: [] };
+  for (const follower of resumedFollowers) {
+    try {
+      await retryRequest(api.connection, `Updating stream ${follower}`, neverAborted, () =>
+        setStarts(api, follower, upload, followerPositions),
+      );
+    } catch (error) {
+      shortfall.differences.push(...diffValues(`the start of ${follower}`, 'its position', 'the first message'));
+      shortfall.nextSteps.push(
+        `Check ${follower} for duplicates, because it may copy all of ${name} again. ${messageOf(error)}`,
+      );
+    }
+  }
+  const result = await restoreStream({ ...planned, upload: { ...upload, followerPositions } });
+  return withShortfall(result, shortfall);
+}
+
+/** Adds the problems of a restored stream's followers to its result. */
+export function withShortfall(result: StreamRestoreResult, { differences, nextSteps }: Shortfall): StreamRestoreResult {
+  if (result.outcome !== 'restored' || differences.length === 0) return result;
+  return {
+    ...result,
+    compared: 'differs',
+    differences: [...result.differences, ...differences],
+    nextSteps: [...(result.nextSteps ?? []), ...nextSteps],
+  };
+}
+
+/** @param consumerPositions Receives the follower's position for each durable consumer that it has in the upload. */
+async function setStarts(
+  api: JetStreamApi,
+  follower: string,
+  upload: PlannedUpload,
+  consumerPositions: Map<string, bigint>,
+): Promise<void> {
+  const info = await findStreamWithLeader(api, follower);
+  if (info === undefined) return;
+  const { sources = [] } = info.config;
+  const starts = new Map<number, bigint>();
+  const consumers = findSourcingConsumers(upload).filter(({ reader }) => reader.stream === follower);
+  for (const source of findSourcesReadingOrigin(info.config, upload)) {
+    const position = await readResumePosition(api, info, source, upload);
+    if (!position) continue;
+    const seq = minBigint(position, upload.summary.lastSeq);
+    starts.set(sources.indexOf(source), seq + 1n);
+    const consumer = consumers.find(({ subjects }) => String(subjects) === String(filtersOf(source)));
+    if (consumer !== undefined) consumerPositions.set(consumer.name, seq);
+  }
+  if (starts.size > 0) await api.updateStream(withAddedStarts(withoutServerMetadata(info.config), starts));
+}
+
+function filtersOf(source: JsonObject): string[] {
+  const transforms = listOf(source['subject_transforms']).map((each) => textOf(objectOf(each)['src']));
+  return transforms.length > 0 ? transforms : filterSubjectsOf(source);
+}
+
+/**
+ * Moves the durable consumers of a restored queue's followers past the messages that those followers already have. Such a
+ * consumer ignores the start of its source.
+ *
+ * @returns The upload with the new positions, and a next step for each consumer that could not be moved.
+ */
+export async function advanceFollowerConsumers(
+  api: JetStreamApi,
+  upload: PlannedUpload,
+  signal: AbortSignal,
+): Promise<{ upload: PlannedUpload; nextSteps: string[] }> {
+  const { config, summary, followerPositions } = upload;
+  const consumers: ConsumerSnapshot[] = [];
+  const nextSteps: string[] = [];
+  for (const consumer of summary.consumers) {
+    const { name, position } = consumer;
+    const seq = followerPositions?.get(name) ?? 0n;
+    const advance = async () => {
+      const live = await api.findConsumer(config.name, name);
+      if (live === undefined) throw new BackupError('timeout', `The cluster has not assigned consumer ${name} yet.`);
+      if (!isAwaitingFollower(live.config)) return false;
+      await api.resetConsumer(config.name, name, seq + 1n, { isRetried: true });
+      return true;
+    };
+    const isBehind = seq > position.ackFloor.stream && summary.messages > 0;
+    const isMoved =
+      isBehind && (await retryRequest(api.connection, `Moving consumer ${name}`, signal, advance).catch(() => false));
+    const delivered = { ...position.delivered, stream: maxBigint(seq, position.delivered.stream) };
+    consumers.push(isMoved ? { ...consumer, position: { ...position, delivered } } : consumer);
+    if (!isBehind || isMoved) continue;
+    const follower = findSourcingConsumers(upload).find((each) => each.name === name)?.reader.stream;
+    nextSteps.push(
+      `Check ${follower} for duplicates, because it may copy sequences ${position.ackFloor.stream + 1n} to ${seq} of ${config.name} again.`,
+    );
+  }
+  return { upload: { ...upload, summary: { ...summary, consumers } }, nextSteps };
+}

@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { RetentionPolicy } from 'nats';
+import { awaitConnection } from '../../support/application/followers';
+import { useFollowedStream } from '../../support/application/useFollowedStream';
+import { withClient } from '../../support/streams/sampleStreams';
+
+describe('a stream that sources a restored origin on a cluster of nats-server 2.15.2', () => {
+  const site = useFollowedStream('2.15.2', 3);
+
+  it('repeats nothing after two recreations and a deploy without a message in between', async () => {
+    await site.create(RetentionPolicy.Limits);
+    const command = await site.prepare('recreation');
+    await site.run(0, ...command);
+    await awaitConnection(site.url(), ['ORDERS_ARCHIVE']);
+    site.editFile('stream_ORDERS_consumer_worker.json', { max_waiting: 50 });
+    await site.run(0, ...command);
+    await site.checkAftermath();
+  });
+
+  it('repeats nothing after a leader change if the origin was uploaded with all its replicas', async () => {
+    await site.create(RetentionPolicy.Limits);
+    await withClient(site.url(), (_, jsm) => jsm.consumers.delete('ORDERS', 'worker'));
+    rmSync(join(site.files(), 'stream_ORDERS_consumer_worker.json'));
+    await site.run(0, ...(await site.prepare('merge')));
+    await site.assertContinued();
+    await site.checkAftermath({ hasWorker: false });
+  });
+});
+
+describe('a stream that sources a restored origin on nats-server 2.15.2', () => {
+  const site = useFollowedStream('2.15.2', 1);
+
+  it('repeats nothing after the rollback of a merge', async () => {
+    await site.create(RetentionPolicy.Interest);
+    const command = await site.prepare('merge');
+    const deleteWorker = () => withClient(site.url(), (_, jsm) => jsm.consumers.delete('ORDERS', 'worker'));
+    const { out } = await site.start(command, (step) =>
+      step === 'directly after the upload' ? deleteWorker() : undefined,
+    ).ended;
+    assert.match(out, /rolled back to/);
+    await site.assertContinued();
+    await site.run(0, ...command);
+    await site.checkAftermath();
+  });
+
+  it('is named in the plan if it has started over with an origin that was created again', async () => {
+    await site.create(RetentionPolicy.Limits);
+    await withClient(site.url(), (_, jsm) => jsm.streams.delete('ORDERS'));
+    await site.declare();
+    await awaitConnection(site.url(), ['ORDERS_ARCHIVE']);
+    const { out } = await site.run(0, 'restore', '--stream', 'ORDERS', '--existing', 'replace', '--dry-run');
+    assert.match(out, /ORDERS_ARCHIVE may copy the backup's messages a second time/);
+  });
+});

@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import { RetentionPolicy } from 'nats';
+import { operations, useFollowedStream } from '../../support/application/useFollowedStream';
+import { describeServers } from '../../support/application/useSwapSite';
+
+/** One case for each fault of a server. The other combinations run in the whole matrix. */
+const fullTierCases = new Set([
+  '2.14.9 1 interest restore',
+  '2.14.9 1 interest merge',
+  '2.15.2 1 interest recreation',
+  '2.15.2 1 interest replace',
+  '2.14.9 1 workqueue merge',
+  '2.15.2 1 workqueue recreation',
+  '2.12.15 1 interest recreation in use',
+  '2.15.2 3 limits merge in use',
+  '2.15.2 3 limits recreation',
+  '2.15.2 3 workqueue replace',
+]);
+
+for (const version of ['2.12.15', '2.14.9', '2.15.2'])
+  for (const replicas of [1, 3])
+    for (const retention of Object.values(RetentionPolicy))
+      describe(`the followers of a stream with ${retention} retention on ${describeServers(version, replicas)}`, () => {
+        const site = useFollowedStream(version, replicas);
+        const tagOf = (name: string) =>
+          fullTierCases.has(`${version} ${replicas} ${retention} ${name}`) ? '@versions' : '@matrix';
+
+        for (const operation of operations)
+          it(`get every message once after a ${operation} ${tagOf(operation)}`, async () => {
+            await site.create(retention);
+            await site.run(0, ...(await site.prepare(operation)));
+            await site.assertContinued();
+            await site.checkAftermath();
+          });
+
+        for (const operation of ['merge', 'recreation'] as const)
+          it(`get every message once during a ${operation} in use ${tagOf(`${operation} in use`)}`, async () => {
+            await site.create(retention);
+            const { out, log } = await site.runInUse(await site.prepare(operation));
+            await site.assertContinued();
+            await site.checkAftermath();
+            assert.doesNotMatch(out + log, /never receive|will copy all/);
+          });
+      });
