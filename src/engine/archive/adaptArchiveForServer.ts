@@ -17,11 +17,6 @@ export interface ArchiveAdjustments extends Pick<ArchiveSummary, 'index' | 'ahea
   addedConsumers?: ArchivedConsumer[];
   /** Whether the `N.fss` files of a V1 archive are omitted; see `ServerRules.trustsSubjectFiles`. */
   dropsSubjectFiles?: boolean;
-  /**
-   * Whether the creation time of a V1 archive is omitted. Only the replica that receives the upload would take it, so a
-   * sourcing stream would copy everything again after the next leader change (2.15).
-   */
-  dropsCreationTime?: boolean;
   laterEnd?: LaterEnd;
 }
 

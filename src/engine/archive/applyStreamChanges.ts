@@ -32,14 +32,9 @@ export async function* rewriteArchiveV1(
   chunks: AsyncIterable<Uint8Array>,
   name: string,
   change?: ChangeConsumer,
-  dropsCreationTime = false,
 ): Chunks {
   yield s2Header;
-  yield* convertArchive(
-    chunks,
-    (write) => new TarRewriter(name, write, undefined, change, dropsCreationTime),
-    encodeSmallestS2Chunk,
-  );
+  yield* convertArchive(chunks, (write) => new TarRewriter(name, write, undefined, change), encodeSmallestS2Chunk);
 }
 
 /**

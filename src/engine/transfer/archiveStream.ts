@@ -130,15 +130,15 @@ export async function openArchiveForRestore(
     };
     return Object.keys(changed).length === 0 ? undefined : changed;
   };
-  const { addedConsumers: added = [], laterEnd, dropsCreationTime = false } = changes;
+  const { addedConsumers: added = [], laterEnd } = changes;
   const changesConsumers =
     changes.redirectsConsumers === true || changes.suspendsExpiry === true || changes.adaptsConsumers === true;
   if (format === 'v2') {
     if (!changesConsumers && added.length === 0 && laterEnd === undefined) return memory.track(chunks);
     return memory.track(rewriteArchiveV2(chunks, changeConsumer, added, laterEnd?.stateChanges ?? {}));
   }
-  const isRewritten = changesConsumers || isRenamed === true || changes.dropsSubjectFiles === true || dropsCreationTime;
-  const rewritten = isRewritten ? rewriteArchiveV1(chunks, stream, changeConsumer, dropsCreationTime) : chunks;
+  const isRewritten = changesConsumers || isRenamed === true || changes.dropsSubjectFiles === true;
+  const rewritten = isRewritten ? rewriteArchiveV1(chunks, stream, changeConsumer) : chunks;
   return memory.track(prependConsumers(rewritten, stream, added));
 }
 

@@ -1,5 +1,5 @@
 import { sequenceOf } from '../archive/messages/messageSource';
-import { QueueRemovals } from '../archive/messages/queueRemovals';
+import { QueueRemovals, type RemovalCounts } from '../archive/messages/queueRemovals';
 import { containsRange } from '../util/sequenceRanges';
 import { openOriginal } from './openOriginal';
 import type { QueueRemovalsTask } from './threads/transferTasks';
@@ -13,7 +13,7 @@ export async function countQueueRemovals(
   { isWorkQueue, readers, present, ...archive }: QueueRemovalsTask,
   signal: AbortSignal,
   workerFile: string,
-): Promise<number> {
+): Promise<RemovalCounts> {
   const original = await openOriginal(archive, () => undefined, signal, workerFile);
   const removals = new QueueRemovals(isWorkQueue, readers, original.consumers);
   const lastRange = present.at(-1);
@@ -27,5 +27,5 @@ export async function countQueueRemovals(
       else removals.addMissing(message);
     }
   }
-  return removals.count;
+  return removals.summarize();
 }

@@ -1,5 +1,7 @@
 import type { ConsumerConfig } from '../model';
 
+const inactivePrefix = '_INACTIVE.';
+
 /**
  * Returns the placeholder deliver subject that keeps a restored push consumer inactive, or undefined for a pull
  * consumer. A push consumer delivers only while a client subscribes to exactly its deliver subject. The original
@@ -9,5 +11,9 @@ export function inactiveDeliverSubjectOf(
   stream: string,
   { deliver_subject: subject }: ConsumerConfig,
 ): string | undefined {
-  return typeof subject === 'string' && subject !== '' ? `_INACTIVE.${stream}.${subject}` : undefined;
+  return typeof subject === 'string' && subject !== '' ? `${inactivePrefix}${stream}.${subject}` : undefined;
+}
+
+export function hasInactiveDeliverSubject({ deliver_subject: subject }: ConsumerConfig): boolean {
+  return typeof subject === 'string' && subject.startsWith(inactivePrefix);
 }

@@ -1,6 +1,8 @@
+import assert from 'node:assert/strict';
 import { DiscardPolicy, RetentionPolicy } from 'nats';
 import { useFollowedStream } from '../../support/application/useFollowedStream';
 import { numbered } from '../../support/engine/useMergeSite';
+import { eventually } from '../../support/eventually';
 import { withClient } from '../../support/streams/sampleStreams';
 
 for (const version of ['2.14.9', '2.15.2'])
@@ -21,3 +23,19 @@ for (const version of ['2.14.9', '2.15.2'])
       await site.checkAftermath();
     });
   });
+
+describe('a lagging sourcing stream of an interest stream on nats-server 2.12.15', () => {
+  const site = useFollowedStream('2.12.15', 1);
+
+  it('keeps its origin from being recreated', async () => {
+    await site.create(RetentionPolicy.Interest);
+    await withClient(site.url(), async (_, jsm) => {
+      await jsm.streams.add({ name: 'FULL', sources: [{ name: 'ORDERS' }], max_msgs: 1, discard: DiscardPolicy.New });
+      await eventually(async () => assert.ok((await jsm.streams.info('FULL')).sources?.[0]?.lag));
+    });
+    const { out } = await site.run(3, ...(await site.prepare('recreation')));
+    assert.match(out, /FULL would miss the messages that it has not copied yet/);
+    const worker = await withClient(site.url(), (_, jsm) => jsm.consumers.info('ORDERS', 'worker'));
+    assert.deepEqual([worker.config.max_waiting, worker.num_pending], [512, 10]);
+  });
+});

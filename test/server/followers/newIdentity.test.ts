@@ -19,13 +19,21 @@ describe('a stream that sources a restored origin on a cluster of nats-server 2.
     await site.checkAftermath();
   });
 
-  it('repeats nothing after a leader change if the origin was uploaded with all its replicas', async () => {
+  it('repeats nothing after a leader change if the origin has no consumer', async () => {
     await site.create(RetentionPolicy.Limits);
     await withClient(site.url(), (_, jsm) => jsm.consumers.delete('ORDERS', 'worker'));
     rmSync(join(site.files(), 'stream_ORDERS_consumer_worker.json'));
     await site.run(0, ...(await site.prepare('merge')));
     await site.assertContinued();
     await site.checkAftermath({ hasWorker: false });
+  });
+
+  it('repeats nothing after a leader change if it was restored together with its origin', async () => {
+    await site.create(RetentionPolicy.Limits);
+    for (const name of await site.listStreams()) await withClient(site.url(), (_, jsm) => jsm.streams.delete(name));
+    await site.run(0, 'restore');
+    await site.assertContinued();
+    await site.checkAftermath();
   });
 });
 
@@ -45,12 +53,31 @@ describe('a stream that sources a restored origin on nats-server 2.15.2', () => 
     await site.checkAftermath();
   });
 
+  it('keeps no start if the upload fails, so that it copies all of an origin that a client has created', async () => {
+    await site.create(RetentionPolicy.Limits);
+    await withClient(site.url(), (_, jsm) => jsm.streams.delete('ORDERS'));
+    const readStart = () =>
+      withClient(
+        site.url(),
+        async (_, jsm) => (await jsm.streams.info('ORDERS_ARCHIVE')).config.sources?.[0]?.opt_start_seq,
+      );
+    const starts: unknown[] = [];
+    const takeName = async () => {
+      starts.push(await readStart());
+      await site.declare();
+    };
+    await site.start(['repair', '--stream', 'ORDERS'], (step) =>
+      step === 'before the upload' ? takeName() : undefined,
+    ).ended;
+    assert.deepEqual([...starts, await readStart()], [31, undefined]);
+  });
+
   it('is named in the plan if it has started over with an origin that was created again', async () => {
     await site.create(RetentionPolicy.Limits);
     await withClient(site.url(), (_, jsm) => jsm.streams.delete('ORDERS'));
     await site.declare();
     await awaitConnection(site.url(), ['ORDERS_ARCHIVE']);
     const { out } = await site.run(0, 'restore', '--stream', 'ORDERS', '--existing', 'replace', '--dry-run');
-    assert.match(out, /ORDERS_ARCHIVE may copy the backup's messages a second time/);
+    assert.match(out, /ORDERS_ARCHIVE may skip or repeat messages of the backup/);
   });
 });

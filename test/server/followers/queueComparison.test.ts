@@ -13,7 +13,8 @@ const subjects = ['a.x', 'a.y', 'b.x', 'b.y', 'c.z'];
 /** A queue with random messages and filters, and a model of the messages that its consumers have yet to receive. */
 class RandomQueue {
   readonly name: string;
-  private readonly random: Random;
+  readonly random: Random;
+  private filters: string[] = [];
   private readonly undelivered = new Map<string, Set<number>>();
 
   constructor(
@@ -32,21 +33,23 @@ class RandomQueue {
       retention === RetentionPolicy.Interest
         ? Array.from({ length: random.between(2, 4) }, () => random.pick(['', 'a.*', 'b.*', '*.x', '*.y', 'a.x']))
         : random.pick([[''], ['a.*', 'b.*'], ['*.x', 'a.y', 'c.z']]);
+    this.filters = filters;
     await jsm.streams.add({ name, subjects: [`${name}.*.*`], retention });
     for (const [index, filter] of filters.entries()) {
       const config = { durable_name: `C${index}`, ack_policy: AckPolicy.Explicit, ack_wait: 3600e9 };
       await jsm.consumers.add(name, { ...config, ...(filter && { filter_subject: `${name}.${filter}` }) });
       this.undelivered.set(`C${index}`, new Set());
     }
-    for (const subject of [
-      ...Array.from({ length: random.between(5, 30) }, () => random.pick(subjects)),
-      ...subjects,
-    ]) {
-      const { seq } = await nc.jetstream().publish(`${name}.${subject}`);
-      for (const [index, filter] of filters.entries())
+    await this.publish([...Array.from({ length: random.between(5, 30) }, () => random.pick(subjects)), ...subjects]);
+    await this.work(1);
+  }
+
+  async publish(list: readonly string[]) {
+    for (const subject of list) {
+      const { seq } = await this.nc.jetstream().publish(`${this.name}.${subject}`);
+      for (const [index, filter] of this.filters.entries())
         if (new RegExp(filter.replace('*', '.')).test(subject)) this.undelivered.get(`C${index}`)?.add(seq);
     }
-    await this.work(1);
   }
 
   /** Lets some consumers receive messages, and acknowledge most of them. */
@@ -63,6 +66,11 @@ class RandomQueue {
         if (random.chance(0.85)) await nc.request(reply, '+ACK', { timeout: 30_000 });
       }
     }
+  }
+
+  async deleteAllMessages() {
+    await (await this.nc.jetstreamManager()).streams.purge(this.name);
+    for (const each of this.undelivered.values()) each.clear();
   }
 
   async deleteOwedMessage() {
@@ -105,12 +113,27 @@ eachServerTiered('the comparison of random queues whose consumers are working', 
     return results.map(({ name, compared, differences }) => ({ name, compared, differences }));
   }
 
+  it('does not let the deliveries of new messages excuse a lost backlog', async () => {
+    const results = await compare(500, 15, async (queue) => {
+      await queue.deleteAllMessages();
+      await queue.publish(['a.x']);
+      await queue.work(0);
+    });
+    assert.deepEqual(
+      results.filter(({ compared }) => compared !== 'differs'),
+      [],
+    );
+  });
+
   for (const { firstSeed, count, tag } of [
     { firstSeed: 0, count: 15, tag: '@quick' },
     { firstSeed: 1000, count: 100, tag: '@matrix' },
   ]) {
     it(`accepts ${count} intact restores ${tag}`, async () => {
-      const results = await compare(firstSeed, count, (queue) => queue.work(0));
+      const results = await compare(firstSeed, count, async (queue) => {
+        if (queue.random.chance(0.5)) await queue.publish(subjects);
+        await queue.work(0);
+      });
       assert.deepEqual(
         results.filter(({ compared }) => compared !== 'equal'),
         [],

@@ -17,6 +17,13 @@ export interface QueueReader {
   acknowledgments: number;
 }
 
+export interface RemovalCounts {
+  /** Number of the archive's missing messages that the consumers account for. */
+  finished: number;
+  /** Number of deliveries that remain for newer messages. */
+  unusedDeliveries: number;
+}
+
 interface ReaderTally extends QueueReader {
   matches: (message: MessageRecord) => boolean;
   /** The sequences that it had delivered in the backup without an acknowledgment. */
@@ -46,10 +53,14 @@ export class QueueRemovals {
     }));
   }
 
-  /** The number of missing messages that the consumers account for. */
-  get count(): number {
-    const deficit = this.readers.reduce((max, each) => Math.max(max, -each.deliveries, -each.acknowledgments), 0);
-    return Math.max(0, this.passedCount - deficit);
+  summarize(): RemovalCounts {
+    const deficits = this.readers.map((each) => Math.max(0, -each.deliveries, -each.acknowledgments));
+    // The consumers of an interest stream may have passed the same lost messages.
+    const deficit = deficits.reduce((total, each) => (this.isWorkQueue ? total + each : Math.max(total, each)), 0);
+    return {
+      finished: Math.max(0, this.passedCount - deficit),
+      unusedDeliveries: this.readers.reduce((sum, each) => sum + Math.max(0, each.deliveries), 0),
+    };
   }
 
   /** Returns whether no consumer was owed a message in the backup, so that the server may remove it. */

@@ -73,7 +73,6 @@ export class TarRewriter {
     private readonly write: (bytes: Uint8Array) => void,
     private readonly changes?: StreamChanges,
     private readonly changeConsumer?: (config: ConsumerConfig) => ConsumerConfig | undefined,
-    private readonly dropsCreationTime = false,
   ) {}
 
   /**
@@ -134,7 +133,6 @@ export class TarRewriter {
   }
 
   private rewriteStreamMeta(meta: JsonObject): JsonObject {
-    if (this.dropsCreationTime) delete meta['Created'];
     if (meta['Created'] !== undefined) this.creationTimeField = { Created: meta['Created'] };
     const replacementMeta = this.changes && { ...this.creationTimeField, ...this.changes.config };
     return { ...(replacementMeta ?? meta), name: this.name };

@@ -1,5 +1,6 @@
 import type { ConsumerConfig, ConsumerSnapshot, JsonObject, SequencePair } from '../../model';
 import { maxBigint, minBigint } from '../../util/bigintBounds';
+import { hasInactiveDeliverSubject } from '../../util/inactiveDeliverSubject';
 import { isServerVersionAtLeast } from '../../util/serverVersion';
 import { isSourcingConsumer } from '../names/serverOwned';
 
@@ -120,7 +121,7 @@ const unusedDeliverSubject = '$JS.S.unused';
 
 /** Returns whether this is the restored consumer of a mirror or sourcing stream that has not connected again. */
 export function isAwaitingFollower(config: ConsumerConfig): boolean {
-  return config['deliver_subject'] === unusedDeliverSubject;
+  return config['deliver_subject'] === unusedDeliverSubject || hasInactiveDeliverSubject(config);
 }
 
 /**

@@ -2,6 +2,7 @@ import { isUsersDurableConsumer } from '../../config/names/serverOwned';
 import { withoutServerMetadata } from '../../config/text/canonicalJson';
 import { BackupError } from '../../errors';
 import type { ConnectionSettings, ConsumerConfig, ConsumerSnapshot } from '../../model';
+import { readOriginLink } from '../../nats/api/mirrorState';
 import { countOf } from '../../util/text/format';
 import type { Recreation } from '../configuration/plan/recreations';
 import { withPlanningBackup } from '../restore/plan/merge/withPlanningBackup';
@@ -16,7 +17,7 @@ import {
 import { DeclinedReplacementError } from '../restore/replace/replaceStream';
 import type { OperationContext } from '../run/operationContext';
 import { canStopIntake } from '../safety/intakeWarnings';
-import { withApi } from '../server/withApi';
+import { withApi, type ServerTarget } from '../server/withApi';
 import { findFollowerObstacle, findRecreationObstacle } from './recreationObstacles';
 
 const pauseWarning =
@@ -85,6 +86,23 @@ export async function planRecreation(
   if (obstacle === undefined || action === 'restore')
     throw new BackupError('streamNotFound', `Stream ${live.name} was deleted after it was read.`);
   throw refusalOf(recreation, obstacle);
+}
+
+/** @throws DeclinedReplacementError if a follower has yet to copy messages that the recreated queue would not keep for it. */
+export async function assertFollowersCurrent(
+  target: ServerTarget,
+  recreation: Recreation,
+  { name, awaitedFollowers = [] }: PlannedStream,
+  { signal }: OperationContext,
+): Promise<void> {
+  for (const follower of awaitedFollowers) {
+    const { isLagging } = await withApi(target, signal, (api) => readOriginLink(api, follower, name));
+    if (isLagging)
+      throw refusalOf(
+        recreation,
+        `${follower} would miss the messages that it has not copied yet. Let it catch up, then try again.`,
+      );
+  }
 }
 
 /** Adds the other durable consumers. Their storage determines the archive's format, and a work queue must not omit them. */

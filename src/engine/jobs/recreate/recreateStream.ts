@@ -8,7 +8,7 @@ import { replaceWithArchive } from '../restore/replace/replaceStream';
 import type { OperationContext } from '../run/operationContext';
 import type { SafetyBackupRequest } from '../safety/createSafetyBackup';
 import type { KnownServer } from '../server/knownServer';
-import { planRecreation } from './planRecreation';
+import { assertFollowersCurrent, planRecreation } from './planRecreation';
 
 /** Replaces a stream with its own safety backup under new configurations, and rolls it back if that fails. */
 export async function recreateStream(
@@ -18,10 +18,11 @@ export async function recreateStream(
 ): Promise<RecreatedStream> {
   const { name: stream } = recreation.live;
   let latest: Pick<RestorePlan, 'streams'> = { streams: [] };
-  const update = async ({ folder }: SavedOriginal) => {
+  const update = async ({ folder, isOutdated }: SavedOriginal) => {
     await discardRestorePlan(latest);
     const archive = await planRecreation(target.settings, recreation, folder, ctx);
     latest = archive.plan;
+    if (!isOutdated) await assertFollowersCurrent(target, recreation, archive.planned, ctx);
     return archive;
   };
   const request = {

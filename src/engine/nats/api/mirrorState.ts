@@ -46,19 +46,25 @@ export async function readMirrorState(api: JetStreamApi, stream: string): Promis
   };
 }
 
-/**
- * Returns the longest time in milliseconds for which a mirror or sourcing stream has received nothing from an origin of its own
- * account. Returns Infinity if it has not reached that origin.
- *
- * @throws BackupError as `apiRequest`
- */
-export async function readOriginSilenceMs(api: JetStreamApi, stream: string, origin: string): Promise<number> {
+/** The connection of a mirror or sourcing stream to an origin. */
+interface OriginLink {
+  /** Time in milliseconds for which nothing has arrived. Infinity if the origin has not been reached. */
+  silenceMs: number;
+  /** Whether the follower knows of messages that it has not received. */
+  isLagging: boolean;
+}
+
+/** Reads a follower's connection to an origin of its own account. @throws BackupError as `apiRequest` */
+export async function readOriginLink(api: JetStreamApi, stream: string, origin: string): Promise<OriginLink> {
   const reply = await apiRequest(api.connection, ['STREAM', 'INFO', stream], `Reading stream ${stream}`);
-  const times = [reply['mirror'], ...listOf(reply['sources'])]
+  const links = [reply['mirror'], ...listOf(reply['sources'])]
     .map(objectOf)
-    .filter((link) => link['name'] === origin && link['external'] === undefined)
-    .map((link) => numberOf(link['active']) / 1e6);
-  return times.length > 0 && times.every((time) => time > 0) ? Math.max(...times) : Infinity;
+    .filter((link) => link['name'] === origin && link['external'] === undefined);
+  const times = links.map((link) => numberOf(link['active']) / 1e6);
+  return {
+    silenceMs: times.length > 0 && times.every((time) => time > 0) ? Math.max(...times) : Infinity,
+    isLagging: links.some((link) => numberOf(link['lag']) > 0),
+  };
 }
 
 async function readSubjects(api: JetStreamApi, info: StreamInfo): Promise<string[]> {

@@ -1,6 +1,6 @@
 import type { ArchiveAdjustments } from '../../archive/adaptArchiveForServer';
 import type { FileKey } from '../../archive/age/ageHeader';
-import type { QueueReader } from '../../archive/messages/queueRemovals';
+import type { QueueReader, RemovalCounts } from '../../archive/messages/queueRemovals';
 import type { StreamChanges } from '../../archive/v1/tarRewriter';
 import type { CopiedFile } from '../../backupSet/location/location';
 import type { ManifestFileEntry } from '../../backupSet/manifest/manifest';
@@ -320,7 +320,7 @@ interface ResultsByKind extends BucketResultsByKind, KeyResultsByKind {
   combine: CombineTaskResult;
   mergeStream: MergeTaskResult;
   messages: MessagesTaskResult;
-  queueRemovals: number;
+  queueRemovals: RemovalCounts;
   readStream: ReadStreamTaskResult;
   reserve: undefined;
   restore: RestoreTaskResult;

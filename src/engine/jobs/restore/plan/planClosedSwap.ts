@@ -36,7 +36,13 @@ export async function planClosedSwaps(
       planned.awaitedFollowers !== undefined ||
       needsSingleReplica(upload) ||
       (listDurableConsumers(upload).length > 0 && upload.config.retention === 'interest');
-    if (isMissing && !hasFence(listing, name) && !followsDeletion && !(isRepair && isAtRisk))
+    if (
+      isMissing &&
+      !hasFence(listing, name) &&
+      !followsDeletion &&
+      !(isRepair && isAtRisk) &&
+      !upload.needsOneIdentity
+    )
       return { ...planned, warnings: [...planned.warnings, ...describeAwaitedFollowers(planned, false)] };
     const needs = findSingleReplicaNeeds(planned);
     const closingObstacle = await findClosingObstacle(api, upload.config);
@@ -51,6 +57,9 @@ export async function planClosedSwaps(
         : []),
       ...planned.warnings,
       ...describeAwaitedFollowers(planned, closingObstacle === undefined),
+      ...(obstacle !== undefined && upload.needsOneIdentity
+        ? [`The streams that source ${name} may copy messages again when its leader changes.`]
+        : []),
       ...(obstacle === undefined ? [] : [`Stop the applications that use ${name} first, because ${obstacle}.`]),
     ];
     return { ...planned, warnings, ...(isMissing && { isClosed: true }), ...(isRepair && { isRepair }) };
@@ -62,17 +71,17 @@ function describeAwaitedFollowers({ name, awaitedFollowers }: PlannedStream, isC
   const followers = joinNames(awaitedFollowers);
   return [
     isClosed
-      ? `${name} stays closed until these streams have reconnected to it, which usually takes 10 to 30 seconds: ${followers}.`
-      : `Stop the publishers of ${name} until these streams have reconnected, because it keeps no message for them: ${followers}.`,
+      ? `${name} stays closed until these streams have reconnected to it, which usually takes 10 to 30 seconds: ${followers}. If one of them lags, stop the consumers of ${name} first.`
+      : `Stop the publishers and consumers of ${name} until these streams have reconnected, because it keeps no message for them: ${followers}.`,
   ];
 }
 
 /**
  * Returns whether a stream is uploaded with one replica first. Its followers would get the consumers last, and a client that
- * declares one before that makes it start again from the beginning (2.15) or stall (2.12 and 2.14).
+ * declares one before that makes it start again from the beginning (2.15) or stall (2.12 and 2.14). See also `needsOneIdentity`.
  */
 export function needsSingleReplica(upload: PlannedUpload): boolean {
-  return (upload.config.num_replicas ?? 1) > 1 && listDurableConsumers(upload).length > 0;
+  return (upload.config.num_replicas ?? 1) > 1 && (upload.needsOneIdentity ?? listDurableConsumers(upload).length > 0);
 }
 
 /** Returns undefined unless the stream {@link needsSingleReplica}. */

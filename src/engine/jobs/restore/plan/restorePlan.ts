@@ -304,6 +304,11 @@ export interface PlannedUpload {
   redirectsConsumers?: true;
   /** Set if the archive's consumers are kept from expiring. `summary` already contains their new thresholds. */
   suspendsExpiry?: true;
+  /**
+   * Set if a sourcing stream depends on all replicas having the same creation time (2.15). If they are uploaded together, the one that
+   * receives the archive gets a time of its own, so the sourcing stream copies everything again after a leader change.
+   */
+  needsOneIdentity?: true;
   /** The last sequence that each resumed follower has, by the name of its durable consumer. */
   followerPositions?: ReadonlyMap<string, bigint>;
   /** Names of the consumers that the archive lacks and the upload adds. `summary` already contains them. */

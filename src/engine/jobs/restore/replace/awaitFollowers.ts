@@ -1,6 +1,6 @@
 import { isBackupError } from '../../../errors';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { readOriginSilenceMs } from '../../../nats/api/mirrorState';
+import { readOriginLink } from '../../../nats/api/mirrorState';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import { neverAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
@@ -35,10 +35,10 @@ export async function awaitFollowers(
   const check = async (api: JetStreamApi) => {
     for (const follower of remaining) {
       const elapsedMs = performance.now() - startTime;
-      const silenceMs = await readOriginSilenceMs(api, follower, name).catch((error: unknown) => {
+      const { silenceMs } = await readOriginLink(api, follower, name).catch((error: unknown) => {
         if (api.connection.lostReason !== undefined || !isBackupError(error) || error.code === 'permissionDenied')
           throw error;
-        return error.code === 'streamNotFound' ? 0 : Infinity;
+        return { silenceMs: error.code === 'streamNotFound' ? 0 : Infinity };
       });
       if (silenceMs < elapsedMs) remaining.delete(follower);
     }
@@ -48,7 +48,7 @@ export async function awaitFollowers(
     () => undefined,
   );
   return withShortfall(result, {
-    differences: [...remaining].flatMap((follower) => diffValues(`stream ${follower}`, 'connected', 'not connected')),
+    differences: [...remaining].flatMap((follower) => diffValues(`follower ${follower}`, 'connected', 'not connected')),
     nextSteps: [
       `Stop the publishers of ${name} until these streams have reconnected, because they miss the messages that are acknowledged before that: ${joinNames([...remaining])}.`,
     ],

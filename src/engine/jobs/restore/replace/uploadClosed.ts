@@ -118,7 +118,8 @@ function assertKeepsMessages(
   const harmful = differences.filter(
     ({ what, actual, expected }) =>
       error !== undefined ||
-      isRecreation === true ||
+      // A rollback would not help a follower.
+      (isRecreation === true && !what.startsWith('follower ')) ||
       (what === 'messages' && Number(actual) < Number(expected)) ||
       (retention === 'interest' && actual === 'missing'),
   );

@@ -1,4 +1,4 @@
-import type { QueueReader } from '../../../archive/messages/queueRemovals';
+import type { QueueReader, RemovalCounts } from '../../../archive/messages/queueRemovals';
 import {
   configuredStartSequence,
   filterSubjectsOf,
@@ -12,7 +12,7 @@ import { clipRanges, countSequences } from '../../../util/sequenceRanges';
 import { archivePathOf, type PlannedUpload } from '../plan/restorePlan';
 import type { RemovalCause } from './messageCauses';
 
-export type RunRemovalsTask = (task: QueueRemovalsTask) => Promise<number>;
+export type RunRemovalsTask = (task: QueueRemovalsTask) => Promise<RemovalCounts>;
 
 /** A restored work queue or interest stream. */
 export interface QueueReading {
@@ -35,21 +35,27 @@ export async function countConsumedMessages(
   upload: PlannedUpload,
   { state, ranges: present = [], consumers }: QueueReading,
   runTask: RunRemovalsTask,
-): Promise<RemovalCause> {
+): Promise<RemovalCause | undefined> {
   const { config, source, summary } = upload;
   const isWorkQueue = config.retention === 'workqueue';
   const readers = listReaders(upload, consumers, isWorkQueue);
   const archive = { archivePath: archivePathOf(upload), stream: source.name, anyStream: true };
   // An interest stream without consumers needs no message, but its messages are the reason for the restore.
-  const archivedCount =
-    readers.length === 0 ? 0 : await runTask({ kind: 'queueRemovals', ...archive, isWorkQueue, readers, present });
-  const deliveries = readers.reduce((sum, each) => sum + each.deliveries, 0);
+  if (readers.length === 0) return undefined;
+  const { finished, unusedDeliveries } = await runTask({
+    kind: 'queueRemovals',
+    ...archive,
+    isWorkQueue,
+    readers,
+    present,
+  });
+  const isUsed = readers.some(({ deliveries }) => deliveries > 0);
   const newerMissingCount =
     Math.max(0, Number(state.lastSeq - summary.lastSeq)) -
     countSequences(clipRanges(present, Number(summary.lastSeq) + 1));
   return {
-    maxRemoved: archivedCount + Math.min(deliveries, newerMissingCount),
-    cause: deliveries > 0 ? 'messages have been consumed since the restore' : 'no consumer needs the removed messages',
+    maxRemoved: finished + Math.min(unusedDeliveries, newerMissingCount),
+    cause: isUsed ? 'messages have been consumed since the restore' : 'no consumer needs the removed messages',
   };
 }
 

@@ -1,13 +1,19 @@
 /** Keeps the existing sourcing streams from copying a restored origin again. See `getsNewIdentity`. */
-import { withAddedStarts } from '../../../config/fields/addedStarts';
+import {
+  keepAddedStarts,
+  listAddedStarts,
+  withAddedStarts,
+  withoutAddedStarts,
+} from '../../../config/fields/addedStarts';
 import { filterSubjectsOf, isAwaitingFollower } from '../../../config/fields/consumerSettings';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { BackupError, messageOf } from '../../../errors';
-import type { ConsumerSnapshot, JsonObject } from '../../../model';
+import type { ConsumerSnapshot, JsonObject, StreamConfig } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { listOf, objectOf, textOf } from '../../../nats/api/replies';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import { neverAborted } from '../../../util/async/abort';
+import { Semaphore } from '../../../util/async/semaphore';
 import { maxBigint, minBigint } from '../../../util/bigintBounds';
 import { findStreamWithLeader } from '../../safety/intakePause';
 import { retryRequest } from '../../server/retryRequest';
@@ -15,6 +21,9 @@ import { findSourcesReadingOrigin, readResumePosition } from '../plan/effects/re
 import { findSourcingConsumers } from '../plan/effects/sourcingConsumers';
 import type { PlannedStream, PlannedUpload } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
+
+/** An update sends a whole configuration, and a run can restore several origins of one follower concurrently. */
+const updates = new Semaphore(1);
 
 type Shortfall = Required<Pick<StreamRestoreResult, 'differences' | 'nextSteps'>>;
 
@@ -31,20 +40,54 @@ export async function restoreWithFollowerStarts(
   if (upload === undefined || resumedFollowers === undefined) return await restoreStream(planned);
   const followerPositions = new Map<string, bigint>();
   const shortfall: Shortfall = { differences: [], nextSteps: [] };
+  const originals: StreamConfig[] = [];
   for (const follower of resumedFollowers) {
     try {
-      await retryRequest(api.connection, `Updating stream ${follower}`, neverAborted, () =>
-        setStarts(api, follower, upload, followerPositions),
+      const original = await retryRequest(api.connection, `Updating stream ${follower}`, neverAborted, () =>
+        updates.run(() => setStarts(api, follower, upload, followerPositions)),
       );
+      if (original !== undefined) originals.push(original);
     } catch (error) {
-      shortfall.differences.push(...diffValues(`the start of ${follower}`, 'its position', 'the first message'));
+      shortfall.differences.push(...diffValues(`follower ${follower}: start`, 'its position', 'the first message'));
       shortfall.nextSteps.push(
         `Check ${follower} for duplicates, because it may copy all of ${name} again. ${messageOf(error)}`,
       );
     }
   }
   const result = await restoreStream({ ...planned, upload: { ...upload, followerPositions } });
-  return withShortfall(result, shortfall);
+  if (result.actual === undefined) return await withdrawStarts(api, originals, result);
+  const because = `it continues at its position instead of copying all of ${name} again`;
+  const explained = originals.map((each) => ({
+    what: `follower ${each.name}: opt_start_seq`,
+    expected: 'unchanged',
+    actual: 'set',
+    because,
+  }));
+  return withShortfall({ ...result, explained: [...result.explained, ...explained] }, shortfall);
+}
+
+/** Undoes the starts after a failed upload, because they would skip the first messages of an origin that a client creates. */
+async function withdrawStarts(
+  api: JetStreamApi,
+  originals: readonly StreamConfig[],
+  result: StreamRestoreResult,
+): Promise<StreamRestoreResult> {
+  const { restoredAs: origin, leftBehind } = result;
+  const nextSteps = [...(result.nextSteps ?? [])];
+  for (const original of originals) {
+    const withdraw = async () => {
+      const { config } = await api.streamInfo(original.name);
+      return await api.updateStream(
+        keepAddedStarts(withoutAddedStarts(withoutServerMetadata(config)), listAddedStarts(original)),
+      );
+    };
+    // A leftover would be copied from its first message.
+    if (leftBehind === 'nothing' && (await updates.run(withdraw).catch(() => undefined))) continue;
+    nextSteps.push(
+      `If you do not restore ${origin}, remove opt_start_seq from that source of ${original.name}, which would otherwise skip new messages.`,
+    );
+  }
+  return { ...result, ...(nextSteps.length > 0 && { nextSteps }) };
 }
 
 /** Adds the problems of a restored stream's followers to its result. */
@@ -58,15 +101,19 @@ export function withShortfall(result: StreamRestoreResult, { differences, nextSt
   };
 }
 
-/** @param consumerPositions Receives the follower's position for each durable consumer that it has in the upload. */
+/**
+ * Updates a follower, and returns its previous configuration. Returns undefined if it needs no start.
+ *
+ * @param consumerPositions Receives the follower's position for each durable consumer that it has in the upload.
+ */
 async function setStarts(
   api: JetStreamApi,
   follower: string,
   upload: PlannedUpload,
   consumerPositions: Map<string, bigint>,
-): Promise<void> {
+): Promise<StreamConfig | undefined> {
   const info = await findStreamWithLeader(api, follower);
-  if (info === undefined) return;
+  if (info === undefined) return undefined;
   const { sources = [] } = info.config;
   const starts = new Map<number, bigint>();
   const consumers = findSourcingConsumers(upload).filter(({ reader }) => reader.stream === follower);
@@ -78,7 +125,9 @@ async function setStarts(
     const consumer = consumers.find(({ subjects }) => String(subjects) === String(filtersOf(source)));
     if (consumer !== undefined) consumerPositions.set(consumer.name, seq);
   }
-  if (starts.size > 0) await api.updateStream(withAddedStarts(withoutServerMetadata(info.config), starts));
+  if (starts.size === 0) return undefined;
+  await api.updateStream(withAddedStarts(withoutServerMetadata(info.config), starts));
+  return info.config;
 }
 
 function filtersOf(source: JsonObject): string[] {

@@ -202,7 +202,6 @@ export class StreamRestorer {
       adaptsConsumers: summary.consumers.some(
         (each) => adaptConsumer(each.config, config, rules.version) !== undefined,
       ),
-      dropsCreationTime: rules.identifiesSourcesByCreationTime && (config.num_replicas ?? 1) > 1,
       dropsSubjectFiles: rules.trustsSubjectFiles && (summary.spread?.abovePerSubject?.messages ?? 0) > 0,
     };
     const renamed = format === 'v1' && source.name !== stream ? { renamed: true as const } : {};

@@ -1,8 +1,9 @@
 import { describePlannedValues } from '../../../config/fields/temporaryValue';
 import { hasPlaceholderSubject } from '../../../config/names/pausedSubject';
-import { BackupError, messageOf, toBackupError } from '../../../errors';
+import { BackupError, isBackupError, messageOf, toBackupError } from '../../../errors';
 import { isOutOfSpace } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { orDenial } from '../../../nats/api/orDenial';
 import type { Emit } from '../../../progress';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import { joinFirstNames } from '../../../util/text/format';
@@ -95,9 +96,16 @@ export class TemporaryLimits {
 /** @throws BackupError `restoredDiffers` if interest retention would remove the messages of a consumer that is missing. */
 async function assertConsumersExist(api: JetStreamApi, upload: PlannedUpload, signal: AbortSignal): Promise<void> {
   const { name: stream } = upload.config;
-  const live = await retryRequest(api.connection, `Reading stream ${stream}`, signal, () => api.listConsumers(stream));
+  const live = await retryRequest(api.connection, `Reading stream ${stream}`, signal, () =>
+    orDenial(api.listConsumers(stream)),
+  );
+  const durable = listDurableConsumers(upload);
+  if (isBackupError(live)) {
+    if ((await api.streamInfo(stream)).state.consumerCount < durable.length) throw live;
+    return;
+  }
   const existing = new Set(live.map(({ name }) => name));
-  const missing = listDurableConsumers(upload).flatMap(({ name }) => (existing.has(name) ? [] : name));
+  const missing = durable.flatMap(({ name }) => (existing.has(name) ? [] : name));
   if (missing.length === 0) return;
   const text = `Restore these consumers first, because interest retention would delete their messages: ${joinFirstNames(missing, 10)}.`;
   throw new BackupError('restoredDiffers', text);

@@ -53,7 +53,7 @@ export function describeFullRecopy({ origin, reader }: OriginDependentPair, vers
 }
 
 export function describeRepeatedHistory({ origin, reader }: OriginDependentPair): string {
-  return `${reader} may copy the backup's messages a second time, because it started over when ${origin} was created again.`;
+  return `${reader} may skip or repeat messages of the backup, because it started over when ${origin} was created again.`;
 }
 
 /** Returns advice for a mirror or sourcing stream whose start position cannot be changed. */
@@ -73,7 +73,7 @@ export function adviseResettingSource({ origin, reader, end }: OriginDependentPa
 }
 
 export function adviseStartSequence({ origin, reader }: OriginDependentPair, sequence: bigint): string {
-  return `To receive each message exactly once, set opt_start_seq ${sequence} on source ${origin} of ${reader} before the restore.`;
+  return `To receive each message exactly once, set opt_start_seq ${sequence} on source ${origin} of ${reader} before the restore. If a configuration file defines ${reader}, keep that value there until the next message arrives.`;
 }
 
 /**

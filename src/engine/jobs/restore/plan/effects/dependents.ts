@@ -20,7 +20,7 @@ import {
   describeUnknownPosition,
   type OriginDependentPair,
 } from './dependentTexts';
-import { getsNewIdentity, planFollowers } from './planFollowers';
+import { getsNewIdentity, planFollowers, withIdentityNeed } from './planFollowers';
 import {
   buildMirrorAndSourceWarnings,
   buildUnrestoredOriginWarnings,
@@ -65,10 +65,14 @@ export async function planDependents(
     const original = replaced.get(each.name);
     const followers = liveDependents.filter(({ config }) => readsFromOrigin(config, upload));
     const mayUpdate = original !== undefined || followsDeletion === true || isRepair === true;
-    const stream = { ...each, ...(await planFollowers(api, upload, followers, mayUpdate)) };
+    const stream = {
+      ...each,
+      ...(await planFollowers(api, upload, followers, mayUpdate)),
+      upload: withIdentityNeed(api, upload, [...followers, ...restoredDependents]),
+    };
     // A recreated stream ends where the original does, so its readers are ahead only of the backup that tests the plan.
     if (isRecreation) return stream;
-    const liveWarnings = await collectLiveDependentWarnings(api, { ...stream, upload, original }, followers);
+    const liveWarnings = await collectLiveDependentWarnings(api, { ...stream, original }, followers);
     const warnings = [
       ...restoredDependents.flatMap((reader) => buildMirrorAndSourceWarnings(api.rules, upload, reader)),
       ...earlierUploads.flatMap((origin) => buildMirrorAndSourceWarnings(api.rules, origin, upload)),
@@ -173,7 +177,8 @@ function hasStartedOver(
   );
   const isBefore = (time: string) => Date.parse(time) < Date.parse(original.created);
   const hasOlderMessages = ({ state }: StreamInfo) => state.messages > 0 && isBefore(state.firstTime);
-  return position < lastSeq && isBefore(lastTime) && hasOlderMessages(reader) && !hasOlderMessages(original);
+  const hasRead = position > 0n || hasOlderMessages(reader);
+  return hasRead && position < lastSeq && isBefore(lastTime) && !hasOlderMessages(original);
 }
 
 /**

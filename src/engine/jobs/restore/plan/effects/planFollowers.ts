@@ -39,6 +39,18 @@ export function getsNewIdentity(
   return rules.identifiesSourcesByCreationTime && (clustered || format === 'v2');
 }
 
+/** Adds `needsOneIdentity` to an upload that needs it. For a queue, the meta leader checks the identity instead of a replica. */
+export function withIdentityNeed(
+  { rules }: JetStreamApi,
+  origin: PlannedUpload,
+  streams: readonly Pick<StreamInfo, 'config'>[],
+): PlannedUpload {
+  const { num_replicas: replicas = 1, retention = 'limits' } = origin.config;
+  if (!rules.identifiesSourcesByCreationTime || replicas <= 1 || retention !== 'limits') return origin;
+  const isSourced = streams.some(({ config }) => findSourcesReadingOrigin(config, origin).length > 0);
+  return isSourced ? { ...origin, needsOneIdentity: true } : origin;
+}
+
 async function canResume(api: JetStreamApi, follower: StreamConfig, origin: PlannedUpload): Promise<boolean> {
   const sources = findSourcesReadingOrigin(follower, origin);
   // A source with the user's own consumer accepts no start.
