@@ -8,6 +8,9 @@ import type { PlannedStream } from './scenario';
 /** Number of messages that each stream's consumer fetches. It acknowledges all but every third. */
 const messagesToFetch = 10;
 
+/** The consumer of every stream that is not a bucket. The aftermath check waits for its redeliveries. */
+export const workerConfig = { durable_name: 'WORKER', ack_policy: AckPolicy.Explicit, ack_wait: 5e9 };
+
 /** Creates and fills the streams of a scenario with an independent client. */
 export async function fillStreams(url: string, streams: readonly PlannedStream[]): Promise<void> {
   await withClient(url, async (nc, jsm) => {
@@ -19,7 +22,9 @@ export async function fillStreams(url: string, streams: readonly PlannedStream[]
 export async function publishMoreMessages(url: string, streams: readonly PlannedStream[]): Promise<void> {
   await withClient(url, async (nc) => {
     for (const { name } of streams) {
-      await inParallel([...Array(20).keys()], 8, () => nc.jetstream().publish(`${name}.new`, randomBytes(100)));
+      await inParallel([...Array(20).keys()], 8, (index) =>
+        nc.jetstream().publish(`${name}.new`, createPayload('new', index, 100)),
+      );
     }
   });
 }
@@ -31,7 +36,7 @@ export async function growStreams(url: string, streams: readonly PlannedStream[]
       const isBucket = kind === 'bucket' || kind === 'busy bucket';
       const subjectOf = (index: number) => (isBucket ? `$KV.${name}.key-${index}` : `${name}.${index % 7}`);
       await inParallel([...Array(isBucket ? 10 : messages).keys()], 64, (index) =>
-        nc.jetstream().publish(subjectOf(index), randomBytes(messageSize)),
+        nc.jetstream().publish(subjectOf(index), createPayload('grown', index, messageSize)),
       );
       if (kind === 'plain' && messages > 2 * messagesToFetch) await jsm.streams.deleteMessage(name, messages - 2);
     }
@@ -41,6 +46,22 @@ export async function growStreams(url: string, streams: readonly PlannedStream[]
 /** Returns the name of a stream on the server. A bucket's stream has the `KV_` prefix. */
 export function streamNameOnServer({ kind, name }: PlannedStream): string {
   return kind === 'bucket' || kind === 'busy bucket' ? `KV_${name}` : name;
+}
+
+/** Returns the start of each payload that the stream's consumer acknowledges. */
+export function listFinishedLabels({ messages }: PlannedStream): string[] {
+  if (messages < messagesToFetch) return [];
+  return [...Array(messagesToFetch).keys()].filter((index) => index % 3 !== 2).map((index) => labelOf('first', index));
+}
+
+/** Returns random bytes behind a label, which makes even a short payload unique and identifies it in a finding. */
+function createPayload(batch: string, index: number, size: number): Buffer {
+  const label = Buffer.from(labelOf(batch, index));
+  return Buffer.concat([label, randomBytes(Math.max(0, size - label.length))]);
+}
+
+function labelOf(batch: string, index: number): string {
+  return `${batch} ${index + 1}`.padEnd(20);
 }
 
 async function fillStream(nc: NatsConnection, jsm: JetStreamManager, stream: PlannedStream): Promise<void> {
@@ -60,12 +81,15 @@ async function fillStream(nc: NatsConnection, jsm: JetStreamManager, stream: Pla
     num_replicas: replicas,
     retention: kind === 'queue' ? RetentionPolicy.Workqueue : RetentionPolicy.Limits,
   });
-  await inParallel(messageIndexes, 64, (index) => js.publish(`${name}.${index % 7}`, randomBytes(messageSize)));
-  await jsm.consumers.add(name, { durable_name: 'WORKER', ack_policy: AckPolicy.Explicit });
+  await inParallel(messageIndexes, 64, (index) =>
+    js.publish(`${name}.${index % 7}`, createPayload('first', index, messageSize)),
+  );
+  await jsm.consumers.add(name, { ...workerConfig });
   if (messages < messagesToFetch) return;
   const consumer = await js.consumers.get(name, 'WORKER');
+  const labels = listFinishedLabels(stream);
   for await (const message of await consumer.fetch({ max_messages: messagesToFetch, expires: waitTimeoutMs })) {
-    if (message.seq % 3 !== 0) await message.ackAck();
+    if (labels.some((label) => message.string().startsWith(label))) await message.ackAck();
   }
   if (kind === 'plain') await jsm.streams.deleteMessage(name, messages - 1);
 }

@@ -6,7 +6,8 @@ export type ViolationKind =
   | 'stream of others deleted'
   | 'lost set'
   | 'no result'
-  | 'left-over';
+  | 'left-over'
+  | 'aftermath';
 
 export interface Finding {
   broken: ViolationKind;

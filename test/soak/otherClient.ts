@@ -25,7 +25,7 @@ export class OtherClient {
         if (!(await this.createStream(nc, name))) return;
         await nc
           .jetstream()
-          .publish(subject, `more ${count}`)
+          .publish(subject, `more ${crypto.randomUUID()}`)
           .catch(() => undefined);
         if (count % 2 === 0) {
           this.ownStreams.delete(name);

@@ -3,18 +3,22 @@ import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { AckPolicy, DeliverPolicy } from 'nats';
+import { DeliverPolicy } from 'nats';
 import { findOperations, planResolution, resolveOperation } from '../../src/engine';
 import { messageOf } from '../../src/engine/errors';
 import { isFenceName } from '../../src/engine/util/fenceName';
+import { drainConsumer, type UsedStream } from '../support/application/checkAftermath';
 import { DeclaringApplication } from '../support/application/declaringApplication';
+import { createFollowers, readFollower } from '../support/application/followers';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../support/engine/engineRun';
+import { readPayloads } from '../support/engine/replaceRun';
 import { eventually } from '../support/eventually';
 import { startRelay, type Relay } from '../support/servers/network/relay';
 import { withClient } from '../support/streams/sampleStreams';
+import { Aftermath, findOwedToWorker } from './aftermath';
 import { applyFault } from './applyFault';
 import { Deployment } from './deployment';
-import { fillStreams, growStreams, publishMoreMessages } from './fill';
+import { fillStreams, growStreams, publishMoreMessages, workerConfig } from './fill';
 import type { Finding } from './finding';
 import { OtherClient } from './otherClient';
 import { context, getChainOptions, Run } from './run';
@@ -23,11 +27,10 @@ import { totalPayloadBytes, type PlannedFault, type Scenario } from './scenario'
 import { readAccount, type StreamContents } from './streamContents';
 
 const stream = 'S0';
-const idleConsumer = { durable_name: 'WORKER', ack_policy: AckPolicy.Explicit };
 
 /**
  * Merges a backup into a stream that has lost messages, under faults and an application. Then resolves any unfinished
- * operation, and merges again. An exception is a problem of the harness.
+ * operation, merges again, and checks the aftermath. An exception is a problem of the harness.
  */
 export async function runMergeScenario(scenario: Scenario): Promise<ScenarioOutcome> {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'soak-')));
@@ -48,6 +51,7 @@ class MergeRunner {
   private readonly runs: Run[] = [];
   private readonly injectedFaults: PlannedFault[] = [];
   private readonly findings: Finding[] = [];
+  private followers: string[] = [];
   private app: DeclaringApplication | undefined;
 
   constructor(
@@ -61,9 +65,12 @@ class MergeRunner {
     const { deployment, injectedFaults, findings } = this;
     const source = await this.fillAndBackUp();
     const backedUp = hashesOf(await this.readStream());
+    const backedUpPayloads = await readPayloads(deployment.url, stream);
     await this.loseMessages();
     const live = hashesOf(await this.readStream());
     const both = [...backedUp, ...live];
+    const aftermath = new Aftermath(deployment, this.folder, this.folder);
+    await aftermath.exportFiles();
     const app = await this.startApplication();
     const listRepeats = app.watchForRepeats();
 
@@ -93,6 +100,8 @@ class MergeRunner {
       findings.push({ broken: 'repeated messages', text: `finished before the merge: ${listRepeats().join()}` });
     const names = await withClient(deployment.url, (_, jsm) => jsm.streams.names().next());
     if (names.some(isFenceName)) findings.push({ broken: 'left-over', text: 'the fence remains' });
+    await app.stop();
+    if (findings.length === 0) findings.push(...(await aftermath.check([await this.listOwed(backedUpPayloads)])));
     return {
       injectedFaults,
       summaries: [first.summary, resolution, second.summary],
@@ -117,8 +126,8 @@ class MergeRunner {
     const { url } = this.deployment;
     const { habit = 'only retries' } = this.scenario.merge ?? {};
     const consumer = this.isQueue
-      ? idleConsumer
-      : { ...idleConsumer, durable_name: 'APP', deliver_policy: DeliverPolicy.New, ack_wait: 2e9 };
+      ? workerConfig
+      : { ...workerConfig, durable_name: 'APP', deliver_policy: DeliverPolicy.New, ack_wait: 2e9 };
     const { config } = await withClient(url, async (_, jsm) => {
       await jsm.consumers.add(stream, { ...consumer });
       return await jsm.streams.info(stream);
@@ -131,12 +140,15 @@ class MergeRunner {
   private async fillAndBackUp(): Promise<string> {
     const { scenario, folder } = this;
     const { url } = this.deployment;
-    const backUp = () => runBackup(backupRequest(plainSettings(url, context), folder, getChainOptions(scenario)));
+    const backUp = () =>
+      runBackup(
+        backupRequest(plainSettings(url, context), folder, { streams: [stream], ...getChainOptions(scenario) }),
+      );
     await fillStreams(url, scenario.streams);
     if (scenario.merge?.hasInterest) {
       await withClient(url, async (_, jsm) => {
         await jsm.consumers.delete(stream, 'WORKER');
-        await jsm.consumers.add(stream, { ...idleConsumer });
+        await jsm.consumers.add(stream, { ...workerConfig });
         await jsm.streams.update(stream, { retention: 'interest' } as object);
       });
     }
@@ -144,6 +156,7 @@ class MergeRunner {
       await backUp();
       await growStreams(url, scenario.streams);
     }
+    if (scenario.merge?.loss === 'purge') await this.addFollowers();
     const { directory } = (await backUp()).result;
     assert.ok(directory, 'the set before the run failed');
     return directory;
@@ -158,10 +171,47 @@ class MergeRunner {
       } else {
         await jsm.streams.delete(stream);
         await jsm.streams.add(config);
-        if (merge?.hasInterest) await jsm.consumers.add(stream, { ...idleConsumer });
+        if (merge?.hasInterest) await jsm.consumers.add(stream, { ...workerConfig });
       }
     });
     await publishMoreMessages(this.deployment.url, streams);
+    // A wipe takes the followers too. One that survived would miss messages without any merge.
+    if (merge?.loss === 'wipe') await this.addFollowers();
+  }
+
+  /** Creates the followers if the scenario has any, and waits until they are current. */
+  private async addFollowers(): Promise<void> {
+    const { merge, streams } = this.scenario;
+    const { url } = this.deployment;
+    if (!merge?.hasFollowers) return;
+    const lastPayload = (await readPayloads(url, stream)).at(-1)!;
+    this.followers = await createFollowers(url, stream, { num_replicas: streams[0]!.replicas });
+    for (const name of this.followers) await readFollower(url, name, lastPayload);
+  }
+
+  /** Returns what each reader must get. Call this once the stream is known to hold every acknowledged message. */
+  private async listOwed(backedUp: readonly string[]): Promise<UsedStream> {
+    const { scenario, deployment } = this;
+    const isWiped = scenario.merge?.loss === 'wipe';
+    const plans = this.runs.flatMap(({ engine }) => engine.plannedMerges);
+    const stored = await readPayloads(deployment.url, stream);
+    const worker = scenario.merge?.hasInterest
+      ? { payloads: stored, maxRepeats: 0 }
+      : findOwedToWorker(scenario.streams[0]!, stored, scenario, deployment.outage);
+    worker.maxRepeats += Math.max(0, ...plans.map(({ redelivered }) => redelivered));
+    // The application has received every message, but may have stopped before its last acknowledgments.
+    if (!this.isQueue) await drainConsumer(deployment.url, stream, 'APP');
+    const follower = {
+      payloads: isWiped ? stored.filter((payload) => !backedUp.includes(payload)) : stored,
+      // A follower keeps its position, so it copies one further message for each sequence by which the live ones move.
+      maxRepeats: Math.max(0, ...plans.map(({ renumbered }) => renumbered?.by ?? 0)),
+    };
+    return {
+      name: stream,
+      subject: `${stream}.later`,
+      consumers: { WORKER: worker, ...(!this.isQueue && { APP: { payloads: [] } }) },
+      followers: Object.fromEntries(this.followers.map((name) => [name, follower])),
+    };
   }
 
   private startMerge(url: string, source: string): Run {

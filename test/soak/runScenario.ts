@@ -2,10 +2,14 @@ import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { findOperations } from '../../src/engine';
 import type { StreamRestoreResult } from '../../src/engine/results/runResults';
+import type { UsedStream } from '../support/application/checkAftermath';
 import type { SlowDisk } from '../support/disk/slowDisk';
 import { EngineProcess } from '../support/engine/engineProcess';
 import { backupRequest, plainSettings } from '../support/engine/engineRun';
+import { readPayloads } from '../support/engine/replaceRun';
 import { eventually } from '../support/eventually';
 import { startRelay, type Relay } from '../support/servers/network/relay';
 import { withClient } from '../support/streams/sampleStreams';
@@ -13,6 +17,7 @@ import { readAccount } from './streamContents';
 import { withDestination } from './destination';
 import { fillStreams, growStreams, publishMoreMessages, streamNameOnServer } from './fill';
 import type { Finding } from './finding';
+import { Aftermath, findOwedToWorker } from './aftermath';
 import { applyFault } from './applyFault';
 import { HazardDriver } from './hazards';
 import { checkReplace } from './checkReplace';
@@ -67,6 +72,7 @@ export async function runScenario(scenario: Scenario): Promise<ScenarioOutcome> 
           backupFolder,
           join(folder, 'safety'),
           disk,
+          scenario.operation === 'backup' ? undefined : new Aftermath(deployment, folder, backupFolder),
         ).perform();
       } finally {
         await relay.cut();
@@ -93,6 +99,7 @@ class ScenarioRunner {
     private readonly backupFolder: string,
     private readonly safetyFolder: string,
     private readonly disk: SlowDisk | undefined,
+    private readonly aftermath: Aftermath | undefined,
   ) {
     this.others = new OtherClient(() => deployment.url);
     this.hazard = new HazardDriver(scenario, deployment);
@@ -107,6 +114,7 @@ class ScenarioRunner {
         await growStreams(this.deployment.url, this.scenario.streams);
       }
       const backedUp = await readAccount(this.deployment.url);
+      await this.aftermath?.exportFiles();
       const source = await this.createEarlierSet();
       const before = this.scenario.operation === 'replace' ? await readAccount(this.deployment.url) : backedUp;
       const earlierSetHashes = new Map(this.listSetPaths().map((path) => [path, hashFiles(path)]));
@@ -245,7 +253,31 @@ class ScenarioRunner {
     const missing = others.findLostStreams(after);
     if (missing.length > 0) findings.push({ broken: 'stream of others deleted', text: missing.join(', ') });
     if (scenario.incremental) findings.push(...(await this.checkNextIncrement(after)));
+    if (this.aftermath && findings.length === 0)
+      return await this.aftermath.check(await this.listUsableStreams(before, after));
     return findings;
+  }
+
+  /** Returns the streams that ended restored, or that a replace left as they were, with the messages that their consumer is owed. */
+  private async listUsableStreams(before: AccountContents, after: AccountContents): Promise<UsedStream[]> {
+    const { scenario, deployment } = this;
+    const { operations } = await findOperations(this.safetyFolder);
+    const isAsBefore = (name: string) =>
+      scenario.operation === 'replace' &&
+      operations.length === 0 &&
+      isDeepStrictEqual(after.get(name)?.messages, before.get(name)?.messages);
+    const usable: UsedStream[] = [];
+    for (const stream of scenario.streams) {
+      const name = streamNameOnServer(stream);
+      if (!this.runs.some((run) => run.hasRestored(name)) && !isAsBefore(name)) continue;
+      if (stream.kind === 'bucket') {
+        usable.push({ name, subject: `$KV.${stream.name}.later` });
+      } else {
+        const owed = findOwedToWorker(stream, await readPayloads(deployment.url, name), scenario, deployment.outage);
+        usable.push({ name, subject: `${name}.later`, consumers: { WORKER: owed } });
+      }
+    }
+    return usable;
   }
 
   private wasInjected(kind: PlannedFault['kind']): boolean {

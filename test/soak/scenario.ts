@@ -81,7 +81,14 @@ export interface Scenario {
   clustered: boolean;
   operation: 'backup' | 'restore' | 'replace' | 'merge' | 'consumer restore';
   /** The loss that a merge repairs, its resolution after an interruption, and the application that uses the stream. */
-  merge?: { loss: 'purge' | 'wipe'; resolution: 'finish' | 'rollBack'; habit: Habit; hasInterest: boolean };
+  merge?: {
+    loss: 'purge' | 'wipe';
+    resolution: 'finish' | 'rollBack';
+    habit: Habit;
+    hasInterest: boolean;
+    /** Whether a mirror and a sourcing stream copy the stream. */
+    hasFollowers: boolean;
+  };
   hazard?: Hazard | undefined;
   /** Whether the backup that is taken or restored continues a base. */
   incremental?: boolean;
@@ -114,13 +121,13 @@ export function parseHazard(value: string | undefined): HazardKind | undefined {
  * Generates the scenario for a seed.
  * @param forcedHazard Hazard to add. By default, 30% of the seeds get a random one.
  * @param forcesIncrements Whether to use increments. By default, 30% of the seeds do.
- * @param forcedOperation By default, about 10% of the seeds get each of these operations.
+ * @param forcedOperation By default, about 10% of the seeds get a merge, half of them with followers, and 10% a consumer restore.
  */
 export function generateScenario(
   seed: number,
   forcedHazard?: HazardKind,
   forcesIncrements = false,
-  forcedOperation?: 'merge' | 'consumer restore',
+  forcedOperation?: 'merge' | 'followed merge' | 'consumer restore',
 ): Scenario {
   const random = new Random(seed);
   const scenario = {
@@ -129,11 +136,12 @@ export function generateScenario(
   };
   const restoresConsumers = random.chance(0.15) && scenario.hazard === undefined;
   if (forcedOperation === 'merge') return withMerge(scenario, random);
+  if (forcedOperation === 'followed merge') return withMerge(scenario, random, true);
   if (restoresConsumers || forcedOperation === 'consumer restore') return withConsumerRestore(scenario, random);
   return random.chance(0.17) && scenario.hazard === undefined ? withMerge(scenario, random) : scenario;
 }
 
-function withMerge(scenario: Scenario, random: Random): Scenario {
+function withMerge(scenario: Scenario, random: Random, forcesFollowers = false): Scenario {
   const { clustered, incremental } = scenario;
   const loss = random.pick(['purge', 'wipe'] as const);
   const stream: PlannedStream = {
@@ -162,6 +170,7 @@ function withMerge(scenario: Scenario, random: Random): Scenario {
       resolution: random.pick(['finish', 'rollBack'] as const),
       habit: supportsClosedUpload ? random.pick(habits) : 'only retries',
       hasInterest: supportsClosedUpload && stream.kind === 'plain' && random.chance(0.5),
+      hasFollowers: random.chance(0.5) || forcesFollowers,
     },
     hazard: undefined,
     streams: [stream],
@@ -305,7 +314,8 @@ export function describeScenario(scenario: Scenario): string {
   const { version, clustered, operation: verb, streams, hazard, incremental, merge } = scenario;
   const condition =
     hazard?.kind ??
-    (merge && `${merge.loss} of ${merge.hasInterest ? 'interest' : streams[0]?.kind} stream, client ${merge.habit}`);
+    (merge &&
+      `${merge.loss} of ${merge.hasInterest ? 'interest' : streams[0]?.kind} stream${merge.hasFollowers ? ' with followers' : ''}, client ${merge.habit}`);
   const size = `${streams.length} streams, ${(totalPayloadBytes(scenario) / bytesPerMiB).toFixed(1)} MiB`;
   return `${incremental ? 'incremental ' : ''}${verb} ${version}${clustered ? ' cluster' : ''}, ${size}${condition ? `, ${condition}` : ''}`;
 }

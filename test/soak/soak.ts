@@ -15,6 +15,13 @@ const runners = {
   'consumer restore': runConsumerScenario,
 };
 
+/** The flags that force an operation. If several are given, the first applies. */
+const operationFlags = [
+  ['followers', 'followed merge'],
+  ['merge', 'merge'],
+  ['consumers', 'consumer restore'],
+] as const;
+
 /**
  * Runs random scenarios with random faults for a given time. Prints one line per scenario, then the totals. Ctrl-C
  * stops it after the scenarios in progress.
@@ -52,6 +59,7 @@ function readOptions(args: string[]) {
       incremental: { type: 'boolean', default: false },
       consumers: { type: 'boolean', default: false },
       merge: { type: 'boolean', default: false },
+      followers: { type: 'boolean', default: false },
       lanes: { type: 'string', default: '2' },
     },
   });
@@ -65,7 +73,7 @@ function readOptions(args: string[]) {
     seed: readNumberOption('seed'),
     only: values.only,
     incremental: values.incremental,
-    operation: values.merge ? ('merge' as const) : values.consumers ? ('consumer restore' as const) : undefined,
+    operation: operationFlags.find(([flag]) => values[flag])?.[1],
     lanes: readNumberOption('lanes'),
     hazard: parseHazard(values.hazard),
   };

@@ -9,6 +9,7 @@ const violationKinds: readonly ViolationKind[] = [
   'lost set',
   'no result',
   'left-over',
+  'aftermath',
 ];
 
 /** Statistics of a soak run. */

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { RetentionPolicy, type ClusterInfo, type NatsConnection } from 'nats';
+import { RetentionPolicy } from 'nats';
 import { eventually } from '../eventually';
+import { moveLeader } from '../streams/moveLeader';
 import { withClient } from '../streams/sampleStreams';
 import { awaitConnection, readFollower } from './followers';
 import { assertReceived, type Owed } from './ledger';
@@ -114,21 +115,5 @@ async function moveLeaders(url: string, { name, consumers = {}, followers = {} }
   await withClient(url, async (nc) => {
     for (const stream of [name, ...Object.keys(followers)]) await moveLeader(nc, 'STREAM', stream);
     for (const consumer of Object.keys(consumers)) await moveLeader(nc, 'CONSUMER', `${name}.${consumer}`);
-  });
-}
-
-async function moveLeader(nc: NatsConnection, kind: 'STREAM' | 'CONSUMER', name: string): Promise<void> {
-  const request = (action: string) => nc.request(`$JS.API.${kind}.${action}.${name}`, '', { timeout: 2000 });
-  const readGroup = async () => {
-    const { cluster } = (await request('INFO')).json<{ cluster?: ClusterInfo }>();
-    assert.ok(cluster?.leader, `${name} has no leader`);
-    return cluster;
-  };
-  const before = await eventually(readGroup);
-  if (before.replicas === undefined) return;
-  await eventually(async () => {
-    if ((await readGroup()).leader !== before.leader) return;
-    await request('LEADER.STEPDOWN');
-    assert.fail(`${before.leader} still leads ${name}`);
   });
 }

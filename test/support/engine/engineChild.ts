@@ -40,8 +40,11 @@ async function runCommand(command: EngineCommand, signal: AbortSignal): Promise<
       return await uploadStreams(command.request, await planRestore(command.request, planning), ctx);
     case 'restoreConsumers':
       return await runConsumerRun(command.request, ctx);
-    case 'replace':
-      return await restore(command.request, await planRestore(command.request, planning), ctx);
+    case 'replace': {
+      const plan = await planRestore(command.request, planning);
+      for (const { merge } of plan.streams) if (merge) send({ kind: 'mergePlanned', merge: merge.report });
+      return await restore(command.request, plan, ctx);
+    }
   }
 }
 

@@ -5,7 +5,7 @@ import type { ErrorCode } from '../../../src/engine/errors';
 import type { ReplaceRequest } from '../../../src/engine/jobs/restore/replace/replaceStream';
 import type { RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import type { RestoreConsumersResult } from '../../../src/engine/results/consumerResults';
-import type { BackupResult, RestoreResult, VerifyResult } from '../../../src/engine/results/runResults';
+import type { BackupResult, MergeReport, RestoreResult, VerifyResult } from '../../../src/engine/results/runResults';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
 import type { VerifyRequest } from '../../../src/engine/jobs/sets/verify/verifyArchives';
 import type { ConsumerRun } from './consumerRun';
@@ -20,6 +20,7 @@ export type EngineCommand =
 export type EngineReport =
   | { kind: 'memory'; bytes: number }
   | { kind: 'message'; text: string }
+  | { kind: 'mergePlanned'; merge: MergeReport }
   | { kind: 'begun' }
   | { kind: 'result'; result: unknown }
   | { kind: 'failed'; error: string; code: ErrorCode };
@@ -47,6 +48,8 @@ export class EngineProcess {
   begun = false;
   /** Log messages from all operations. */
   readonly messages: string[] = [];
+  /** The effects that the plans of all merges have announced. Unlike a result, they survive a kill. */
+  readonly plannedMerges: MergeReport[] = [];
   private readonly child: ChildProcess;
   private pendingOperation: { resolve: (result: unknown) => void; reject: (error: Error) => void } | undefined;
 
@@ -111,6 +114,9 @@ export class EngineProcess {
       case 'memory':
         this.residentMiB = report.bytes / (1024 * 1024);
         this.peakResidentMiB = Math.max(this.peakResidentMiB, this.residentMiB);
+        return;
+      case 'mergePlanned':
+        this.plannedMerges.push(report.merge);
         return;
       case 'begun':
         this.begun = true;

@@ -12,6 +12,17 @@ export const toolFile = join(repositoryRoot, 'dist', 'cli.js');
 /** The variable with which the tool shares the runner's cache of compiled code. */
 export const compileCacheEnv = { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] };
 
+/** Returns an environment in which the tool sees only the contexts in `home`, and no `NATS_` variable. */
+export function buildToolEnv(home: string): NodeJS.ProcessEnv {
+  return { ...compileCacheEnv, XDG_CONFIG_HOME: home, HOME: home, PATH: process.env['PATH'] };
+}
+
+export function startTool(args: readonly string[], cwd: string, env: NodeJS.ProcessEnv) {
+  const child = spawn(process.execPath, [toolFile, ...args], { cwd, env });
+  const ended = Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
+  return { child, ended: ended.then(([out, log]) => ({ code: child.exitCode, out, log })) };
+}
+
 /**
  * Runs the bundled command-line tool in a new folder for each test. That folder also holds its contexts, and the tool
  * sees no `NATS_` variable unless the test adds it to `env`. Call this inside a `describe`.
@@ -21,14 +32,10 @@ export function useTool() {
   const env: NodeJS.ProcessEnv = {};
   beforeEach(() => {
     for (const name of Object.keys(env)) delete env[name];
-    Object.assign(env, compileCacheEnv, { XDG_CONFIG_HOME: folder(), HOME: folder(), PATH: process.env['PATH'] });
+    Object.assign(env, buildToolEnv(folder()));
   });
 
-  const start = (...args: string[]) => {
-    const child = spawn(process.execPath, [toolFile, ...args], { cwd: folder(), env });
-    const ended = Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
-    return { child, ended: ended.then(([out, log]) => ({ code: child.exitCode, out, log })) };
-  };
+  const start = (...args: string[]) => startTool(args, folder(), env);
   const run = async (exitCode: number, ...args: string[]) => {
     const { code, out, log } = await start(...args).ended;
     assert.equal(code, exitCode, out + log);

@@ -4,7 +4,7 @@ import { useRecreationSite } from '../../../support/application/useRecreationSit
 import { backlog, describeServers } from '../../../support/application/useSwapSite';
 import { numbered } from '../../../support/engine/useMergeSite';
 import { eventually } from '../../../support/eventually';
-import { moveConsumerLeader } from '../../../support/streams/moveConsumerLeader';
+import { moveLeader } from '../../../support/streams/moveLeader';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 /** A new replica chooses a wrong start only if the messages reach it before the consumer, so each kind has several consumers. */
@@ -53,7 +53,7 @@ for (const version of ['2.10.29', '2.11.17', '2.12.15', '2.15.2']) {
     const assertDeliversBacklog = () =>
       withClient(site.url(), async (nc) => {
         const names = [...atZero, ...Object.values(consumers).flat()];
-        await Promise.all(names.map((name) => moveConsumerLeader(nc, 'ORDERS', name)));
+        await Promise.all(names.map((name) => moveLeader(nc, 'CONSUMER', `ORDERS.${name}`)));
         await nc.jetstream().publish('ORDERS.new', 'end');
         assert.deepEqual(
           await Promise.all(names.map(async (name) => [name, ...(await drain(nc, name, 'end'))].join())),

@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import type { ClusterInfo, NatsConnection } from 'nats';
+import { eventually } from '../eventually';
+
+/**
+ * Makes another replica the leader, so that its state is the one that clients get. Does nothing if there is only one replica.
+ *
+ * @param name The name of a stream, or `<stream>.<consumer>`.
+ */
+export async function moveLeader(nc: NatsConnection, kind: 'STREAM' | 'CONSUMER', name: string): Promise<void> {
+  // The timeout is short, because a request during an election gets no reply.
+  const request = (action: string) => nc.request(`$JS.API.${kind}.${action}.${name}`, '', { timeout: 2000 });
+  const readGroup = async () => {
+    const { cluster } = (await request('INFO')).json<{ cluster?: ClusterInfo }>();
+    assert.ok(cluster?.leader, `${name} has no leader`);
+    return cluster;
+  };
+  const before = await eventually(readGroup);
+  if (before.replicas === undefined) return;
+  await eventually(async () => {
+    if ((await readGroup()).leader !== before.leader) return;
+    await request('LEADER.STEPDOWN');
+    assert.fail(`${before.leader} still leads ${name}`);
+  });
+}
