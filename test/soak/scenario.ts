@@ -162,6 +162,8 @@ function withMerge(scenario: Scenario, random: Random, forcesFollowers = false):
   }));
   // Without a closed upload, the plan says to stop an application that does more than retry.
   const { supportsClosedUpload } = serverRules(scenario.version);
+  // Even without a merge, a restarted 2.9 server rejects the consumer of a followed work queue with error 10099.
+  const canHaveFollowers = stream.kind !== 'queue' || !scenario.version.startsWith('2.9.');
   return {
     ...scenario,
     operation: 'merge',
@@ -170,7 +172,7 @@ function withMerge(scenario: Scenario, random: Random, forcesFollowers = false):
       resolution: random.pick(['finish', 'rollBack'] as const),
       habit: supportsClosedUpload ? random.pick(habits) : 'only retries',
       hasInterest: supportsClosedUpload && stream.kind === 'plain' && random.chance(0.5),
-      hasFollowers: random.chance(0.5) || forcesFollowers,
+      hasFollowers: (random.chance(0.5) || forcesFollowers) && canHaveFollowers,
     },
     hazard: undefined,
     streams: [stream],
