@@ -72,6 +72,13 @@ describe('a stream that sources a restored origin on nats-server 2.15.2', () => 
     assert.deepEqual([...starts, await readStart()], [31, undefined]);
   });
 
+  it('repeats nothing after a recreation with memory storage', async () => {
+    await site.create(RetentionPolicy.Limits);
+    site.editFile('stream_ORDERS_consumer_worker.json', { mem_storage: true });
+    await site.run(0, ...(await site.prepare('recreation')));
+    await site.assertContinued();
+  });
+
   it('is named in the plan if it has started over with an origin that was created again', async () => {
     await site.create(RetentionPolicy.Limits);
     await withClient(site.url(), (_, jsm) => jsm.streams.delete('ORDERS'));
@@ -79,5 +86,18 @@ describe('a stream that sources a restored origin on nats-server 2.15.2', () => 
     await awaitConnection(site.url(), ['ORDERS_ARCHIVE']);
     const { out } = await site.run(0, 'restore', '--stream', 'ORDERS', '--existing', 'replace', '--dry-run');
     assert.match(out, /ORDERS_ARCHIVE may skip or repeat messages of the backup/);
+  });
+});
+
+describe('a sourcing stream that the user may not update on nats-server 2.15.2', () => {
+  const permissions = '{ publish: { deny: "$JS.API.STREAM.UPDATE.ORDERS_ARCHIVE" } }';
+  const config = `authorization { users: [{ user: app, password: secret, permissions: ${permissions} }] }\nno_auth_user: app`;
+  const site = useFollowedStream('2.15.2', 1, config);
+
+  it('keeps its origin from being recreated with a new identity', async () => {
+    await site.create(RetentionPolicy.Limits);
+    site.editFile('stream_ORDERS_consumer_worker.json', { mem_storage: true });
+    const { out } = await site.run(3, ...(await site.prepare('recreation')), '--dry-run');
+    assert.match(out, /ORDERS_ARCHIVE would copy all its messages again/);
   });
 });

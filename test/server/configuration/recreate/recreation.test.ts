@@ -166,13 +166,6 @@ describe('the recreation of a stream', () => {
       },
       /1 unacknowledged message/,
     ],
-    'a sourcing stream that would copy everything again': [
-      async () => {
-        await connect((_, jsm) => jsm.streams.add({ name: 'COPY', sources: [{ name: 'ORDERS' }] }));
-        await site.edit({ consumer: { mem_storage: true, max_waiting: 7 } });
-      },
-      /COPY would copy all its messages again/,
-    ],
     'a full memory stream whose messages would not fit in file storage': [
       async () => {
         await connect((_, jsm) => jsm.streams.delete('ORDERS'));

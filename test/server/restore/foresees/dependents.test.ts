@@ -124,7 +124,7 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
     assert.deepEqual(await readOrderIds('MIRROR'), [1, 2, 3, 4, 5, 6, 7, 8, 19, 20]);
   });
 
-  it('gives advice that copies each message once if the origin is replaced', async function () {
+  it('lets a sourcing stream copy each message once if the origin is replaced', async function () {
     if (isBefore210) this.skip();
     const planReplace = await backUpForReplace(server().url, 'ORDERS', folder());
     await addStream({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
@@ -132,16 +132,15 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
     await waitForOrder('ALL', 8);
     const { planned, run } = await planReplace();
     const advice = planned.warnings.find((text) => text.startsWith('ALL ')) ?? '';
-    assert.match(advice, /set opt_start_seq 6/);
+    // From 2.15 on, the replace sets the start itself.
+    assert.match(advice, hasArchiveV2(version) ? /^$/ : /set opt_start_seq 6/);
     const filter = advice.includes('a different filter_subject') ? { filter_subject: 'orders.*' } : {};
     const updateSource = () =>
       withServerClient((_, jsm) =>
         jsm.streams.update('ALL', { sources: [{ name: 'ORDERS', opt_start_seq: 6, ...filter }] }),
       );
-    const isBeforeRestore = /before the restore/i.test(advice);
-    if (isBeforeRestore) await updateSource();
     assert.equal((await run()).outcome, 'restored');
-    if (!isBeforeRestore) await updateSource();
+    if (advice !== '') await updateSource();
     await publish(16, 20);
     await waitForOrder('ALL', 20);
     assert.deepEqual(await readOrderIds('ALL'), [1, 2, 3, 4, 5, 6, 7, 8, 16, 17, 18, 19, 20]);
