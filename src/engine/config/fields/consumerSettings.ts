@@ -113,15 +113,17 @@ export function seemsReset(
 }
 
 /**
- * The deliver subject with which the consumer of a mirror or sourcing stream is restored. A server restarts the delivery count of
+ * The start of the deliver subject with which the consumer of a mirror or sourcing stream is restored. A server restarts the delivery count of
  * such a consumer as it loads it, and before 2.15.3 a follower that is still subscribed discards the messages with lower numbers.
- * Without deliveries, the follower connects again and sets a subject of its own.
+ * Without deliveries, the follower connects again and sets a subject of its own. It may subscribe to this one first, so each
+ * consumer needs a different one.
  */
-const unusedDeliverSubject = '$JS.S.unused';
+const unusedSubjectPrefix = '$JS.S.unused-';
 
 /** Returns whether this is the restored consumer of a mirror or sourcing stream that has not connected again. */
 export function isAwaitingFollower(config: ConsumerConfig): boolean {
-  return config['deliver_subject'] === unusedDeliverSubject || hasInactiveDeliverSubject(config);
+  const { deliver_subject: subject } = config;
+  return (typeof subject === 'string' && subject.startsWith(unusedSubjectPrefix)) || hasInactiveDeliverSubject(config);
 }
 
 /**
@@ -140,7 +142,7 @@ export function adaptConsumer(consumer: JsonObject, stream: JsonObject, version:
   const { priority_policy: policy, priority_groups: groups, priority_timeout: timeout } = consumer;
   const rejectsPriorityFields = (policy ?? 'none') === 'none' && isServerVersionAtLeast(version, 12);
   const changes = {
-    ...(isSourcingConsumer(consumer) && { deliver_subject: unusedDeliverSubject }),
+    ...(isSourcingConsumer(consumer) && { deliver_subject: unusedSubjectPrefix + crypto.randomUUID() }),
     ...(hasWrongReplicas && { num_replicas: 0 }),
     ...(rejectsPriorityFields && Array.isArray(groups) && groups.length > 0 && { priority_groups: [] }),
     ...(rejectsPriorityFields && Number(timeout) > 0 && { priority_timeout: 0 }),
