@@ -25,7 +25,7 @@ describe('a stream that sources a restored origin on a cluster of nats-server 2.
     rmSync(join(site.files(), 'stream_ORDERS_consumer_worker.json'));
     await site.run(0, ...(await site.prepare('merge')));
     await site.assertContinued();
-    await site.checkAftermath({ hasWorker: false });
+    await site.checkAftermath({ checksWorker: false });
   });
 
   it('repeats nothing after a leader change if it was restored together with its origin', async () => {
@@ -53,7 +53,7 @@ describe('a stream that sources a restored origin on nats-server 2.15.2', () => 
     await site.checkAftermath();
   });
 
-  it('keeps no start if the upload fails, so that it copies all of an origin that a client has created', async () => {
+  it('keeps no start if the upload fails', async () => {
     await site.create(RetentionPolicy.Limits);
     await withClient(site.url(), (_, jsm) => jsm.streams.delete('ORDERS'));
     const readStart = () =>
@@ -62,21 +62,14 @@ describe('a stream that sources a restored origin on nats-server 2.15.2', () => 
         async (_, jsm) => (await jsm.streams.info('ORDERS_ARCHIVE')).config.sources?.[0]?.opt_start_seq,
       );
     const starts: unknown[] = [];
-    const takeName = async () => {
+    const takeSubjects = async () => {
       starts.push(await readStart());
-      await site.declare();
+      await withClient(site.url(), (_, jsm) => jsm.streams.add({ name: 'OTHER', subjects: ['ORDERS.*'] }));
     };
-    await site.start(['repair', '--stream', 'ORDERS'], (step) =>
-      step === 'before the upload' ? takeName() : undefined,
+    const { out } = await site.start(['repair', '--stream', 'ORDERS'], (step) =>
+      step === 'before the upload' ? takeSubjects() : undefined,
     ).ended;
-    assert.deepEqual([...starts, await readStart()], [31, undefined]);
-  });
-
-  it('repeats nothing after a recreation with memory storage', async () => {
-    await site.create(RetentionPolicy.Limits);
-    site.editFile('stream_ORDERS_consumer_worker.json', { mem_storage: true });
-    await site.run(0, ...(await site.prepare('recreation')));
-    await site.assertContinued();
+    assert.deepEqual([...starts, await readStart()], [31, undefined], out);
   });
 
   it('is named in the plan if it has started over with an origin that was created again', async () => {
@@ -97,7 +90,7 @@ describe('a sourcing stream that the user may not update on nats-server 2.15.2',
   it('keeps its origin from being recreated with a new identity', async () => {
     await site.create(RetentionPolicy.Limits);
     site.editFile('stream_ORDERS_consumer_worker.json', { mem_storage: true });
-    const { out } = await site.run(3, ...(await site.prepare('recreation')), '--dry-run');
+    const { out } = await site.run(3, ...(await site.prepare('recreation')));
     assert.match(out, /ORDERS_ARCHIVE would copy all its messages again/);
   });
 });

@@ -14,7 +14,7 @@ const fullTierCases = new Set([
   '2.12.15 1 interest recreation in use',
   '2.15.2 3 limits merge in use',
   '2.15.2 3 limits recreation',
-  '2.15.2 3 workqueue replace',
+  '2.15.2 3 interest replace',
 ]);
 
 for (const version of ['2.12.15', '2.14.9', '2.15.2'])
@@ -22,6 +22,8 @@ for (const version of ['2.12.15', '2.14.9', '2.15.2'])
     for (const retention of Object.values(RetentionPolicy))
       describe(`the followers of a stream with ${retention} retention on ${describeServers(version, replicas)}`, () => {
         const site = useFollowedStream(version, replicas);
+        // This server loses the worker's messages without any operation. See serverFaults.test.ts.
+        const checksWorker = `${version} ${replicas} ${retention}` !== '2.12.15 3 interest';
         const tagOf = (name: string) =>
           fullTierCases.has(`${version} ${replicas} ${retention} ${name}`) ? '@versions' : '@matrix';
 
@@ -30,15 +32,15 @@ for (const version of ['2.12.15', '2.14.9', '2.15.2'])
             await site.create(retention);
             await site.run(0, ...(await site.prepare(operation)));
             await site.assertContinued();
-            await site.checkAftermath();
+            await site.checkAftermath({ checksWorker });
           });
 
         for (const operation of ['merge', 'recreation'] as const)
           it(`get every message once during a ${operation} in use ${tagOf(`${operation} in use`)}`, async () => {
             await site.create(retention);
-            const { out, log } = await site.runInUse(await site.prepare(operation));
+            const { out, log } = await site.runInUse(await site.prepare(operation), { checksWorker });
             await site.assertContinued();
-            await site.checkAftermath();
+            await site.checkAftermath({ checksWorker });
             assert.doesNotMatch(out + log, /never receive|will copy all/);
           });
       });

@@ -99,7 +99,7 @@ export function useFollowedStream(version: string, replicas: number, serverConfi
     },
 
     /** Runs the tool beside a publisher and a worker, until the worker has finished all messages. */
-    async runInUse(command: string[]) {
+    async runInUse(command: string[], { checksWorker = true } = {}) {
       const app = await site.startApplication('only retries');
       await app.work(10);
       const output = await site.run(0, ...command);
@@ -107,7 +107,7 @@ export function useFollowedStream(version: string, replicas: number, serverConfi
       const undelivered = await app.listUndelivered(waiting);
       await app.stop();
       assertReceived('worker', await drainConsumer(site.url(), 'ORDERS', 'worker'), {
-        payloads: undelivered,
+        payloads: checksWorker ? undelivered : [],
         maxRepeats: Infinity,
       });
       // A message can be stored although its acknowledgment was late.
@@ -123,10 +123,10 @@ export function useFollowedStream(version: string, replicas: number, serverConfi
       await assertFollowers();
     },
 
-    async checkAftermath({ hasWorker = true } = {}) {
+    async checkAftermath({ checksWorker = true } = {}) {
       const local = followers.url === site.url() ? followers.names : [];
       await site.checkAftermath({
-        consumers: hasWorker ? { worker: { payloads: waiting } } : {},
+        consumers: checksWorker ? { worker: { payloads: waiting } } : {},
         followers: Object.fromEntries(local.map((name) => [name, { payloads: published }])),
       });
     },

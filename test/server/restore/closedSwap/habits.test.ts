@@ -8,6 +8,7 @@ import {
   history,
   mergeCommand,
   swapServers,
+  unreplicatedInterest,
   useSwapSite,
 } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
@@ -27,11 +28,12 @@ for (const { version, replicas } of swapServers) {
     const site = useSwapSite(version, replicas);
     const worker = declarableWorkerOf(version, replicas);
 
-    async function assertSurvives(app: DeclaringApplication, command: string[]) {
+    async function assertSurvives(app: DeclaringApplication, command: string[], isDeclaring = true) {
       const listRepeats = app.watchForRepeats(history);
       const { reached, ended } = site.start(command, () => app.interfere());
       const { code, out, log } = await ended;
-      assert.equal(code, 0, out + log);
+      const isReported = version === '2.15.2' && isDeclaring && unreplicatedInterest.test(out);
+      assert.equal(code, isReported ? 3 : 0, out + log);
       assert.ok(reached.has('in the middle of the upload'));
       await app.work(5);
       assert.deepEqual([await app.listUndelivered(backlog), listRepeats()], [[], []]);
@@ -44,7 +46,7 @@ for (const { version, replicas } of swapServers) {
           await site.loseBacklog({ retention }, habit === 'only retries' ? {} : worker);
           const app = await site.startApplication(habit);
           await app.work(5);
-          await assertSurvives(app, mergeCommand);
+          await assertSurvives(app, mergeCommand, habit !== 'only retries');
         });
       }
 

@@ -25,6 +25,11 @@ const stallTimeoutMs = 45_000;
  * with each update of a consumer, so a client that declares one after every rejected message delays it until the stream opens.
  */
 const consumerMigrationTimeoutMs = 2000;
+/**
+ * The timeout that applies instead to a work queue. Its new replicas count as current while they wait 10 seconds for its consumers
+ * (`waitOnConsumerAssignments`), and catch up only afterward.
+ */
+const queueMigrationTimeoutMs = 20_000;
 /** Maximum number of updates while a cluster elects its meta leader, or still counts the storage of the deleted stream. */
 const maxUpdateAttempts = 3;
 
@@ -86,6 +91,10 @@ export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, 
     shortfall.nextSteps.push(
       `The replicas of stream ${name} or its consumers have not caught up. Check their servers.`,
     );
+  if (upload.config.retention === 'interest' && lagging.some(({ prefix }) => prefix !== ''))
+    shortfall.nextSteps.push(
+      `Only the leader of ${name} keeps the messages that arrive before its consumers are replicated, which a client delays by declaring them. Let the consumers finish those messages before you restart a server.`,
+    );
   return shortfall;
 }
 
@@ -123,7 +132,10 @@ function listConsumersWithOwnReplicas(
  * requests its catch-up. Returns the stream and the consumers that have stalled.
  */
 async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas: number): Promise<Group[]> {
-  const { name: stream } = upload.config;
+  const { name: stream, retention } = upload.config;
+  // A replica of an interest stream discards new messages until it has their consumer.
+  const canOpen = (groups: Group[]) => retention !== 'interest' && isMigratingConsumers(groups);
+  const migrationTimeoutMs = retention === 'workqueue' ? queueMigrationTimeoutMs : consumerMigrationTimeoutMs;
   const seenStates = new Set<string>();
   let lastProgressTime = 0;
   let wasSettled = false;
@@ -142,7 +154,7 @@ async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas:
       performance.now() - lastProgressTime > consumerMigrationTimeoutMs
     )
       rejectDisturbedUpload(upload);
-    const timeoutMs = isMigratingConsumers(groups) ? consumerMigrationTimeoutMs : stallTimeoutMs;
+    const timeoutMs = canOpen(groups) ? migrationTimeoutMs : stallTimeoutMs;
     return isConfirmed || performance.now() - lastProgressTime > timeoutMs;
   };
   const read = () =>
@@ -150,7 +162,7 @@ async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas:
   const groups = await poll(read, { delayMs: pollIntervalMs, isDone });
   if (groups[0]?.cluster?.leader === undefined)
     throw new BackupError('timeout', `Stream ${stream} has no leader after it was given ${replicas} replicas.`);
-  return isMigratingConsumers(groups) ? [] : groups.filter((group) => !isSettled(group));
+  return canOpen(groups) ? [] : groups.filter((group) => !isSettled(group));
 }
 
 /** Returns whether the stream is replicated, but a consumer has been assigned to no other server. */
@@ -165,7 +177,7 @@ function isLeftUnreplicated([own, ...consumers]: readonly Group[]): boolean {
 /** Returns whether the stream is replicated, and the server is still adding replicas to consumers that are available. */
 function isMigratingConsumers([own, ...consumers]: readonly Group[]): boolean {
   if (own?.cluster?.change === undefined || !hasAllReplicas(own)) return false;
-  return consumers.every(({ cluster }) => cluster?.leader !== undefined);
+  return consumers.length > 0 && consumers.every(({ cluster }) => cluster?.leader !== undefined);
 }
 
 /**
