@@ -45,9 +45,6 @@ export const history = numbered('old', 20);
 /** Payloads that were waiting for the worker at the backup. */
 export const backlog = numbered('lost', 10);
 
-/** The result if a client's declarations keep a 2.15 cluster from replicating the consumer of an interest stream. */
-export const unreplicatedInterest = /Only the leader of ORDERS keeps the messages/;
-
 export const mergeCommand = ['restore', '--existing', 'merge'];
 
 /** Gives each test its own servers with the stream ORDERS, and the tool behind a relay. Call this inside a `describe`. */

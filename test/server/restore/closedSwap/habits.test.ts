@@ -8,7 +8,6 @@ import {
   history,
   mergeCommand,
   swapServers,
-  unreplicatedInterest,
   useSwapSite,
 } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
@@ -28,12 +27,11 @@ for (const { version, replicas } of swapServers) {
     const site = useSwapSite(version, replicas);
     const worker = declarableWorkerOf(version, replicas);
 
-    async function assertSurvives(app: DeclaringApplication, command: string[], isDeclaring = true) {
+    async function assertSurvives(app: DeclaringApplication, command: string[]) {
       const listRepeats = app.watchForRepeats(history);
       const { reached, ended } = site.start(command, () => app.interfere());
       const { code, out, log } = await ended;
-      const isReported = version === '2.15.2' && isDeclaring && unreplicatedInterest.test(out);
-      assert.equal(code, isReported ? 3 : 0, out + log);
+      assert.equal(code, 0, out + log);
       assert.ok(reached.has('in the middle of the upload'));
       await app.work(5);
       assert.deepEqual([await app.listUndelivered(backlog), listRepeats()], [[], []]);
@@ -46,7 +44,7 @@ for (const { version, replicas } of swapServers) {
           await site.loseBacklog({ retention }, habit === 'only retries' ? {} : worker);
           const app = await site.startApplication(habit);
           await app.work(5);
-          await assertSurvives(app, mergeCommand, habit !== 'only retries');
+          await assertSurvives(app, mergeCommand);
         });
       }
 

@@ -3,9 +3,11 @@ import { BackupError, toPlainError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import { isAccountLimit } from '../../../nats/api/apiRequest';
 import type { StreamRestoreResult } from '../../../results/runResults';
+import { neverAborted } from '../../../util/async/abort';
 import type { OperationContext } from '../../run/operationContext';
 import type { SwapGuard } from '../../safety/swapGuard';
 import { ServerMismatchError } from '../../server/knownServer';
+import { withApi } from '../../server/withApi';
 import { findSingleReplicaNeeds } from '../plan/planClosedSwap';
 import {
   createFailedResult,
@@ -16,6 +18,8 @@ import {
 } from '../plan/restorePlan';
 import { describeDifference } from '../upload/diffValues';
 import { fillLastSequence } from '../upload/fillLastSequence';
+import { releaseHeldMessages } from '../upload/replicateStream';
+import { withShortfall } from '../upload/resumeFollowers';
 import { uploadStreams } from '../upload/uploadStreams';
 import { awaitFollowers } from './awaitFollowers';
 import { deleteClosedUpload } from './deleteClosedUpload';
@@ -102,7 +106,13 @@ async function uploadAndOpen(
       closed,
       compared === 'equal' ? { state: actual, observations: observe?.(result) } : undefined,
     );
-    return { result: await fillLastSequence(guard.target, planned, followed, ctx.emit), hadSingleReplica };
+    // The stream is open, so nothing may fail its restore now. The server ends a hold automatically later.
+    const unreleased =
+      hadSingleReplica &&
+      config.retention === 'interest' &&
+      (await withApi(guard.target, neverAborted, (api) => releaseHeldMessages(api, upload)).catch(() => undefined));
+    const opened = unreleased ? withShortfall(followed, unreleased) : followed;
+    return { result: await fillLastSequence(guard.target, planned, opened, ctx.emit), hadSingleReplica };
   } catch (thrown) {
     ctx.emit({ kind: 'message', level: 'error', text: toPlainError(thrown).message });
     return { result: { ...createFailedResult(planned, thrown), leftBehind: 'unknown' }, hadSingleReplica };

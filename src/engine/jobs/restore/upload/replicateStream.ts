@@ -26,14 +26,19 @@ const stallTimeoutMs = 45_000;
  */
 const consumerMigrationTimeoutMs = 2000;
 /**
- * The timeout that applies instead to a work queue. Its new replicas count as current while they wait 10 seconds for its consumers
+ * The timeout that applies instead to a work queue or interest stream. Its new replicas count as current while they wait 10 seconds for its consumers
  * (`waitOnConsumerAssignments`), and catch up only afterward.
  */
 const queueMigrationTimeoutMs = 20_000;
 /** Maximum number of updates while a cluster elects its meta leader, or still counts the storage of the deleted stream. */
 const maxUpdateAttempts = 3;
 
-type Shortfall = Required<Pick<StreamRestoreResult, 'differences' | 'nextSteps'>>;
+/** Name of the consumer of {@link holdMessages}. */
+const holderName = '_JETSTREAM_BACKUP_HOLD';
+/** Time after which the server deletes that consumer if this process has not. */
+const holderLifetimeMs = 600_000;
+
+export type Shortfall = Required<Pick<StreamRestoreResult, 'differences' | 'nextSteps'>>;
 
 /** The Raft group of a stream or a consumer, and its configured size. */
 interface Group {
@@ -92,9 +97,7 @@ export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, 
       `The replicas of stream ${name} or its consumers have not caught up. Check their servers.`,
     );
   if (upload.config.retention === 'interest' && lagging.some(({ prefix }) => prefix !== ''))
-    shortfall.nextSteps.push(
-      `Only the leader of ${name} keeps the messages that arrive before its consumers are replicated, which a client delays by declaring them. Let the consumers finish those messages before you restart a server.`,
-    );
+    shortfall.nextSteps.push(describeUnreplicatedInterest(name));
   return shortfall;
 }
 
@@ -132,10 +135,8 @@ function listConsumersWithOwnReplicas(
  * requests its catch-up. Returns the stream and the consumers that have stalled.
  */
 async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas: number): Promise<Group[]> {
-  const { name: stream, retention } = upload.config;
-  // A replica of an interest stream discards new messages until it has their consumer.
-  const canOpen = (groups: Group[]) => retention !== 'interest' && isMigratingConsumers(groups);
-  const migrationTimeoutMs = retention === 'workqueue' ? queueMigrationTimeoutMs : consumerMigrationTimeoutMs;
+  const { name: stream, retention = 'limits' } = upload.config;
+  const migrationTimeoutMs = retention !== 'limits' ? queueMigrationTimeoutMs : consumerMigrationTimeoutMs;
   const seenStates = new Set<string>();
   let lastProgressTime = 0;
   let wasSettled = false;
@@ -154,7 +155,7 @@ async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas:
       performance.now() - lastProgressTime > consumerMigrationTimeoutMs
     )
       rejectDisturbedUpload(upload);
-    const timeoutMs = canOpen(groups) ? migrationTimeoutMs : stallTimeoutMs;
+    const timeoutMs = isMigratingConsumers(groups) ? migrationTimeoutMs : stallTimeoutMs;
     return isConfirmed || performance.now() - lastProgressTime > timeoutMs;
   };
   const read = () =>
@@ -162,7 +163,58 @@ async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas:
   const groups = await poll(read, { delayMs: pollIntervalMs, isDone });
   if (groups[0]?.cluster?.leader === undefined)
     throw new BackupError('timeout', `Stream ${stream} has no leader after it was given ${replicas} replicas.`);
-  return canOpen(groups) ? [] : groups.filter((group) => !isSettled(group));
+  const canOpen =
+    isMigratingConsumers(groups) && (retention !== 'interest' || (await holdMessages(api, stream, replicas)));
+  return canOpen ? [] : groups.filter((group) => !isSettled(group));
+}
+
+/**
+ * Makes every replica of an interest stream keep all messages, with an unused consumer. A replica otherwise discards new messages
+ * until it has their consumer. Returns false if that fails, for example at `max_consumers`.
+ */
+async function holdMessages(api: JetStreamApi, stream: string, replicas: number): Promise<boolean> {
+  try {
+    await api.createConsumer(stream, {
+      name: holderName,
+      ack_policy: 'explicit',
+      num_replicas: replicas,
+      inactive_threshold: holderLifetimeMs * 1e6,
+    });
+    return await awaitGroups(async () => [
+      { prefix: '', cluster: (await api.findConsumer(stream, holderName))?.cluster, size: replicas },
+    ]);
+  } catch {
+    return false;
+  }
+}
+
+/** Deletes the consumer of {@link holdMessages} from an open stream, if it has one, once its other consumers are replicated. */
+export async function releaseHeldMessages(api: JetStreamApi, upload: PlannedUpload): Promise<Shortfall> {
+  const { name, num_replicas: replicas = 1 } = upload.config;
+  if ((await api.findConsumer(name, holderName)) !== undefined) {
+    if (!(await awaitGroups(() => readGroups(api, upload, replicas))))
+      return {
+        differences: diffValues('replicas of its consumers', replicas, 'fewer'),
+        nextSteps: [describeUnreplicatedInterest(name)],
+      };
+    await api.deleteConsumer(name, holderName);
+  }
+  return { differences: [], nextSteps: [] };
+}
+
+/** Returns whether all groups get their replicas in time. */
+async function awaitGroups(read: () => Promise<Group[]>): Promise<boolean> {
+  const deadline = performance.now() + stallTimeoutMs;
+  const check = () =>
+    read().then(
+      (groups) => groups.every(hasAllReplicas),
+      () => false,
+    );
+  return await poll(check, { delayMs: pollIntervalMs, isDone: (isReady) => isReady || performance.now() > deadline });
+}
+
+function describeUnreplicatedInterest(stream: string): string {
+  return `A leader change of ${stream} can lose the messages that arrive before its consumers are replicated. Stop the clients that keep declaring them, and let them finish those messages before you restart a server.`;
 }
 
 /** Returns whether the stream is replicated, but a consumer has been assigned to no other server. */

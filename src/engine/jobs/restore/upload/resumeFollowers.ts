@@ -21,11 +21,10 @@ import { findSourcesReadingOrigin, readResumePosition } from '../plan/effects/re
 import { findSourcingConsumers } from '../plan/effects/sourcingConsumers';
 import type { PlannedStream, PlannedUpload } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
+import type { Shortfall } from './replicateStream';
 
 /** An update sends a whole configuration, and a run can restore several origins of one follower concurrently. */
 const updates = new Semaphore(1);
-
-type Shortfall = Required<Pick<StreamRestoreResult, 'differences' | 'nextSteps'>>;
 
 /**
  * Gives each follower a start after its position, and then restores the origin. The origin is missing at that time, so the
@@ -90,7 +89,7 @@ async function withdrawStarts(
   return { ...result, ...(nextSteps.length > 0 && { nextSteps }) };
 }
 
-/** Adds the problems of a restored stream's followers to its result. */
+/** Adds the problems of a restored stream's followers or replicas to its result. */
 export function withShortfall(result: StreamRestoreResult, { differences, nextSteps }: Shortfall): StreamRestoreResult {
   if (result.outcome !== 'restored' || differences.length === 0) return result;
   return {
