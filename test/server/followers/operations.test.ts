@@ -12,6 +12,7 @@ const fullTierCases = new Set([
   '2.14.9 1 workqueue merge',
   '2.15.2 1 workqueue recreation',
   '2.12.15 1 interest recreation in use',
+  '2.12.15 1 workqueue recreation',
   '2.15.2 3 limits merge in use',
   '2.15.2 3 limits recreation',
   '2.15.2 3 interest replace',

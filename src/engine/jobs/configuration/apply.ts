@@ -232,10 +232,11 @@ async function applyConfigurationItem(
     returned = info.config;
   } else {
     const config = toApply as ConsumerConfig;
-    // A recreation can have added the consumer already.
-    const existing = live ?? (isRecreated ? await api.findConsumer(stream, consumer ?? '') : undefined);
-    const info =
-      existing === undefined ? await api.createConsumer(stream, config) : await api.updateConsumer(stream, config);
+    // A recreation has normally configured the consumer already. Before 2.14, a standalone server would reject the update
+    // if the work queue has a follower.
+    const recreated = isRecreated ? await api.findConsumer(stream, consumer ?? '') : undefined;
+    const send = () => ((live ?? recreated) ? api.updateConsumer(stream, config) : api.createConsumer(stream, config));
+    const info = recreated && responseDifferences(item, recreated.config).length === 0 ? recreated : await send();
     returned = info.config;
     // After a restart or a restore, the server's first reply contains the configuration that the consumer was loaded
     // with, although the update was stored.
