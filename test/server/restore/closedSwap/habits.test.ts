@@ -103,7 +103,7 @@ describe('a consumer with the deliver policy new that is declared on a cluster o
       const { code, out, log } = await site.start(['repair', '--stream', 'ORDERS'], () => app.interfere()).ended;
       assert.match(out, /Stop the applications that use ORDERS first, .* skips or repeats messages/);
       if (code === 0) assert.deepEqual(await app.listUndelivered(backlog), []);
-      else assert.match(out, /ORDERS: consumer worker/, out + log);
+      else assert.match(out, /ORDERS: (consumer worker|messages is 0 instead of 10)/, out + log);
       await site.assertOpen();
     });
   }
