@@ -43,6 +43,7 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
   const source = invocation.source ?? findDefaultConfigurationSource(invocation, await resolveBackupName(invocation));
   const streams = await expandStreamSelection(invocation, { source, target: settings }, ctx);
   const updateStreams = flags['update-streams'] === true;
+  const location = findSafetyLocation(invocation, await identifySource(source));
   const request = {
     settings,
     source,
@@ -52,6 +53,7 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
     updateStreams,
     recreate: flags.recreate === true,
     backups: createKnownBackups(invocation),
+    safetyFolder: location,
   };
   const plan = await planConfiguration(request, ctx);
 
@@ -68,7 +70,6 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
     ...describePlan(plan, backsUpFirst, isBrief(invocation)),
   ];
   if (flags['dry-run']) return { ...dryRun, details: lines, result: toDryRunResult(plan) };
-  const location = findSafetyLocation(invocation, await identifySource(source));
   if (toApply.some(({ action }) => action === 'update')) {
     const savesMessages = recreated.length > 0 || (backsUpFirst && losing.length > 0);
     await assertUsableSafetyLocation(invocation, { location, context: settings.context }, !savesMessages);

@@ -42,6 +42,11 @@ export function identifyProcess(): Owner {
   return { host: readHostIdentity(), pid: process.pid };
 }
 
+/** Returns the name of an owner's machine, without its PID namespace. */
+export function hostnameOf({ host }: Owner): string {
+  return host.replace(/ pid:.*/, '');
+}
+
 /** Returns whether a process ran on this machine and has exited. */
 export function hasExited({ host, pid }: Owner): boolean {
   return host === readHostIdentity() && !isProcessRunning(pid);

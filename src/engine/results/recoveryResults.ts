@@ -5,6 +5,7 @@
 import type { JsonObject } from '../model';
 
 import type { PlainError } from '../errors';
+import type { Advice } from '../nextStep';
 import type { ConsumerAhead } from './consumerResults';
 
 /** Current recovery status of a stream. */
@@ -534,6 +535,11 @@ export interface RecoveryPicture {
    * has a `reset`. Absent if there are none.
    */
   onlyInBackups?: SavedStream[];
+  /**
+   * Streams that are missing or paused because a replace, merge or recreation has not ended. They are not in
+   * {@link onlyInBackups}. Absent if there are none.
+   */
+  closedStreams?: (Advice & { name: string })[];
 }
 
 export interface RecoveryReport extends RecoveryPicture {

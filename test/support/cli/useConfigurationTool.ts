@@ -56,9 +56,14 @@ export function useToolWithServer(version = natsServerVersions.at(-1) ?? '') {
   return { ...tool, url: () => server.url, restart };
 }
 
+/** Returns the command lines that the tool's output advises. */
+export function listPrintedCommands(output: string): string[] {
+  return output.match(/(?<=^ +)jetstream-backup .*/gm) ?? [];
+}
+
 /** Returns the first command line that the tool's output advises. */
 export function findPrintedCommand(output: string): string {
-  const line = /^ +(jetstream-backup .*)/m.exec(output)?.[1];
+  const [line] = listPrintedCommands(output);
   if (line === undefined) throw new Error(`No command was printed:\n${output}`);
   return line;
 }

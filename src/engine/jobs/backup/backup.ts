@@ -121,7 +121,7 @@ async function connectAndBackUp(
     const api = await JetStreamApi.open(server.connection);
     const selected = await (request.selection
       ? selectMatchingStreams(api, request.selection, ctx.emit)
-      : readSelectedStreams(api, request.streams));
+      : readSelectedStreams(api, request.streams, request.safety !== undefined));
     const { streams, unsure } = selected;
     if (unsure) ctx.emit({ kind: 'message', level: 'warning', text: mayLackStreams });
     for (const text of describeExpectedResets(request.expectResets, streams))

@@ -10,6 +10,7 @@ import type { StreamBackupResult } from '../../results/runResults';
 import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
 import { isStreamPattern, isStreamSelected, type StreamSelection } from '../../util/streamSelection';
+import { findClosedStreamError, listClosedStreams } from '../journal/closedStreams';
 import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import { findConsumersAhead } from '../server/consumersAhead';
 import { listUnavailableStreams } from '../server/findAssignedStream';
@@ -28,30 +29,43 @@ export interface SelectedStreams {
   unselected?: StreamInfo[];
 }
 
-/** Returns the requested streams, or all streams of the account, sorted by name. */
+/**
+ * Returns the requested streams, or all streams of the account, sorted by name. A stream behind a fence is unreachable.
+ *
+ * @param isSafetyBackup Whether a requested stream may be behind the caller's own fence.
+ */
 export async function readSelectedStreams(
   api: JetStreamApi,
   requested: string[] | undefined,
+  isSafetyBackup = false,
 ): Promise<SelectedStreams> {
   if (requested === undefined) {
     const listing = await api.listStreams();
-    const unreachable = [...listUnavailableStreams(listing)].map(([name, error]) =>
-      createFailedStreamResult(name, error),
-    );
-    return { streams: listing.streams, unreachable, ...(listing.unsure ? { unsure: true } : {}) };
+    const errors = new Map([...listUnavailableStreams(listing), ...listClosedStreams(listing)]);
+    const streams = listing.streams.filter(({ config }) => !errors.has(config.name));
+    const unreachable = [...errors].map(([name, error]) => createFailedStreamResult(name, error));
+    return { streams, unreachable, ...(listing.unsure ? { unsure: true } : {}) };
   }
   const streams: StreamInfo[] = [];
   const unreachable: StreamBackupResult[] = [];
   await inParallel([...new Set(requested)].sort(), maxConcurrentApiRequests, async (name) => {
-    try {
-      streams.push(await api.streamInfo(name));
-    } catch (error) {
-      unreachable.push(createFailedStreamResult(name, toBackupError(error)));
-    }
+    const found = await (isSafetyBackup ? api.streamInfo(name) : readOpenStream(api, name)).catch(toBackupError);
+    if (isBackupError(found)) unreachable.push(createFailedStreamResult(name, found));
+    else streams.push(found);
   });
   const byName = (a: string, b: string) => (a < b ? -1 : 1);
   streams.sort((a, b) => byName(a.config.name, b.config.name));
   return { streams, unreachable: unreachable.sort((a, b) => byName(a.name, b.name)) };
+}
+
+async function readOpenStream(api: JetStreamApi, name: string): Promise<StreamInfo> {
+  const info = await api.streamInfo(name).catch(async (error: unknown) => {
+    if (toBackupError(error).code !== 'streamNotFound') throw error;
+    throw (await findClosedStreamError(api, name, undefined)) ?? error;
+  });
+  const closed = await findClosedStreamError(api, name, info);
+  if (closed !== undefined) throw closed;
+  return info;
 }
 
 /** Maximum number of streams read concurrently. Network latency dominates these requests. */

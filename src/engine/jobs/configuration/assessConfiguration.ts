@@ -194,7 +194,11 @@ export function assessDryRun(plan: ConfigurationPlan, source: string): RunReport
       ...warnings.map(({ text }) => `  Warning: ${text}`),
     ],
     summary: `Dry run: ${countOf(plan.items.filter(isSent).length, 'change')} would be applied. Nothing was changed.`,
-    steps: [...offerRecreation(plan, source), ...apply, ...collectSteps([...changes, ...problems, ...warnings])],
+    steps: [
+      ...offerRecreation(plan, source),
+      ...apply,
+      ...collectSteps([...changes, ...changes.map(({ error }) => error), ...problems, ...warnings]),
+    ],
   };
 }
 
@@ -214,7 +218,7 @@ export function assessApply(result: RestoreConfigurationResult): Assessment {
   const errors = [...recreated.flatMap(({ error }) => error ?? []), ...problems, ...failed.map(({ error }) => error)];
   const gaps = [...errors.map(({ message }) => message), ...altered];
   const findings = [
-    ...toFindings('error', [...new Set(gaps)], stepsFieldOf([...problems, ...recreated.map(({ error }) => error)])),
+    ...toFindings('error', [...new Set(gaps)], stepsFieldOf(errors)),
     ...recreated.flatMap((each) => describeRecreation(each, recreated.length > 1)),
     ...toFindings(
       'warning',

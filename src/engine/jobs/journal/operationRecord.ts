@@ -187,7 +187,7 @@ export function isClosedStream(value: unknown, stream: string): value is ClosedS
   );
 }
 
-function hasStringFields(value: unknown, ...keys: string[]): value is JsonObject {
+export function hasStringFields(value: unknown, ...keys: string[]): value is JsonObject {
   return isObject(value) && keys.every((key) => typeof value[key] === 'string');
 }
 

@@ -25,7 +25,8 @@ export async function findOperationWarnings(
   return warnings;
 }
 
-function adviseOn(operation: UnfinishedOperation, location: string): Advice {
+/** Describes an operation whose record is in `location`, with the steps that resolve it. */
+export function adviseOn(operation: UnfinishedOperation, location: string): Required<Advice> {
   const description = describeOperation(operation);
   const resolutions = resolutionsOf(operation).map((each) => (each === 'finish' ? each : 'roll-back'));
   const advice = operation.isRunning

@@ -24,7 +24,7 @@ import {
   toFenceConfig,
   type FenceState,
   type FoundFence,
-} from './fenceState';
+} from '../journal/fenceState';
 
 /** Time in which the write of another process that takes the same fence over arrives. An update has no precondition. */
 const takeoverSettleDelayMs = 250;

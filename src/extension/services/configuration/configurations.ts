@@ -89,6 +89,7 @@ export class Configurations {
       settings,
       askServer,
       backups: this.backupSets.knownBackupsOf(context),
+      safetyFolder: this.undoFolders.safetyFolder(),
     };
     const title = t('Comparing configuration with {0}', context);
     return await this.runner.run(title, (ctx) => planConfiguration(request, ctx), token);

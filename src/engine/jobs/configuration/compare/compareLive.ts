@@ -11,6 +11,7 @@ import type { ComparedConfiguration, ComparisonProblem, LiveState } from '../../
 import { throwIfAborted } from '../../../util/async/abort';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../util/async/inParallel';
+import { findClosedStreamError, listClosedStreams } from '../../journal/closedStreams';
 import type { OperationContext } from '../../run/operationContext';
 import { listUnavailableStreams } from '../../server/findAssignedStream';
 import { ServerWatch } from '../../server/serverWatch';
@@ -173,10 +174,13 @@ async function readRelatedStreams(
   return new Map([...known, ...read.map(({ config }) => [config.name, config] as const)]);
 }
 
-/** Lists all streams. An unresponsive stream is reported as a problem, not as deleted. */
+/** Lists all streams. An unresponsive or closed stream is reported as a problem, not as deleted. */
 async function readAllStreams(api: JetStreamApi): Promise<ListedStreams> {
   const listing = await api.listStreams();
-  return { streams: listing.streams, errors: listUnavailableStreams(listing) };
+  return {
+    streams: listing.streams,
+    errors: new Map([...listUnavailableStreams(listing), ...listClosedStreams(listing)]),
+  };
 }
 
 async function readNamedStreams(
@@ -188,7 +192,10 @@ async function readNamedStreams(
   const streams = await inParallel([...new Set(names)], maxConcurrentApiRequests, async (stream) => {
     throwIfAborted(signal, 'The comparison');
     try {
-      return await api.findStream(stream);
+      const info = await api.findStream(stream);
+      const closed = await findClosedStreamError(api, stream, info);
+      if (closed !== undefined) errors.set(stream, closed);
+      return info;
     } catch (error) {
       errors.set(stream, toBackupError(error));
       return undefined;

@@ -26,6 +26,8 @@ export interface ConfigurationRequest extends ConfigurationSourceRequest {
   keepsPlacement?: boolean;
   /** The backups that are searched for missing streams and for the positions of missing consumers. Default: only the source. */
   backups?: KnownBackups;
+  /** Absolute path of the folder with the records of unfinished operations. Default: only the server is checked for them. */
+  safetyFolder?: string | undefined;
 }
 
 /** The inputs needed to apply a plan, other than the plan itself. */

@@ -57,10 +57,10 @@ export async function planConfiguration(
     const [account, listing] = await Promise.all([tryReadAccount(api), api.listStreams()]);
     await api.detectLeaderVersions(listing.streams);
     const isFolder = isWholeFolder(source, request);
-    const live = await readPlanAccount(api, listing, selected, ctx, isFolder);
+    const live = await readPlanAccount(api, listing, selected, request, ctx, isFolder);
     const onlyOnServer = isFolder ? listOnlyOnServer(live, source, request) : [];
     const createServer = async (): Promise<PlannedServer> => ({
-      ...(await buildPlannedServer(api, assignedStreamsOf(listing), account)),
+      ...(await buildPlannedServer(api, live.assigned, account)),
       recreation: checkRecreation && (request.recreate ? 'planned' : 'offered'),
     });
     const desired = request.keepsPlacement

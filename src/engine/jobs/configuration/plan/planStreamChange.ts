@@ -48,9 +48,9 @@ export async function planStreamChange(
     const listed = new Map(listing.streams.map(({ config }) => [config.name, config]));
     const names = [...new Set(streams)].sort();
     const sources = new Map(names.map((stream) => [stream, buildChangedSource(stream, listed.get(stream), change)]));
-    const live = await readPlanAccount(api, listing, [...sources.values()], ctx);
+    const live = await readPlanAccount(api, listing, [...sources.values()], request, ctx);
     const exists = ({ stream }: StreamSource) => live.streams.has(stream) || live.readErrors.streams.has(stream);
-    const createServer = () => buildPlannedServer(api, assignedStreamsOf(listing), account);
+    const createServer = () => buildPlannedServer(api, live.assigned, account);
     const existingSources = [...sources.values()].filter(exists);
     const planned = await planWithAndWithoutUpdates(
       api,

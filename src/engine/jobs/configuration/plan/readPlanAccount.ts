@@ -2,21 +2,26 @@ import type { SourceConfiguration } from '../../../backupSet/configuration/confi
 import type { AddedStart } from '../../../config/fields/addedStarts';
 import { diffConfigurations } from '../../../config/fields/differences';
 import { objectField } from '../../../config/verdict/server/normalForm';
-import type { JsonObject, StreamListing } from '../../../model';
+import type { JsonObject, StreamInfo, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { inParallel } from '../../../util/async/inParallel';
 import type { OperationContext } from '../../run/operationContext';
-import { leaderlessStreamError, listUnavailableStreams } from '../../server/findAssignedStream';
+import { assignedStreamsOf, leaderlessStreamError, listUnavailableStreams } from '../../server/findAssignedStream';
 import { readLiveAccount, type LiveAccount } from '../read/liveAccount';
+import { findUnfinishedSwaps } from './findUnfinishedSwaps';
 import { findObsoleteStarts } from './obsoleteStarts';
+import type { ConfigurationRequest } from './plan';
 
 export interface PlanAccount extends LiveAccount {
   /** The added starts that an update removes, by stream. */
   obsoleteStarts: ReadonlyMap<string, AddedStart[]>;
+  /** The streams whose names and subjects are in use. A later entry replaces an earlier one of its name. */
+  assigned: Pick<StreamInfo, 'config'>[];
 }
 
 /**
- * Reads the server state for a plan. A stream without a leader is an error, because it accepts no changes.
+ * Reads the server state for a plan. A stream without a leader is an error, because it accepts no changes. So is one
+ * with an unfinished operation.
  *
  * @param needsAllConsumers Whether to read the consumers of all streams of the sources. Otherwise they are read only for
  * streams that have consumers in the sources or whose `consumer_limits` change.
@@ -26,6 +31,7 @@ export async function readPlanAccount(
   api: JetStreamApi,
   listing: StreamListing,
   sources: readonly SourceConfiguration[],
+  request: Pick<ConfigurationRequest, 'safetyFolder' | 'settings'>,
   ctx: OperationContext,
   needsAllConsumers = false,
 ): Promise<PlanAccount> {
@@ -35,6 +41,12 @@ export async function readPlanAccount(
     const error = leaderlessStreamError(info);
     if (error !== undefined) errors.set(info.config.name, error);
   }
+  const swaps = await findUnfinishedSwaps(
+    listing,
+    sources.map(({ stream }) => stream),
+    request,
+  );
+  for (const [stream, error] of swaps.errors) errors.set(stream, error);
   const configs = new Map(streams.map(({ config }) => [config.name, config]));
   const limitsOf = (config: JsonObject = {}) => objectField(config, 'consumer_limits') ?? {};
   const needsConsumers = ({ kind, stream, config }: SourceConfiguration) =>
@@ -48,5 +60,9 @@ export async function readPlanAccount(
   await inParallel(followers, maxConcurrentApiRequests, async (info) => {
     obsoleteStarts.set(info.config.name, await findObsoleteStarts(api, info, (origin) => declared.has(origin)));
   });
-  return { ...(await readLiveAccount(api, { streams, errors }, (stream) => names.has(stream), ctx)), obsoleteStarts };
+  return {
+    ...(await readLiveAccount(api, { streams, errors }, (stream) => names.has(stream), ctx)),
+    obsoleteStarts,
+    assigned: [...assignedStreamsOf(listing), ...swaps.originals],
+  };
 }

@@ -15,7 +15,7 @@ import {
   isRaised,
   parseFence,
   type FoundFence,
-} from '../../safety/fenceState';
+} from '../../journal/fenceState';
 import { awaitStreamLeader } from '../../server/streamAvailability';
 import { withApi, type ServerTarget } from '../../server/withApi';
 

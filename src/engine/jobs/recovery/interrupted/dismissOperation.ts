@@ -8,7 +8,7 @@ import { fenceNameOf } from '../../../util/fenceName';
 import { closeOperation, listPausedStreams, readUnfinishedOperation } from '../../journal/findOperations';
 import { inProgressError } from '../../journal/takeover';
 import type { OperationContext } from '../../run/operationContext';
-import { guardsUpload } from '../../safety/fenceState';
+import { guardsUpload } from '../../journal/fenceState';
 import { isUnreachable, readAvailability } from '../../server/streamAvailability';
 import { withApi } from '../../server/withApi';
 import { awaitAbandonedOperation, belongsTo, findAvailableFence, takeOverOperation } from './abandonedOperation';

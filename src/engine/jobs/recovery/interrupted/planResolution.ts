@@ -19,7 +19,7 @@ import type { NextSequence } from '../../restore/rewrite/nextSequence';
 import { parseMessageFilter } from '../../restore/rewrite/parseMessageFilter';
 import { withoutMessages, type OperationContext } from '../../run/operationContext';
 import type { SafetyBackupRequest } from '../../safety/createSafetyBackup';
-import { guardsUpload, type FoundFence } from '../../safety/fenceState';
+import { guardsUpload, type FoundFence } from '../../journal/fenceState';
 import { findStreamWithLeader, hasVerifiedState } from '../../safety/intakePause';
 import { planIntakeWarnings } from '../../safety/intakeWarnings';
 import { assertSameServer, identifyServer, omitStreamFromIdentity, type KnownServer } from '../../server/knownServer';

@@ -11,7 +11,7 @@ import { deleteClosedUpload } from '../../restore/replace/deleteClosedUpload';
 import type { OperationContext } from '../../run/operationContext';
 import type { SafetyBackupRequest } from '../../safety/createSafetyBackup';
 import { Fence } from '../../safety/fence';
-import { describeFence, guardsUpload, isRaised, parseFence, type FoundFence } from '../../safety/fenceState';
+import { describeFence, guardsUpload, isRaised, parseFence, type FoundFence } from '../../journal/fenceState';
 import { hasVerifiedState, restoreOriginalSubjects } from '../../safety/intakePause';
 import { unavailableStreamError } from '../../server/findAssignedStream';
 import { describeKnownServer, identifyServer } from '../../server/knownServer';

@@ -4,6 +4,7 @@ import type { StreamInfo, StreamListing } from '../../../model';
 import { compareNames, JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { findReachableServers } from '../../../nats/cluster/contextAccount';
 import type { ServerReport } from '../../../nats/cluster/serverReports';
+import { stepsFieldOf } from '../../../nextStep';
 import type {
   LeftByRestore,
   RecoveryPicture,
@@ -15,6 +16,7 @@ import type {
 import { throwIfAborted } from '../../../util/async/abort';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { countOf, joinNames } from '../../../util/text/format';
+import { listClosedStreams } from '../../journal/closedStreams';
 import { planRepair } from '../../repairPlan/planRepair';
 import type { OperationContext } from '../../run/operationContext';
 import { assignedStreamsOf } from '../../server/findAssignedStream';
@@ -199,9 +201,20 @@ async function buildReport(
   };
   const backups = catalog === undefined ? new Map<string, never>() : await judgeLiveAccount(catalog, live);
   const withRepair = createRepairLookup(catalog === undefined ? [] : await planRepair(catalog, live));
-  const backupOnlyStreams = live.isComplete ? findBackupOnlyStreams(live.streams, backups).map(withRepair) : [];
+  const closed = listing === undefined ? new Map<string, never>() : listClosedStreams(listing);
+  const backupOnlyStreams = live.isComplete
+    ? findBackupOnlyStreams(live.streams, backups)
+        .filter(({ name }) => !closed.has(name))
+        .map(withRepair)
+    : [];
   const clusterState = buildPicture(run, reports, observation);
   if (backupOnlyStreams.length > 0) clusterState.onlyInBackups = backupOnlyStreams;
+  if (closed.size > 0)
+    clusterState.closedStreams = [...closed].map(([name, error]) => ({
+      name,
+      text: error.message,
+      ...stepsFieldOf([error]),
+    }));
   const found = {
     ...listed,
     keptOffline,

@@ -39,8 +39,13 @@ export function riskOf(stream: Pick<StreamRecovery, 'verdict' | 'hasSingleCopy'>
 }
 
 /** Returns the names of the streams at risk that need an action. Only they make the status `degraded`. */
-export function listStreamsNeedingAction({ streams, onlyInBackups = [] }: RecoveryReport): string[] {
-  return [...streams, ...onlyInBackups].flatMap((stream) => ((riskOf(stream) ?? 'note') === 'note' ? [] : stream.name));
+export function listStreamsNeedingAction({
+  streams,
+  onlyInBackups = [],
+  closedStreams = [],
+}: RecoveryReport): string[] {
+  const atRisk = [...streams, ...onlyInBackups].filter((stream) => (riskOf(stream) ?? 'note') !== 'note');
+  return [...new Set([...atRisk, ...closedStreams].map(({ name }) => name))];
 }
 
 /** Returns whether a stream has a loss that does not affect its verdict: a partial one, or the backlog of a recreated queue. */
@@ -54,13 +59,15 @@ export function hasQuietLoss(repair: StreamRepair | undefined): repair is Stream
  * @param hasSystemContext Whether the user specified a system context, so that the report must cover all servers.
  */
 export function assessRisks(report: RecoveryReport, hasSystemContext = false): Assessment {
+  const { closedStreams = [] } = report;
   const findings = [...report.streams, ...(report.onlyInBackups ?? [])].flatMap((stream): Finding[] => {
     const severity = riskOf(stream);
-    if (severity === undefined) return [];
+    if (severity === undefined || closedStreams.some(({ name }) => name === stream.name)) return [];
     const why = 'verdict' in stream ? stream.why : describeReset(stream.lastVerifiedBackup, stream.repair);
     const pause = 'verdict' in stream && stream.isPaused ? createPlaceholderSubjectError(stream.name) : undefined;
     return [{ severity, stream: stream.name, text: `${stream.name}: ${why}`, ...stepsFieldOf([pause]) }];
   });
+  for (const { name: stream, ...advice } of closedStreams) findings.push({ severity: 'error', stream, ...advice });
   for (const { name: stream, repair } of report.streams)
     if (hasQuietLoss(repair))
       findings.push({

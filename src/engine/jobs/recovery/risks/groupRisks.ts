@@ -34,13 +34,16 @@ export interface RiskGroups {
 
 /** Groups the streams of a report, so that a front end can state each fact once. */
 export function groupRisks(report: RecoveryReport): RiskGroups {
-  const { streams, onlyInBackups = [] } = report;
+  const { streams, onlyInBackups = [], closedStreams = [] } = report;
   const streamsByName = new Map(streams.map((stream) => [stream.name, stream]));
   const select = (test: (stream: StreamRecovery) => boolean | undefined) =>
     streams.filter(test).map(({ name }) => name);
   const lost = findOpenResets(report);
   const notes = [
-    ...streams.flatMap((stream) => explainStream(stream, streamsByName)),
+    ...closedStreams.map(({ name, text }) => ({ kind: 'closed', stream: name, text })),
+    ...streams
+      .filter((stream) => !closedStreams.some(({ name }) => name === stream.name))
+      .flatMap((stream) => explainStream(stream, streamsByName)),
     ...onlyInBackups
       .filter(hasUnusualLoss)
       .map(({ name, lastVerifiedBackup, repair }) =>

@@ -4,7 +4,7 @@ import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/j
 import { inParallel } from '../../../util/async/inParallel';
 import { fenceNameOf } from '../../../util/fenceName';
 import { joinNames } from '../../../util/text/format';
-import { describeFence, guardsUpload, isRaised, parseFence, type FoundFence } from '../../safety/fenceState';
+import { describeFence, guardsUpload, isRaised, parseFence, type FoundFence } from '../../journal/fenceState';
 import {
   findClosingObstacle,
   findFenceObstacle,

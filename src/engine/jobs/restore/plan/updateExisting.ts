@@ -17,9 +17,9 @@ export async function planUpdates(
   streams: readonly SourceStream[],
   ctx: OperationContext,
 ): Promise<{ configuration: ConfigurationPlan; planned: PlannedStream[] }> {
-  const { settings, source, overrides, askServer = true } = request;
+  const { settings, source, overrides, safetyFolder, askServer = true } = request;
   const names = streams.map(({ name }) => name);
-  const planRequest = { settings, source, streams: names, overrides, askServer, updateStreams: true };
+  const planRequest = { settings, source, streams: names, overrides, safetyFolder, askServer, updateStreams: true };
   const configuration = await planConfiguration(planRequest, ctx);
   return { configuration, planned: streams.map((stream) => buildPlannedUpdate(stream, configuration)) };
 }

@@ -6,7 +6,7 @@ import { withoutCancellation, type OperationContext } from '../../run/operationC
 import { deleteUnresponsiveStream } from '../../safety/deleteLostStream';
 import { deleteStream, withDeleteLock } from '../../safety/deleteStreamIfUnchanged';
 import type { Fence } from '../../safety/fence';
-import { guardsUpload } from '../../safety/fenceState';
+import { guardsUpload } from '../../journal/fenceState';
 import { awaitStreamLeader } from '../../server/streamAvailability';
 import type { ServerTarget } from '../../server/withApi';
 import { FinalStateDetector, finalStatePollIntervalMs } from '../upload/finalStateDetector';

@@ -6,7 +6,7 @@ import { neverAborted } from '../../../util/async/abort';
 import { isInsideFolder } from '../../../util/paths';
 import type { OperationContext } from '../../run/operationContext';
 import { recordStreamChanges } from '../../safety/createSafetyBackup';
-import { describeFence, type FoundFence } from '../../safety/fenceState';
+import { describeFence, type FoundFence } from '../../journal/fenceState';
 import { SwapGuard } from '../../safety/swapGuard';
 import { findAssignedStream } from '../../server/findAssignedStream';
 import { withApi } from '../../server/withApi';

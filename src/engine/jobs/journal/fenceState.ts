@@ -5,7 +5,7 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { fenceNameOf } from '../../util/fenceName';
 import { isObject } from '../../util/isObject';
 import { parseJson, stringifyJson } from '../../util/json/losslessJson';
-import { isClosedStream, type ClosedStream } from '../journal/operationRecord';
+import { hasStringFields, isClosedStream, type ClosedStream } from './operationRecord';
 
 /** The progress of a swap, as its fence stores it for the machines that lack the operation's record. Contains no secrets. */
 export interface FenceState {
@@ -75,9 +75,13 @@ export function heartbeatOf(fence: FoundFence | undefined): string {
 }
 
 /** Describes the operation that has left a fence, and names its safety backup. */
-export function describeFence({ state: { stream, safetyBackup } }: FoundFence): string {
-  const backup = safetyBackup && ` Its safety backup is ${safetyBackup.path} on ${safetyBackup.host}.`;
-  return `An operation on stream ${stream} did not finish.${backup ?? ''}`;
+export function describeFence(fence: FoundFence): string {
+  return `An operation on stream ${fence.state.stream} did not finish.${describeSafetyBackup(fence)}`;
+}
+
+/** Returns the sentence that names a fence's safety backup, with a leading space. It is empty if there is none. */
+export function describeSafetyBackup({ state: { safetyBackup } }: FoundFence): string {
+  return safetyBackup ? ` Its safety backup is ${safetyBackup.path} on ${safetyBackup.host}.` : '';
 }
 
 function isFenceState(value: unknown): value is FenceState {
@@ -85,7 +89,8 @@ function isFenceState(value: unknown): value is FenceState {
     isObject(value) &&
     typeof value['stream'] === 'string' &&
     typeof value['heartbeat'] === 'number' &&
-    isObject(value['owner'] ?? {}) &&
+    (value['owner'] === undefined || hasStringFields(value['owner'], 'host')) &&
+    (value['safetyBackup'] === undefined || hasStringFields(value['safetyBackup'], 'path', 'host')) &&
     (value['closed'] === undefined || isClosedStream(value['closed'], value['stream']))
   );
 }
