@@ -19,6 +19,13 @@ export async function getMosquittoClient(name) {
   return await getDebianProgram(name, 'mosquitto', []);
 }
 
+/** Returns whether `strace` is on the `PATH`, after installing it if that is possible. */
+export async function ensureStrace() {
+  const findStrace = () => findOnPath('strace')[0];
+  await installDebianPackages('strace', ['strace'], findStrace);
+  return findStrace() !== undefined;
+}
+
 /**
  * @param {string} name Name of the program. In uppercase, it is the variable that can override the path.
  * @param {string} formula Homebrew formula.

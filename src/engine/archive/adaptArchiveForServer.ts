@@ -7,6 +7,8 @@ import { IndexDowngrader } from './v1/indexDowngrader';
 
 /** Describes the changes that a restore makes to the saved archive while sending it. */
 export interface ArchiveAdjustments extends Pick<ArchiveSummary, 'index' | 'ahead'> {
+  /** See `splitIntoSmallBlocks`. */
+  usesSmallBlocks?: boolean;
   /** Whether push consumers are redirected to their inactive deliver subject; see `inactiveDeliverSubjectOf`. */
   redirectsConsumers?: true;
   /** Whether consumers are kept from expiring; see `suspendExpiry`. */

@@ -56,6 +56,21 @@ export async function* rewriteArchiveV2(
   );
 }
 
+/** Uncompressed size of a block that holds at most about 150 messages, which a disk with 30 ms per flush stores in time. */
+const smallBlockBytes = 4096;
+
+/**
+ * Yields a V2 archive in small S2 blocks, for a server that flushes each message. The server stores a whole block before it reads
+ * the next chunk, and aborts if that takes 5 seconds.
+ */
+export async function* splitIntoSmallBlocks(chunks: AsyncIterable<Uint8Array>): Chunks {
+  yield s2Header;
+  const passThrough = (write: WriteBytes) => ({ take: write, finish: () => undefined });
+  for await (const plain of convertArchive(chunks, passThrough, (slice) => Uint8Array.from(slice)))
+    for (let at = 0; at < plain.length; at += smallBlockBytes)
+      yield encodeSmallestS2Chunk(plain.subarray(at, at + smallBlockBytes));
+}
+
 /**
  * Yields the uncompressed tar of a verified V1 archive, with its files rewritten for the data directory of a stopped
  * server.

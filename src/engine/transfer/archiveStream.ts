@@ -1,6 +1,6 @@
 import type { Hash } from 'node:crypto';
 import { adaptArchiveForServer } from '../archive/adaptArchiveForServer';
-import { rewriteArchiveV1, rewriteArchiveV2 } from '../archive/applyStreamChanges';
+import { rewriteArchiveV1, rewriteArchiveV2, splitIntoSmallBlocks } from '../archive/applyStreamChanges';
 import type { ArchiveBytes } from '../archive/messages/readSections';
 import { gzipToS2 } from '../archive/s2/gzipToS2';
 import { prependConsumers } from '../archive/write/prependConsumers';
@@ -134,8 +134,9 @@ export async function openArchiveForRestore(
   const changesConsumers =
     changes.redirectsConsumers === true || changes.suspendsExpiry === true || changes.adaptsConsumers === true;
   if (format === 'v2') {
-    if (!changesConsumers && added.length === 0 && laterEnd === undefined) return memory.track(chunks);
-    return memory.track(rewriteArchiveV2(chunks, changeConsumer, added, laterEnd?.stateChanges ?? {}));
+    const isUnchanged = !changesConsumers && added.length === 0 && laterEnd === undefined;
+    const sent = isUnchanged ? chunks : rewriteArchiveV2(chunks, changeConsumer, added, laterEnd?.stateChanges ?? {});
+    return memory.track(changes.usesSmallBlocks === true ? splitIntoSmallBlocks(sent) : sent);
   }
   const isRewritten = changesConsumers || isRenamed === true || changes.dropsSubjectFiles === true;
   const rewritten = isRewritten ? rewriteArchiveV1(chunks, stream, changeConsumer) : chunks;

@@ -5,7 +5,7 @@ import { createMessageFilter, keepsEntireRange } from '../archive/messages/messa
 import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
 import { createUnsavedConsumers, pinPosition, redefineConsumers } from '../archive/merge/redefineConsumers';
 import { OmittedEntryCounter } from '../archive/messages/omittedEntryCounter';
-import { subjectCountOf, type LastMessage, type StreamContent } from '../archive/write/streamContent';
+import { subjectCountOf, zeroTime, type LastMessage, type StreamContent } from '../archive/write/streamContent';
 import { readCompressionFormat } from '../disk/compressionFormat';
 import { requestKeys } from '../encryption/keyRequests';
 import { BackupError } from '../errors';
@@ -32,7 +32,14 @@ export async function transferRewrite(
 ): Promise<RewriteTaskResult> {
   const original = await openOriginal(task, emit, signal, workerFile);
   const { summary } = original;
-  const { filter = {}, format = summary.format, rename, consumers: configs = [], continues } = task.changes;
+  const {
+    filter = {},
+    format = summary.format,
+    rename,
+    consumers: configs = [],
+    continues,
+    isNewStream,
+  } = task.changes;
   const isKept = createMessageFilter(filter);
   const renamer = rename && new BucketRenamer(rename.from, rename.to);
   const counter = filter.until && task.bucketKind && new OmittedEntryCounter(task.bucketKind, filter);
@@ -69,12 +76,13 @@ export async function transferRewrite(
   ];
   const content: StreamContent = {
     config: chooseConfig(task, summary),
-    created: continues ?? summary.created,
+    created: isNewStream ? zeroTime : (continues ?? summary.created),
     messages: readChangedMessages,
     reusableBlocks: needsAllMessages ? [] : original.reusableBlocks.filter((block) => keepsEntireRange(filter, block)),
     subjectCount: task.changes.filter === undefined ? subjectCountOf(task.state) : undefined,
     last,
     consumers: consumers.map((each) => ({
+      ...(isNewStream && { created: new Date().toISOString() }),
       ...each,
       config: renamer?.renameConsumer(each.config) ?? each.config,
     })),
@@ -105,9 +113,15 @@ export async function shouldEncryptCopy({ archivePath }: { archivePath: string }
 }
 
 /** Returns the configuration for a V1 copy's `meta.inf`, with the storage type that the restore will request. */
-function chooseConfig({ stream, config, sent }: RewriteTask, summary: ArchiveSummary): StreamConfig {
+function chooseConfig({ stream, config, sent, changes }: RewriteTask, summary: ArchiveSummary): StreamConfig {
   const known = summary.config ?? config ?? sent;
-  return { ...known, name: summary.stream ?? stream, ...(sent?.storage !== undefined && { storage: sent.storage }) };
+  return {
+    ...known,
+    name: summary.stream ?? stream,
+    ...(sent?.storage !== undefined && { storage: sent.storage }),
+    // The server saves the creation time that it has chosen only if the archived configuration differs from the requested one.
+    ...(changes.isNewStream && { description: 'Temporary copy for a restore' }),
+  };
 }
 
 /**

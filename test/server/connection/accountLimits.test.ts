@@ -8,7 +8,7 @@ import { numbered } from '../../support/engine/useMergeSite';
 import { useTool } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
 import { startCluster } from '../../support/servers/cluster';
-import { buildLimitedAccountConfig } from '../../support/servers/limitedAccount';
+import { buildLimitedAccountConfig } from '../../support/servers/limitedAccounts';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/network/relay';
 import { connectTestClient } from '../../support/servers/testClient';

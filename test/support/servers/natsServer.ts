@@ -29,6 +29,8 @@ export interface NatsServerOptions {
    * Maximum number of server threads. This also limits how many 1 MiB blocks the server compresses ahead in a snapshot.
    */
   threads?: number;
+  /** Time in milliseconds that the disk needs for a flush. The server then has `sync_interval: always`. Needs `strace`. */
+  flushDelayMs?: number | undefined;
 }
 
 /** A real nats-server process that a test owns. */
@@ -49,7 +51,7 @@ export interface NatsServer {
    * Starts a new process with the address and data of this exited server. Stop the new server before calling `stop` on
    * the original.
    */
-  restart(): Promise<NatsServer>;
+  restart(changes?: Pick<NatsServerOptions, 'flushDelayMs'>): Promise<NatsServer>;
   /** Kills the process regardless of its state and deletes its folder. Safe to call twice. */
   stop(): Promise<void>;
 }
@@ -101,7 +103,8 @@ async function startOnPort(options: NatsServerOptions, clientPort: number): Prom
   const fileStoreLimit = options.maxFileStore === undefined ? '' : `, max_file_store: ${options.maxFileStore}`;
   const { key, cipher } = options.encryption ?? {};
   const encryption = key === undefined ? '' : `, key: ${JSON.stringify(key)}, cipher: ${cipher}`;
-  const jetstreamBlock = `jetstream { store_dir: ${JSON.stringify(storeDirectory)}${domain}${fileStoreLimit}${encryption} }`;
+  const sync = options.flushDelayMs === undefined ? '' : ', sync_interval: always';
+  const jetstreamBlock = `jetstream { store_dir: ${JSON.stringify(storeDirectory)}${domain}${fileStoreLimit}${encryption}${sync} }`;
   const jetstream = options.jetstream === false ? '' : jetstreamBlock;
   // Put the JetStream block last so that it takes precedence. Without store_dir, all servers would share one directory.
   writeFileSync(configFile, `${options.config ?? ''}\n${jetstream}\n`);
@@ -110,7 +113,9 @@ async function startOnPort(options: NatsServerOptions, clientPort: number): Prom
   // the sender first, the server delivers no Raft message and never joins its cluster.
   const hasSenderRace = options.version.startsWith('2.10.') && options.config?.includes('cluster {') === true;
   const threads = options.threads ?? (hasSenderRace ? 1 : undefined);
-  const child = spawn(natsServerPath(options.version), [...args, '--config', configFile], {
+  const binary = natsServerPath(options.version);
+  const [program, ...prefix] = [...buildSlowDiskCommand(options.flushDelayMs), binary];
+  const child = spawn(program, [...prefix, ...args, '--config', configFile], {
     stdio: ['ignore', 'pipe', 'pipe'],
     env: { ...process.env, ...(threads !== undefined && { GOMAXPROCS: String(threads) }) },
   });
@@ -123,7 +128,7 @@ async function startOnPort(options: NatsServerOptions, clientPort: number): Prom
     rmSync(folder, { recursive: true, force: true });
   };
   try {
-    const port = await waitForPort(child, folder, log);
+    const port = await waitForPort(child, join(folder, `${basename(binary)}_${child.pid}.ports`), log);
     storeDirectoriesByPort.set(port, storeDirectory);
     const unregister = reportOnFailure(`nats-server ${options.version} at ${port}`, () => recentLogProblems(log()));
     child.once('exit', () => {
@@ -133,7 +138,7 @@ async function startOnPort(options: NatsServerOptions, clientPort: number): Prom
     const signal = (name: NodeJS.Signals) => void child.kill(name);
     const url = `nats://127.0.0.1:${port}`;
     const pid = child.pid ?? 0;
-    const startAgain = () => startOnPort({ ...options, storeDirectory }, port);
+    const startAgain = (changes = {}) => startOnPort({ ...options, ...changes, storeDirectory }, port);
     const end = async () => await endProcess(child, 'SIGTERM');
     const serverDetails = { version: options.version, host: '127.0.0.1', port, url, pid, storeDirectory };
     return { ...serverDetails, log, signal, end, restart: startAgain, stop };
@@ -142,6 +147,13 @@ async function startOnPort(options: NatsServerOptions, clientPort: number): Prom
     const isPortInUse = isAddressInUse(log()) && log().includes(`127.0.0.1:${clientPort}`);
     throw isPortInUse ? new PortTakenError(`port ${clientPort} is taken`, { cause: error }) : error;
   }
+}
+
+/** With `-D`, the server keeps the process ID. Unless `sigaltstack` is traced too, strace can stall a busy server. */
+function buildSlowDiskCommand(flushDelayMs: number | undefined): string[] {
+  if (flushDelayMs === undefined) return [];
+  const calls = ['--trace=fsync,fdatasync,sigaltstack', `--inject=fsync,fdatasync:delay_exit=${1000 * flushDelayMs}`];
+  return ['strace', '-D', '-f', '-qq', '-o', '/dev/null', '--seccomp-bpf', ...calls];
 }
 
 /** Runs `body` with a server, and stops the server even if `body` throws. */
@@ -163,8 +175,7 @@ function recentLogProblems(log: string): string {
   return lines.slice(-8).join('\n');
 }
 
-async function waitForPort(child: ChildProcess, folder: string, log: () => string): Promise<number> {
-  const portsFile = join(folder, `${basename(child.spawnfile)}_${child.pid}.ports`);
+async function waitForPort(child: ChildProcess, portsFile: string, log: () => string): Promise<number> {
   const deadline = Date.now() + waitTimeoutMs;
   while (Date.now() < deadline) {
     if (child.exitCode !== null || child.signalCode !== null) break;

@@ -13,7 +13,7 @@ import {
 } from './mergedConsumer';
 import { mergeRefusedError } from './mergeInput';
 import type { MergeLayout } from './mergeLayout';
-import { competeForJobs } from './redefineConsumers';
+import { competeForJobs, pinPosition } from './redefineConsumers';
 
 /** The consumers of a merged stream. */
 export interface MergedConsumers {
@@ -74,7 +74,7 @@ export async function mergeConsumers(
     consumers: [
       ...finished.map(({ consumer }) => consumer),
       ...restored.map((each) => endAt(each, layout.backup.lastSeq)),
-    ],
+    ].map((each) => pinPosition(each, [], BigInt(layout.backup.lastSeq))),
     effects: finished.map(({ effect }) => effect),
     backupOnly: { restored: restored.map(({ name }) => name), absent },
   };

@@ -4,7 +4,7 @@ import { filtersOverlap } from '../../config/names/subjects';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { minBigint } from '../../util/bigintBounds';
 import { stringifyJson } from '../../util/json/losslessJson';
-import type { ArchivedConsumer } from '../bytes/consumerState';
+import type { ArchivedConsumer, ConsumerState } from '../bytes/consumerState';
 
 type NamedConsumer = Pick<ArchivedConsumer, 'name' | 'config'>;
 
@@ -51,18 +51,27 @@ export function createUnsavedConsumers(
   });
 }
 
-/** Gives an unused consumer a delivery count if its start changes. A server would otherwise apply the new start, and skip messages. */
-export function pinPosition(
-  consumer: ArchivedConsumer,
+/**
+ * Gives an unused consumer a delivery count if its start changes, or if it {@link mayLoseZeroPosition}. A server would otherwise
+ * apply its deliver policy again, and skip messages.
+ */
+export function pinPosition<T extends ArchivedConsumer>(
+  consumer: T,
   configs: readonly ConsumerConfig[],
   lastSeq: bigint,
-): ArchivedConsumer {
+): T {
   const { name, config: saved, state } = consumer;
   if (state.delivered.consumer > 0n || lastSeq === 0n) return consumer;
-  const config = configs.find((each) => each.durable_name === name);
-  if (config === undefined || hasSameStart(config, saved)) return consumer;
+  const config = configs.find((each) => each.durable_name === name) ?? saved;
+  if (hasSameStart(config, saved) && !mayLoseZeroPosition(config, state)) return consumer;
   const delivered = { ...state.delivered, consumer: 1n };
   return { ...consumer, state: { ...state, delivered, ackFloor: delivered } };
+}
+
+/** Returns whether a consumer that starts at the end was created on an empty stream. A server can take its zeros for no position. */
+export function mayLoseZeroPosition(config: ConsumerConfig, { delivered }: Pick<ConsumerState, 'delivered'>): boolean {
+  const policy = config['deliver_policy'];
+  return (policy === 'new' || policy === 'last') && delivered.stream === 0n && delivered.consumer === 0n;
 }
 
 export function hasSameStart(a: ConsumerConfig, b: ConsumerConfig): boolean {

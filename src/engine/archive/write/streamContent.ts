@@ -46,7 +46,7 @@ export function subjectCountOf(state: JsonObject = {}): number | undefined {
 export type WriteBytes = (bytes: Uint8Array) => void;
 
 /** Go's zero time, which a server reports for a message that does not exist. */
-const zeroTime = '0001-01-01T00:00:00Z';
+export const zeroTime = '0001-01-01T00:00:00Z';
 
 /** Derives the stream state and the consumer states of a new archive from its messages. */
 export class ContentTally {

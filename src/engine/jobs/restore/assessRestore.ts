@@ -17,7 +17,7 @@ import {
 import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { describeReusedSequences } from './rewrite/nextSequence';
 import { describeMessageFilter } from './rewrite/parseMessageFilter';
-import { describeLeftBehind } from './upload/cleanUpFailedRestore';
+import { describeLeftBehind } from './upload/attempts/cleanUpFailedRestore';
 import { consumerActivity } from './upload/compareConsumers';
 import { describeDifference } from './upload/diffValues';
 import { noteSummaries } from '../run/planNotes';
@@ -230,7 +230,8 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
     ...toFindings('warning', [replaced?.reusedSequences && describeReusedSequences(stream, replaced.reusedSequences)], {
       brief: 'Sequences are used again, so connected clients can silently miss messages.',
     }),
-    ...toFindings('urgent', [...(replaced?.warnings ?? []), leftover]),
+    ...toFindings('urgent', replaced?.warnings),
+    ...toFindings('urgent', [leftover], stepsFieldOf([result])),
     ...toFindings('urgent', result.nextSteps, stepsFieldOf([result])),
   ];
   return findings.map((finding) => ({ ...finding, stream }));

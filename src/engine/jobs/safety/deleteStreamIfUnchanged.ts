@@ -11,38 +11,43 @@ import { DeletionPendingError, DeletionUnknownError } from './deletionErrors';
 import type { IntakePause } from './intakePause';
 import { isStreamUnchanged, readFingerprint, type StreamFingerprint } from './streamFingerprint';
 
+interface CheckedDeletion {
+  target: ServerTarget;
+  before: StreamFingerprint;
+  pause: IntakePause;
+  assertOwner: (api: JetStreamApi) => Promise<void>;
+  /** Runs the pause. Default: the lock stays held. */
+  runShared?: RunShared;
+}
+
 /**
  * Blocks publishers with `pause`, unless it has already started, then deletes the stream if it still
- * matches `before`. If the stream is not deleted, the caller must restore its subjects.
+ * matches `before`. The caller holds the server lock, and must restore the subjects of a stream that is not deleted.
  *
  * @returns False if the stream has changed.
  * @throws BackupError if the stream still exists, or {@link DeletionUnknownError} if that is unknown. Never throws once
  * the deletion is confirmed.
  */
 export async function deleteStreamIfUnchanged(
-  target: ServerTarget,
-  before: StreamFingerprint,
-  pause: IntakePause,
-  assertOwner: (api: JetStreamApi) => Promise<void>,
+  api: JetStreamApi,
+  { target, before, pause, assertOwner, runShared = (step) => step() }: CheckedDeletion,
   ctx: OperationContext,
 ): Promise<boolean> {
   const { name } = before.info.config;
-  return await withDeleteLock(target, name, ctx, async (api, runShared) => {
-    // Replacing the subjects sends the entire configuration, which would undo any change made since the backup.
-    if (!(await isStreamUnchanged(api, before.info, await api.streamInfo(name), pause.config))) return false;
-    throwIfAborted(ctx.signal, `Deleting stream ${name}`);
-    await runShared(() => pause.start(api));
-    const currentFingerprint = await readFingerprint(api, name);
-    // A replica without a leader may report an old sequence.
-    const leaderlessError = leaderlessStreamError(currentFingerprint.info);
-    if (leaderlessError !== undefined) throw leaderlessError;
-    if (currentFingerprint.consumers !== before.consumers) return false;
-    if (!(await isStreamUnchanged(api, before.info, currentFingerprint.info, pause.config))) return false;
-    throwIfAborted(ctx.signal, `Deleting stream ${name}`);
-    await assertOwner(api);
-    await deleteStream(api, target, name, ctx.emit);
-    return true;
-  });
+  // Replacing the subjects sends the entire configuration, which would undo any change made since the backup.
+  if (!(await isStreamUnchanged(api, before.info, await api.streamInfo(name), pause.config))) return false;
+  throwIfAborted(ctx.signal, `Deleting stream ${name}`);
+  await runShared(() => pause.start(api));
+  const currentFingerprint = await readFingerprint(api, name);
+  // A replica without a leader may report an old sequence.
+  const leaderlessError = leaderlessStreamError(currentFingerprint.info);
+  if (leaderlessError !== undefined) throw leaderlessError;
+  if (currentFingerprint.consumers !== before.consumers) return false;
+  if (!(await isStreamUnchanged(api, before.info, currentFingerprint.info, pause.config))) return false;
+  throwIfAborted(ctx.signal, `Deleting stream ${name}`);
+  await assertOwner(api);
+  await deleteStream(api, target, name, ctx.emit);
+  return true;
 }
 
 /**

@@ -141,7 +141,10 @@ export class SafeDeletion {
   async deleteIfUnchanged(before: StreamFingerprint, pause: IntakePause): Promise<boolean> {
     this.original = { ...before.info, config: pause.original };
     this.consumersInUse = before.consumersInUse;
-    return await deleteStreamIfUnchanged(this.request, before, pause, this.guard.assertOwner, this.ctx);
+    const { request: target, stream, guard, ctx } = this;
+    return await withDeleteLock(target, stream, ctx, (api, runShared) =>
+      deleteStreamIfUnchanged(api, { target, before, pause, assertOwner: guard.assertOwner, runShared }, ctx),
+    );
   }
 
   /**

@@ -42,6 +42,11 @@ export function isRestoreFailureBeforeMessages({ serverText = '' }: ServerError)
   return /expected sequence does not match store|failed to (add|decode|set) consumer/.test(serverText);
 }
 
+/** Returns whether the server aborted a restore because it could not store a chunk within 5 seconds (2.12.6+). */
+export function isStalledRestore({ serverText = '' }: ServerError): boolean {
+  return /read\/write on closed pipe|restore for stream .* is stalled/.test(serverText);
+}
+
 /** Returns whether a server before 2.15 rejected an archive because it expected the tar format. */
 export function isUnknownArchiveFormat({ serverText = '' }: ServerError): boolean {
   return serverText.includes('archive/tar: invalid tar header');

@@ -3,7 +3,7 @@ import type { JsonObject, StreamState } from '../../model';
 import { onAbort, withTimeout } from '../../util/async/abort';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { readReply } from '../api/apiRequest';
-import { isUnknownArchiveFormat } from '../api/serverTexts';
+import { isStalledRestore, isUnknownArchiveFormat } from '../api/serverTexts';
 import { toNatsError } from '../connection/requestErrors';
 import type { ServerConnection } from '../connection/serverConnection';
 import { isApiReply } from '../connection/serverRequest';
@@ -381,6 +381,8 @@ function findRestoreAdvice(error: BackupError, stream: string): string | undefin
     case 10005:
       return 'No servers match the requested replicas, cluster or tags. Restore with different values.';
     default:
+      if (isStalledRestore(error))
+        return "The server's disk needed more than 5 s for a chunk. Check its sync_interval.";
       return isUnknownArchiveFormat(error)
         ? 'The archive was created by server 2.15 or later and can be restored only to server 2.15 or later.'
         : undefined;

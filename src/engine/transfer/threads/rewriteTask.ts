@@ -23,6 +23,8 @@ export interface ArchiveChanges {
   consumers?: ConsumerConfig[];
   /** Creation time of the live stream that the copy continues. It must hold no schedules. Only V1 keeps the time. */
   continues?: string;
+  /** Set if a V1 copy has no creation time, so that the server uses the time of the restore, as it does for V2. */
+  isNewStream?: true;
 }
 
 /** A task that verifies an archive, and writes and verifies a changed copy. */

@@ -14,6 +14,7 @@ import {
 import { startNatsServer } from '../../../support/servers/natsServer';
 import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { connectTestClient } from '../../../support/servers/testClient';
+import { hasArchiveV2 } from '../../../support/servers/tools';
 import { useServerVersion } from '../../../support/servers/useServerVersion';
 
 const messageCount = 20;
@@ -182,7 +183,8 @@ for (const version of ['2.14.9', '2.15.2']) {
         const { streams, restore, uploadedReplicas } = await start(account, -1);
         await streams.delete('ORDERS');
         await restore(repairCommand, () => streams.add({ name: 'OTHER', max_bytes: maxBytes - halfOfMessages }));
-        assert.deepEqual(uploadedReplicas, [1, 3]);
+        // A V2 archive needs less space than its V1 copy, so it gets an attempt of its own.
+        assert.deepEqual(uploadedReplicas, hasArchiveV2(version) ? [1, 1, 3] : [1, 3]);
       });
     }
 

@@ -29,8 +29,7 @@ async function drain(nc: NatsConnection, name: string, end: string): Promise<str
 for (const version of ['2.10.29', '2.11.17', '2.12.15', '2.15.2']) {
   describe(`idle consumers whose leaders change on ${describeServers(version, 3)} @versions`, () => {
     const site = useRecreationSite(version, 3);
-    // No upload keeps a position of 0 on a 2.10 cluster. See the suite below.
-    const atZero = version === '2.10.29' ? [] : numbered('atZero', 6);
+    const atZero = numbered('atZero', 6);
 
     beforeEach(() =>
       withClient(site.url(), async (nc, jsm) => {
@@ -75,25 +74,3 @@ for (const version of ['2.10.29', '2.11.17', '2.12.15', '2.15.2']) {
     });
   });
 }
-
-describe('the plan of a repair on a cluster of nats-server 2.10.29', () => {
-  const site = useRecreationSite('2.10.29', 3);
-
-  it('names a consumer with the deliver policy new that is still at sequence 0', async () => {
-    await withClient(site.url(), async (nc, jsm) => {
-      await jsm.streams.add({ name: 'ORDERS', num_replicas: 3 });
-      for (const durable_name of ['atZero', 'later']) {
-        await jsm.consumers.add('ORDERS', {
-          durable_name,
-          deliver_policy: DeliverPolicy.New,
-          ack_policy: AckPolicy.Explicit,
-        });
-        await nc.jetstream().publish('ORDERS');
-      }
-    });
-    await site.tool.run(0, 'backup', ...site.target());
-    await deleteStream(site.url(), 'ORDERS');
-    const { out } = await site.tool.start('repair', '--stream', 'ORDERS', ...site.target()).ended;
-    assert.match(out, /these consumers can skip messages, .*: atZero\./);
-  });
-});

@@ -22,7 +22,7 @@ import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { hasArchiveV2, natsServerVersions } from '../../../support/servers/tools';
+import { natsServerVersions } from '../../../support/servers/tools';
 
 const slowBytesPerSecond = 8 * 1024 * 1024;
 const megabytes = 16;
@@ -32,6 +32,7 @@ const admin = { user: 'admin', pass: 'secret' };
 const config = `authorization { users = [
   { user: admin, password: secret }
   { user: norestore, password: secret, permissions: { publish: { deny: "$JS.API.STREAM.RESTORE.>" } } }
+  { user: noupdate, password: secret, permissions: { publish: { deny: "$JS.API.STREAM.UPDATE.>" } } }
   { user: noupload, password: secret, permissions: { publish: { deny: "$JS.SNAPSHOT.RESTORE.>" } } }
 ] }`;
 
@@ -46,10 +47,6 @@ eachServerTiered(
   'a restore that fails',
   (server, version) => {
     const folder = useTempDir();
-    /**
-     * Expected `leftBehind` value after an interrupted upload: a partial stream with a V2 archive, otherwise nothing.
-     */
-    const expectedLeftover = hasArchiveV2(version) ? 'partial' : 'nothing';
     /** Variant of `it` that runs only on the newest server, for tests that do not depend on the version. */
     const itOnNewestServer = version === natsServerVersions.at(-1) ? it : () => undefined;
     let originalBackupFolder: string;
@@ -88,14 +85,50 @@ eachServerTiered(
       if ((await listStreamNames()).includes('BIG')) await deleteBigStream();
     });
 
-    it('reports a cancellation during the upload and any partial stream that remains', async () => {
+    it('removes the partial stream of a canceled restore without a confirmation', async () => {
       const cancel = new AbortController();
       void relay.waitForBytes(bytesBeforeFault).then(() => cancel.abort());
       const { result } = await runRestore(request(), cancel.signal);
       assertFailed(result.streams[0], 'cancelled', /canceled/);
       // The leftover is unknown if the server is too busy to reply within the cancellation grace period.
-      assert.ok([expectedLeftover, 'unknown'].includes(result.streams[0]?.leftBehind ?? ''));
-      assert.deepEqual(await listStreamNames(), expectedLeftover === 'partial' ? ['BIG'] : []);
+      if (result.streams[0]?.leftBehind === 'unknown') return;
+      assert.deepEqual([result.streams[0]?.leftBehind, await listStreamNames()], ['nothing', []]);
+    });
+
+    /** Fails the upload before its last chunk, without the time limits of a cancellation. */
+    const failLate = async (url: string, user: string) => {
+      const failing = { ...request(), settings: settings(url, user) };
+      const plan = (await finishRun((ctx) => planRestore(failing, ctx))).result;
+      plan.streams[0]!.upload!.sha256 = '0'.repeat(64);
+      return (await finishRun((ctx) => uploadStreams(failing, plan, ctx))).result.streams[0]?.leftBehind;
+    };
+
+    itOnNewestServer('removes the partial stream of a failed restore without a confirmation @quick', async () => {
+      assert.deepEqual([await failLate(server().url, 'admin'), await listStreamNames()], ['nothing', []]);
+    });
+
+    itOnNewestServer('keeps a partial stream that it may not pause', async () => {
+      assert.deepEqual([await failLate(server().url, 'noupdate'), await listStreamNames()], ['partial', ['BIG']]);
+    });
+
+    itOnNewestServer('keeps a partial stream open if a message arrives just before its pause', async () => {
+      await withClient(
+        server().url,
+        async (nc, jsm) => {
+          const publish = async () => {
+            const [subject = ''] = (await jsm.streams.info('BIG')).config.subjects;
+            assert.doesNotMatch(subject, /PAUSED/);
+            return await nc.jetstream().publish(subject.replace(/[*>]/, 'late'), 'late');
+          };
+          let late: ReturnType<typeof publish> | undefined;
+          const hold = (bytes: Buffer) => (bytes.includes('STREAM.UPDATE.BIG') ? (late ??= publish()) : undefined);
+          const link = await startRelay({ target: new URL(server().url).host, hold });
+          assert.equal(await failLate(link.url, 'admin').finally(() => link.cut()), 'unknown');
+          assert.equal((await jsm.streams.getMessage('BIG', { seq: (await late!).seq })).string(), 'late');
+          await publish();
+        },
+        admin,
+      );
     });
 
     it('deletes the leftovers of a canceled restore if requested @quick', async () => {

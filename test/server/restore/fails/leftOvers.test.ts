@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { connectForRun } from '../../../../src/engine/jobs/server/connectForRun';
-import { cleanUpFailedRestore } from '../../../../src/engine/jobs/restore/upload/cleanUpFailedRestore';
+import { cleanUpFailedRestore } from '../../../../src/engine/jobs/restore/upload/attempts/cleanUpFailedRestore';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
-import type { PossibleLeftover } from '../../../../src/engine/jobs/restore/upload/classifyLeftover';
+import type { PossibleLeftover } from '../../../../src/engine/jobs/restore/upload/attempts/classifyLeftover';
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
+import type { RestoreTaskFailure } from '../../../../src/engine/transfer/threads/transferTasks';
 import {
   backupRequest,
   finishRun,
@@ -57,12 +58,21 @@ describe('a stream that exists after a failed restore', () => {
         ['ours with a new message', restoreAndPublish, 'part', 'unknown', true],
         ['ours', () => runRestore(request), 'part', 'nothing', false],
       ];
-      const failure = { error: { code: 'cancelled' as const, message: 'The restore was canceled.' } };
+      const error = { code: 'cancelled' as const, message: 'The restore was canceled.' };
+      const failures: Record<PossibleLeftover, RestoreTaskFailure> = {
+        nothing: { error },
+        unproved: { error, step: 'made' },
+        part: { error, step: 'made', refusal: { code: 'serverError', message: 'unexpected EOF' } },
+        all: { error, step: 'last' },
+      };
+      const cleanup = { target: { settings }, isConfirmed: true, assertOwner: () => Promise.resolve() };
       const api = await JetStreamApi.open(await connectForRun(settings, neverAborted));
       try {
         for (const [owner, createStream, possibleLeftover, expectedLeftover, isKept] of cases) {
           await createStream();
-          const leftBehind = await cleanUpFailedRestore(api, upload, failure, possibleLeftover, true, neverAborted);
+          const { result: leftBehind } = await finishRun((ctx): Promise<unknown> =>
+            cleanUpFailedRestore(api, upload, failures[possibleLeftover], { ...cleanup, ctx }, neverAborted),
+          );
           const exists = (await api.streamNames()).includes('ORDERS');
           assert.deepEqual([leftBehind, exists], [expectedLeftover, isKept], `${owner}, ${possibleLeftover}`);
           if (exists) await deleteStream(url, 'ORDERS');

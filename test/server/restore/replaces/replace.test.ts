@@ -140,12 +140,17 @@ const defineReplaceTests = (server: () => NatsServer) => {
       ];
       const readStreamFingerprint = () => withApi(request, neverAborted, (api) => readFingerprint(api, 'CHANGING'));
       const deleteIfUnchanged = (before: StreamFingerprint) =>
-        deleteStreamIfUnchanged(
-          request,
-          before,
-          new IntakePause(before.info.config),
-          () => Promise.resolve(),
-          createContext(),
+        withApi(request, neverAborted, (api) =>
+          deleteStreamIfUnchanged(
+            api,
+            {
+              target: request,
+              before,
+              pause: new IntakePause(before.info.config),
+              assertOwner: () => Promise.resolve(),
+            },
+            createContext(),
+          ),
         );
       for (const change of changes) {
         const before = await readStreamFingerprint();

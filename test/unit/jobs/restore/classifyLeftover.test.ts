@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { toPlainError, type PlainError } from '../../../../src/engine/errors';
-import { classifyLeftover } from '../../../../src/engine/jobs/restore/upload/classifyLeftover';
+import { classifyLeftover } from '../../../../src/engine/jobs/restore/upload/attempts/classifyLeftover';
 import { readReply } from '../../../../src/engine/nats/api/apiRequest';
 import type { UploadStage } from '../../../../src/engine/nats/stream/restoreStream';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { FinalStateDetector } from '../../../../src/engine/jobs/restore/upload/finalStateDetector';
+import { FinalStateDetector } from '../../../../src/engine/jobs/restore/upload/attempts/finalStateDetector';
 import type { StreamState } from '../../../../src/engine/model';
 
 describe('detecting the final stream state after a restore loses its connection', () => {

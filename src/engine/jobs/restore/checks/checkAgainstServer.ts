@@ -20,7 +20,7 @@ import { buildReappearingMessageWarnings, checkArchive } from './archiveChecks';
 import { buildStateMismatchWarnings } from './buildStateMismatchWarnings';
 import { checkConfiguration } from './checkConfiguration';
 import { checkPlacement } from './checkPlacement';
-import { checkQuota } from './checkQuota';
+import { checkQuota, listV1Variants } from './checkQuota';
 import { checkSubjects } from './checkSubjects';
 import { describeRelaxedLimit, findRelaxedLimits } from './findRelaxedLimits';
 import { describeLimitRemovals, predictLimitRemovals } from './limitRemovals';
@@ -38,7 +38,7 @@ import type { StreamToRestore, TargetServer } from './targetServer';
 export async function checkAgainstServer(
   stream: StreamToRestore,
   server: TargetServer,
-): Promise<{ warnings: string[]; trimmed: boolean; variants: UploadVariant[] }> {
+): Promise<{ warnings: string[]; trimmed: boolean; variants: UploadVariant[]; v1Variants: UploadVariant[] }> {
   const { config, summary, state, missingConsumers } = stream;
   const consumers = [...summary.consumers, ...missingConsumers];
   checkArchive(config, summary, server.rules);
@@ -67,7 +67,7 @@ export async function checkAgainstServer(
     ...relaxed.map(describeRelaxedLimit),
     ...describeLaterEffects(stream, server),
   ];
-  return { warnings, trimmed: limitWarnings.length > 0, variants };
+  return { warnings, trimmed: limitWarnings.length > 0, variants, v1Variants: listV1Variants(stream, server) };
 }
 
 function checkReplicas(config: StreamConfig, server: TargetServer): void {

@@ -7,6 +7,9 @@ import { listUploadVariants, reservedBytesOf, type UploadVariant } from './listU
 import { computeStoredBytes, type SizedStream } from './storedBytes';
 import type { TargetServer } from './targetServer';
 
+/** Allowance for the files of a V1 archive that hold no messages. */
+const v1MetadataBytes = 16 * 1024;
+
 /** The account limit that applies to a stream. Byte counts include all replicas. */
 interface Quota {
   /** Negative if unlimited. */
@@ -56,6 +59,18 @@ export function checkQuota(stream: SizedStream, server: TargetServer): UploadVar
     `needs ${formatBytes(needed)} of ${storageLabel} during the restore, in addition to the ${formatBytes(reserved)} that other ` +
       `streams reserve with max_bytes. The account limit is ${formatBytes(limit)}. Raise it${reserved > 0 ? ', or lower max_bytes of another stream' : ''}.`,
   );
+}
+
+/** Returns the ways to upload a V1 copy of a V2 archive that the account allows. The size of the copy is an estimate. */
+export function listV1Variants(stream: SizedStream, server: TargetServer): UploadVariant[] {
+  const { config, summary } = stream;
+  if (summary.format !== 'v2' || config.storage === 'memory') return [];
+  const uncompressedBytes = Math.max(summary.uncompressedBytes, summary.bytes) + v1MetadataBytes;
+  try {
+    return checkQuota({ ...stream, summary: { ...summary, format: 'v1', uncompressedBytes } }, server);
+  } catch {
+    return [];
+  }
 }
 
 /** Returns the name of a stream's storage type, the server's setting for its size, and the `err_code` for a lack of it. */

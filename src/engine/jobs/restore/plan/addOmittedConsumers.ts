@@ -1,4 +1,5 @@
 import type { ArchivedConsumer } from '../../../archive/bytes/consumerState';
+import { mayLoseZeroPosition } from '../../../archive/merge/redefineConsumers';
 import { adaptConsumer, findProcessedSequences, startsAfterPosition } from '../../../config/fields/consumerSettings';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { evaluateRestore } from '../../../config/verdict/evaluateConfiguration';
@@ -80,7 +81,9 @@ function canPositionInArchive(consumer: ConsumerSnapshot, { config, summary }: P
 }
 
 function toAcknowledgedConsumer(consumer: ConsumerSnapshot, lastSeq: bigint): ConsumerSnapshot {
-  const processed = findProcessedSequences(consumer, lastSeq);
+  const found = findProcessedSequences(consumer, lastSeq);
+  const isAtZero = lastSeq > 0n && mayLoseZeroPosition(consumer.config, { delivered: found });
+  const processed = isAtZero ? { ...found, consumer: 1n } : found;
   const position = { delivered: processed, ackFloor: processed, ackPending: 0, redelivered: 0 };
   return { name: consumer.name, config: withoutServerMetadata(consumer.config), position };
 }

@@ -8,6 +8,7 @@ import { maxBigint } from '../../../util/bigintBounds';
 import { exceedsMaxPayload } from '../../source/notRestorable';
 import { chooseLastSequence } from '../rewrite/nextSequence';
 import { findBucketRename } from '../rewrite/renameBucket';
+import { losesZeroOnReplica } from './effects/consumerRecreation';
 import type { Declarations } from './recreatedStreams';
 import type { RestoreRequest } from './restorePlan';
 
@@ -29,7 +30,7 @@ export function findArchiveChanges(
     consumers: requested,
     isRecreation,
   }: RestoreRequest,
-  { rules: { readsArchiveV2 }, server }: Pick<JetStreamApi, 'rules' | 'server'>,
+  { rules, server }: Pick<JetStreamApi, 'rules' | 'server'>,
   source: SourceStream,
   { name, live, declared }: { name: string; live: StreamInfo | undefined; declared?: Declarations | undefined },
   summary?: ArchiveSummary,
@@ -42,7 +43,7 @@ export function findArchiveChanges(
     summary !== undefined && sent.storage !== 'memory' && exceedsMaxPayload(summary, server.maxPayload);
   // Only V1 keeps the creation time, by which sourcing streams recognize their origin, and only V2 restores into memory.
   const usesMemory = sent.storage === 'memory' || requested?.some((each) => each.mem_storage === true);
-  const needsV1 = !readsArchiveV2 || isTooLarge || (isRecreation && !usesMemory);
+  const needsV1 = !rules.readsArchiveV2 || isTooLarge || (isRecreation && !usesMemory);
   const isReadable = !needsV1 || summary?.format !== 'v2';
   const backupLastSeq = summary?.lastSeq ?? findRecordedLastSequence(source);
   const lastSeq = chooseLastSequence(nextSequence, sent, {
@@ -52,7 +53,12 @@ export function findArchiveChanges(
   const isContinued = lastSeq > backupLastSeq;
   const isRedefined =
     requested !== undefined || (summary && declared?.differFrom([...summary.consumers, ...source.missingConsumers]));
-  if (filter === undefined && rename === undefined && isReadable && !isContinued && !isRedefined) return undefined;
+  // Every copy gives such a consumer a position that the replicas keep.
+  const losesPosition = summary?.consumers.some(
+    (each) => summary.messages > 0 && losesZeroOnReplica(each, sent, rules),
+  );
+  if (filter === undefined && rename === undefined && isReadable && !isContinued && !isRedefined && !losesPosition)
+    return undefined;
   const consumers = requested ?? declared?.consumers;
   const continues = isRecreation && (deletedCreated ?? live?.created);
   return {

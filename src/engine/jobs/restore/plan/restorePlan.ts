@@ -210,6 +210,8 @@ export interface PlannedStream extends WarningFields {
   error?: PlainError;
   /** The ways to upload the stream that may fit, the preferred one first. Absent if the plan did not get that far. */
   variants?: UploadVariant[];
+  /** The ways to upload a V1 copy of its V2 archive. Empty if the stream or the account allows no such copy. */
+  v1Variants?: UploadVariant[];
   /** The ways to upload the safety backup of a replace, estimated from the existing stream. */
   rollbackVariants?: UploadVariant[];
   /** The data to upload. Undefined if the source could not be read. */
@@ -319,6 +321,10 @@ export interface PlannedUpload {
   download?: Pick<DownloadedArchive, 'path' | 'sha256'>;
   /** The temporary copy that is uploaded instead of the backup's archive. The other fields then describe the copy. */
   rewritten?: RewrittenUpload;
+  /** A V1 copy that was written before the stream was paused. It may end at an earlier sequence. */
+  preparedV1?: RewrittenArchive | undefined;
+  /** See `splitIntoSmallBlocks`. */
+  usesSmallBlocks?: true;
 }
 
 /** Returns the path of the local file that is uploaded. */

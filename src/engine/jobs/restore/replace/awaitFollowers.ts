@@ -9,7 +9,7 @@ import type { OperationContext } from '../../run/operationContext';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import type { PlannedStream } from '../plan/restorePlan';
 import { diffValues } from '../upload/diffValues';
-import { withShortfall } from '../upload/resumeFollowers';
+import { withShortfall } from '../upload/withShortfall';
 
 /** A follower waits up to 30 seconds for a reply from its origin, and up to 2 minutes before its next attempt. */
 const reconnectTimeoutMs = 160_000;

@@ -9,7 +9,7 @@ import type { Fence } from '../../safety/fence';
 import { guardsUpload } from '../../journal/fenceState';
 import { awaitStreamLeader } from '../../server/streamAvailability';
 import type { ServerTarget } from '../../server/withApi';
-import { FinalStateDetector, finalStatePollIntervalMs } from '../upload/finalStateDetector';
+import { FinalStateDetector, finalStatePollIntervalMs } from '../upload/attempts/finalStateDetector';
 
 interface GuardedStream {
   target: ServerTarget;
@@ -21,13 +21,10 @@ interface GuardedStream {
 /**
  * Deletes an upload that was never opened. It needs no safety backup, because it has acknowledged no message. Keeps any other
  * stream, and ignores cancellation.
- *
- * @param hasLeftName Whether the caller's upload has just left the name assigned in a cluster. Otherwise only a fence proves that.
  */
 export async function deleteClosedUpload(
   { target, stream, fence, assertOwner }: GuardedStream,
   ctx: OperationContext,
-  hasLeftName = false,
 ): Promise<void> {
   await withDeleteLock(target, stream, withoutCancellation(ctx), async (api) => {
     if (!api.clustered) await awaitEndOfUpload(api, stream);
@@ -35,7 +32,7 @@ export async function deleteClosedUpload(
     if (found.kind === 'deleted' || found.kind === 'keptOffline') return;
     const wasGuarded = guardsUpload(fence?.current);
     await assertOwner(api);
-    if (!('info' in found ? isClosedUpload(found.info) : wasGuarded || hasLeftName)) return;
+    if (!('info' in found ? isClosedUpload(found.info) : wasGuarded)) return;
     if (found.kind === 'available' || found.kind === 'unlisted') await deleteStream(api, target, stream, ctx.emit);
     else await deleteUnresponsiveStream(api, stream);
   });

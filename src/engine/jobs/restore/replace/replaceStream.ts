@@ -23,6 +23,7 @@ import {
   type RestoreRequest,
 } from '../plan/restorePlan';
 import { findReusedSequences } from '../rewrite/nextSequence';
+import { convertUpload, hasEquivalentV1 } from '../upload/attempts/convertUpload';
 import { backUpAndDelete, discardSafetyBackup, type SavedOriginal } from './backUpAndDelete';
 import { continueSequences } from './continueSequences';
 import { createStabilityCheck } from './createStabilityCheck';
@@ -47,6 +48,8 @@ interface ArchiveSource {
   reviewed?: PlannedArchive;
   /** The new configuration, if the stream is recreated from its own safety backup. */
   recreatedAs?: StreamConfig;
+  /** Does the work that need not wait for the pause. Runs after each safety backup of an open stream. */
+  prepare?(): Promise<void>;
   /** Returns the archive for the stream as it was saved. Throws to prevent the deletion. */
   update(saved: SavedOriginal): Promise<PlannedArchive>;
   /** See `backUpAndDelete`. */
@@ -68,13 +71,22 @@ export async function replaceStream(
     stream: planned.name,
     kind: 'replace',
     reviewed: { plan, planned },
+    prepare: async () => {
+      const { upload } = continued;
+      if (upload === undefined || upload.preparedV1 || !hasEquivalentV1({ ...continued, upload })) return;
+      continued = { ...continued, upload: { ...upload, preparedV1: await convertUpload(plan, upload, ctx) } };
+    },
     update: async ({ lastSeq }) => ({
       plan,
       planned: (continued = await continueSequences(plan, continued, lastSeq, ctx)),
     }),
     acceptDamage: (copy) => isDamageAccepted(request, planned.name, copy),
   };
-  return await replaceWithArchive({ ...request, server: plan.server }, source, ctx);
+  try {
+    return await replaceWithArchive({ ...request, server: plan.server }, source, ctx);
+  } finally {
+    await continued.upload?.preparedV1?.remove();
+  }
 }
 
 /**
@@ -107,6 +119,7 @@ async function swap(
   };
   let archive = reviewed;
   const planReplacement = async (saved: SavedOriginal) => {
+    if (!saved.isPaused) await source.prepare?.();
     // An outdated safety backup only serves as a test, so an archive for it would never be uploaded.
     if (archive === undefined || !saved.isOutdated) archive = await source.update(saved);
     // A server can crash during the safety backup too.

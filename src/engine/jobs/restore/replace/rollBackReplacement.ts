@@ -1,15 +1,12 @@
 import { BackupError, toPlainError } from '../../../errors';
-import type { StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { createSafetyMergeStep, type NextStep } from '../../../nextStep';
 import type { ReplacedStream, StreamRestoreResult } from '../../../results/runResults';
 import { neverAborted } from '../../../util/async/abort';
-import { poll } from '../../../util/async/retry';
 import { TakenOverError } from '../../journal/takeover';
 import { withoutCancellation, type OperationContext } from '../../run/operationContext';
 import { deleteLostStream } from '../../safety/deleteLostStream';
-import { deleteStream, deleteStreamIfUnchanged, withDeleteLock } from '../../safety/deleteStreamIfUnchanged';
-import { IntakePause, restoreOriginalSubjects } from '../../safety/intakePause';
+import { deleteStream, withDeleteLock } from '../../safety/deleteStreamIfUnchanged';
 import { SafeDeletion } from '../../safety/safeDeletion';
 import { readFingerprint, type StreamFingerprint } from '../../safety/streamFingerprint';
 import type { SwapGuard } from '../../safety/swapGuard';
@@ -18,8 +15,8 @@ import { awaitStreamLeader } from '../../server/streamAvailability';
 import { withApi } from '../../server/withApi';
 import { describeMqttRestart } from '../plan/effects/mqttWarnings';
 import type { EmptyOriginal, PlannedStream, PlannedUpload } from '../plan/restorePlan';
-import { holdsOnlyArchiveData, startsWithArchiveData } from '../upload/classifyLeftover';
-import { FinalStateDetector, finalStatePollIntervalMs } from '../upload/finalStateDetector';
+import { startsWithArchiveData } from '../upload/attempts/classifyLeftover';
+import { awaitEndOfRestore, hasInputsOf, isDisposable, pauseAndDelete } from '../upload/attempts/removeUpload';
 import { backUpAndDelete } from './backUpAndDelete';
 import { deleteClosedUpload } from './deleteClosedUpload';
 import { recreateEmptyStream, rollBackStream, type FailedUpload } from './rollback';
@@ -133,7 +130,9 @@ async function removeHalfCreatedStream(
   await deleteClosedUpload(guard, ctx);
   const found = await withDeleteLock(target, name, ctx, (api) => deleteIfUnavailable(api, guard, upload, ctx));
   if (found === undefined) return undefined;
-  if (isDisposable(found.info, upload) && (await pauseAndDelete(guard, found, ctx))) return undefined;
+  const cleanup = { target, assertOwner: guard.assertOwner, isConfirmed: true, ctx };
+  const remove = () => withDeleteLock(target, name, ctx, (api) => pauseAndDelete(api, found, cleanup));
+  if (isDisposable(found.info, upload) && (await remove())) return undefined;
   const { config, state } = await withApi(target, neverAborted, (api) => api.streamInfo(name));
   const isPartialCopy = state.messages > 0 && startsWithArchiveData(state, upload);
   if (!isPartialCopy && (wasOriginalEmpty || !hasInputsOf(upload, config))) {
@@ -144,23 +143,6 @@ async function removeHalfCreatedStream(
   await backUpAndDelete(deletion);
   await deletion.end();
   return deletion.report.savedIn;
-}
-
-/** Deletes a stream that can receive messages. Returns false if it has changed, and then leaves it with its own subjects. */
-async function pauseAndDelete(
-  { target, assertOwner }: SwapGuard,
-  before: StreamFingerprint,
-  ctx: OperationContext,
-): Promise<boolean> {
-  const pause = new IntakePause(before.info.config);
-  let isDeleted = false;
-  try {
-    isDeleted = await deleteStreamIfUnchanged(target, before, pause, assertOwner, ctx);
-    return isDeleted;
-  } finally {
-    if (!isDeleted && pause.state !== 'open')
-      await withApi(target, neverAborted, (api) => restoreOriginalSubjects(api, pause.original, pause.subject));
-  }
 }
 
 /** Deletes a stream that can neither receive messages nor lose any. Returns any other stream. */
@@ -185,32 +167,4 @@ async function deleteIfUnavailable(
   if (found.kind === 'noReply' && (await api.findStream(name)) !== undefined) throw unavailableStreamError(name);
   await deleteStream(api, target, name, ctx.emit);
   return undefined;
-}
-
-/** Waits until a standalone server has aborted the upload, because deleting a stream during a restore can crash it. */
-async function awaitEndOfRestore(api: JetStreamApi, { config, summary }: PlannedUpload): Promise<void> {
-  const detector = new FinalStateDetector(summary);
-  await poll(() => api.findStream(config.name), {
-    delayMs: finalStatePollIntervalMs,
-    // A message that is newer than the archive shows that the stream is live, and it may never stop changing.
-    isDone: (info) =>
-      info === undefined ||
-      Date.parse(info.state.lastTime) > Date.parse(info.created) ||
-      detector.recordAndCheckFinal(info.state),
-  });
-}
-
-function isDisposable({ config, state }: StreamInfo, upload: PlannedUpload): boolean {
-  return (
-    hasInputsOf(upload, config) &&
-    state.consumerCount <= upload.summary.consumers.length &&
-    holdsOnlyArchiveData(state, upload)
-  );
-}
-
-/** Returns whether a stream has the subjects and the origins of the upload. */
-function hasInputsOf(upload: PlannedUpload, config: StreamConfig): boolean {
-  const describeInputs = ({ subjects = [], mirror, sources = [] }: StreamConfig) =>
-    JSON.stringify([subjects, mirror?.name, sources.map(({ name }) => name).sort()]);
-  return describeInputs(config) === describeInputs(upload.config);
 }

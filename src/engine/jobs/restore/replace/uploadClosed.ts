@@ -18,9 +18,9 @@ import {
 } from '../plan/restorePlan';
 import { describeDifference } from '../upload/diffValues';
 import { fillLastSequence } from '../upload/fillLastSequence';
-import { releaseHeldMessages } from '../upload/replicateStream';
-import { withShortfall } from '../upload/resumeFollowers';
+import { releaseHeldMessages } from '../upload/holdMessages';
 import { uploadStreams } from '../upload/uploadStreams';
+import { withShortfall } from '../upload/withShortfall';
 import { awaitFollowers } from './awaitFollowers';
 import { deleteClosedUpload } from './deleteClosedUpload';
 
@@ -53,20 +53,20 @@ export async function uploadClosed(upload: ClosedUpload, ctx: OperationContext):
     for (let attempt = 1; ; attempt += 1) {
       const canRepeat = !ctx.signal.aborted;
       const { result, hadSingleReplica } = await uploadAndOpen(upload, { canBeSingle, canRepeat }, ctx);
-      const { error, leftBehind } = result;
+      const { error } = result;
       // Some applications delete a stream that they cannot update.
       const hasVanished = attempt === 1 && error?.code === 'streamNotFound';
       // The account's tier for one replica can have limits that were not predicted.
       const isRejected = hadSingleReplica && isAccountLimit(error?.serverCode);
       const isDisturbed = canRepeat && hadSingleReplica && error?.code === 'changedMeanwhile';
       if (!hasVanished && !isRejected && !isDisturbed)
-        return wasDisturbed ? { ...result, advice: [{ text: repetitionWarning }] } : result;
+        return wasDisturbed ? { ...result, advice: [...(result.advice ?? []), { text: repetitionWarning }] } : result;
       canBeSingle = !isRejected && attempt < maxSingleReplicaAttempts;
       const text = !canBeSingle
         ? `Uploading stream ${planned.name} with all its replicas instead. Stop the applications that declare its consumers.`
         : `Stream ${planned.name} was ${hasVanished ? 'deleted' : 'changed'} before it could be opened. Uploading it again.`;
       ctx.emit({ kind: 'message', level: 'warning', text });
-      await deleteClosedUpload(guard, ctx, leftBehind === 'name');
+      await deleteClosedUpload(guard, ctx);
       wasDisturbed ||= isDisturbed;
     }
   } catch (thrown) {

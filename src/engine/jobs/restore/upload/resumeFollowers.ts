@@ -21,7 +21,7 @@ import { findSourcesReadingOrigin, readResumePosition } from '../plan/effects/re
 import { findSourcingConsumers } from '../plan/effects/sourcingConsumers';
 import type { PlannedStream, PlannedUpload } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
-import type { Shortfall } from './replicateStream';
+import { withShortfall, type Shortfall } from './withShortfall';
 
 /** An update sends a whole configuration, and a run can restore several origins of one follower concurrently. */
 const updates = new Semaphore(1);
@@ -87,17 +87,6 @@ async function withdrawStarts(
     );
   }
   return { ...result, ...(nextSteps.length > 0 && { nextSteps }) };
-}
-
-/** Adds the problems of a restored stream's followers or replicas to its result. */
-export function withShortfall(result: StreamRestoreResult, { differences, nextSteps }: Shortfall): StreamRestoreResult {
-  if (result.outcome !== 'restored' || differences.length === 0) return result;
-  return {
-    ...result,
-    compared: 'differs',
-    differences: [...result.differences, ...differences],
-    nextSteps: [...(result.nextSteps ?? []), ...nextSteps],
-  };
 }
 
 /**

@@ -2,9 +2,9 @@ import { withAddress } from '../../../backupSet/location/s3/downloadArchive';
 import { adaptConsumer } from '../../../config/fields/consumerSettings';
 import { BackupError, fromPlainError, toPlainError, type PlainError } from '../../../errors';
 import type { StreamInfo, StreamState } from '../../../model';
-import { isOutOfSpace } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { isTooLargeToPlace } from '../../../nats/api/serverTexts';
+import { isStalledRestore, isTooLargeToPlace } from '../../../nats/api/serverTexts';
+import type { Emit } from '../../../progress';
 import type { StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import type {
   RestoreTaskFailure,
@@ -29,27 +29,33 @@ import {
   withRelaxedLimits,
   type RelaxedLimit,
 } from '../checks/findRelaxedLimits';
-import type { UploadVariant } from '../checks/listUploadVariants';
 import { buildAddedConsumers } from '../plan/addOmittedConsumers';
+import type { UploadedStream } from '../plan/copyUpload';
 import {
   archivePathOf,
   createFailedResult,
   createNotRestoredResult,
   type PlannedStream,
   type PlannedUpload,
+  type RestorePlan,
   type RestoreRequest,
 } from '../plan/restorePlan';
 import { storageReportDelayMs } from '../plan/space/spaceProbe';
-import { classifyLeftover, isLoadedFromExistingFiles, startsWithArchiveData } from './classifyLeftover';
-import { describeLeftBehind, cleanUpFailedRestore } from './cleanUpFailedRestore';
-import { FinalStateDetector } from './finalStateDetector';
+import type { RewrittenArchive } from '../rewrite/rewriteArchive';
+import { classifyLeftover, isLoadedFromExistingFiles, startsWithArchiveData } from './attempts/classifyLeftover';
+import { describeLeftBehind, cleanUpFailedRestore } from './attempts/cleanUpFailedRestore';
+import { convertUpload } from './attempts/convertUpload';
+import { FinalStateDetector } from './attempts/finalStateDetector';
+import { removeUpload, type Cleanup } from './attempts/removeUpload';
+import { UploadAttempts } from './attempts/uploadAttempts';
+import type { RestoreSuccessReply } from './compareRestoredStream';
 import { RestoreFinisher } from './restoreFinisher';
 import { isSmallUpload } from './restoreScheduler';
 import { TemporaryLimits } from './temporaryLimits';
 
 /** Grace period after cancellation for querying the stream's state on the server. */
 const queryGraceMs = 1500;
-/** Grace period after cancellation for a cleanup that the user confirmed, and for setting limits back. */
+/** Grace period after cancellation for removing a leftover, and for setting limits back. */
 const cleanupGraceMs = 10_000;
 const cleanupAbortReplyTimeoutMs = 3000;
 /** Maximum number of restore requests while a cluster may still count the storage of the deleted stream. */
@@ -67,6 +73,7 @@ export class StreamRestorer {
   constructor(
     private readonly api: JetStreamApi,
     private readonly request: RestoreRequest & { server: KnownServer },
+    private readonly plan: RestorePlan,
     private readonly pool: WorkerPool,
     private readonly meter: RunMeter,
     private readonly ctx: OperationContext,
@@ -83,8 +90,32 @@ export class StreamRestorer {
    * After a failure it is still held during the cleanup.
    */
   async restore(planned: PlannedStream, lock: ServerLockHandle): Promise<StreamRestoreResult> {
-    const { name, upload, variants: [variant] = [] } = planned;
+    const { upload } = planned;
     if (upload === undefined) return createNotRestoredResult(planned);
+    const followsDeletion = this.request.followsDeletion === true;
+    const attempts = new UploadAttempts(this.api, { ...planned, upload }, followsDeletion, () => this.convert(upload));
+    try {
+      return await this.attempt(await attempts.chooseFirst(), attempts, lock);
+    } finally {
+      await attempts.dispose();
+    }
+  }
+
+  /** Writes a V1 copy. Its bytes do not count as progress, which would otherwise start again with the upload. */
+  private async convert(upload: PlannedUpload): Promise<RewrittenArchive | undefined> {
+    const { ctx } = this;
+    const progress = { stream: upload.config.name, bytes: 0, total: upload.summary.archiveBytes };
+    reportProgress(ctx, this.meter.report({ ...progress, phase: 'verify', archiveBytes: 0, chunks: 0 }));
+    const emit: Emit = (event) => void (event.kind !== 'progress' && ctx.emit(event));
+    return await convertUpload(this.plan, upload, { ...ctx, emit, sharedPool: this.pool });
+  }
+
+  private async attempt(
+    planned: UploadedStream,
+    attempts: UploadAttempts,
+    lock: ServerLockHandle,
+  ): Promise<StreamRestoreResult> {
+    const { name, upload, variants: [variant] = [] } = planned;
     const { config, summary, source } = upload;
     const limits = [
       ...findRelaxedLimits({ config, summary, missingConsumers: source.missingConsumers }, this.api),
@@ -99,71 +130,85 @@ export class StreamRestorer {
       await temporary.abandon({ keepsRecord: false });
       return createFailedResult(planned, ownership);
     }
-    if (uploadResult.error === undefined) {
-      await lock.release();
-      this.reportUpload(name, uploadResult);
-      const recoveryStartTime = performance.now() - 1000 * uploadResult.recoverSeconds;
-      return await this.finisher.finish(planned, upload, { ...uploadResult, recoveryStartTime, limits }, temporary);
-    }
-    const recoveryStartTime = performance.now();
-    const possibleLeftover = classifyLeftover(uploadResult, upload.summary.format, this.api.clustered);
-    const completedState =
-      possibleLeftover === 'all' ? await this.awaitCompletedRestore(planned, upload, uploadResult) : undefined;
-    if (completedState !== undefined) {
-      const text = `${uploadResult.error.message} However, the server had already received all of stream ${name} and restored it.`;
+    const reply = await this.awaitSuccess(planned, uploadResult);
+    if ('error' in reply) return await this.handleFailure(planned, reply, temporary, attempts, lock);
+    await lock.release();
+    const result = await this.finisher.finish(planned, upload, { ...reply, limits }, temporary);
+    const shouldRepeat = !this.ctx.signal.aborted && attempts.shouldRepeat(planned, result);
+    if (shouldRepeat && (await removeUpload(this.api, upload, this.cleanupOf(name)).catch(() => false))) {
+      const text = `The cluster deleted the consumers of stream ${name} during its upload. Uploading it again.`;
       this.ctx.emit({ kind: 'message', level: 'warning', text });
-      await lock.release();
-      return await this.finisher.finish(
-        planned,
-        upload,
-        { state: completedState, clockAhead: 0, recoveryStartTime, limits },
-        temporary,
-      );
+      return await this.attempt(planned, attempts, lock);
     }
-    const confirmed = this.request.confirmedDeletions.includes(name);
-    const abortSignal = confirmed ? this.cleanupSignal : this.querySignal;
-    const leftBehind = await cleanUpFailedRestore(
-      this.api,
-      upload,
-      uploadResult,
-      possibleLeftover,
-      confirmed,
-      abortSignal,
-    );
+    const advice = attempts.describeChanges(planned).map((text) => ({ text }));
+    return advice.length === 0 ? result : { ...result, advice };
+  }
+
+  /** Returns the failure of an upload, unless the server has restored the stream. */
+  private async awaitSuccess(
+    planned: UploadedStream,
+    result: RestoreTaskResult,
+  ): Promise<Omit<RestoreSuccessReply, 'limits'> | RestoreTaskFailure> {
+    const { name, upload } = planned;
+    const endTime = performance.now();
+    if (result.error === undefined) {
+      this.reportUpload(name, result);
+      const { state, clockAhead, recoverSeconds } = result;
+      return { state, clockAhead, recoveryStartTime: endTime - 1000 * recoverSeconds };
+    }
+    if (classifyLeftover(result, upload.summary.format, this.api.clustered) !== 'all') return result;
+    const state = await this.awaitCompletedRestore(planned, upload, result);
+    if (state === undefined) return result;
+    const text = `${result.error.message} However, the server had already received all of stream ${name} and restored it.`;
+    this.ctx.emit({ kind: 'message', level: 'warning', text });
+    return { state, clockAhead: 0, recoveryStartTime: endTime };
+  }
+
+  /** Removes the leftover of a failed upload, and makes the next attempt if there is one. */
+  private async handleFailure(
+    planned: UploadedStream,
+    failure: RestoreTaskFailure,
+    temporary: TemporaryLimits,
+    attempts: UploadAttempts,
+    lock: ServerLockHandle,
+  ): Promise<StreamRestoreResult> {
+    const { name, upload } = planned;
+    const cleanup = this.cleanupOf(name);
+    const signal = cleanup.isConfirmed ? this.cleanupSignal : this.querySignal;
+    const leftBehind = await cleanUpFailedRestore(this.api, upload, failure, cleanup, signal);
     // A replace removes the leftover in its rollback, or else keeps its own record.
     await temporary.abandon({
       keepsRecord: leftBehind !== 'nothing' && !this.request.followsDeletion && !upload.openConfig,
     });
-    const variants = this.selectFallbacks(planned, uploadResult);
-    if (leftBehind === 'nothing' && variants.length > 0) {
-      const text = `${withFinalPeriod(uploadResult.error.serverText ?? '')} Retrying with a temporary max_bytes.`;
-      this.ctx.emit({ kind: 'message', level: 'warning', text: `The server rejected stream ${name}: ${text}` });
-      await lock.release();
-      return await this.restore({ ...planned, variants }, lock);
+    await lock.release();
+    const retry =
+      leftBehind === 'nothing' && !this.ctx.signal.aborted && (await attempts.chooseAfterFailure(planned, failure));
+    if (retry) {
+      this.ctx.emit({ kind: 'message', level: 'warning', text: `${describeFailure(name, failure)} ${retry.text}` });
+      return await this.attempt(retry.attempt, attempts, lock);
     }
-    const nextSteps = leftBehind === 'nothing' ? [] : limits.map((limit) => describeLimitToReset(name, limit));
+    const nextSteps = leftBehind === 'nothing' ? [] : temporary.limits.map((each) => describeLimitToReset(name, each));
     const notRestored = { ...createNotRestoredResult(planned), ...(nextSteps.length > 0 && { nextSteps }) };
     if (typeof leftBehind !== 'string') {
       const error = loadedFromFilesError(leftBehind, planned.expected);
       this.ctx.emit({ kind: 'message', level: 'error', text: error.message });
       return { ...notRestored, error };
     }
-    const error = this.ctx.signal.aborted ? canceledError(name) : explainTakenName(name, uploadResult.error);
+    const error = this.ctx.signal.aborted ? canceledError(name) : explainTakenName(name, failure.error);
     const text = `${withFinalPeriod(error.message)} ${describeLeftBehind(name, leftBehind)}`;
     this.ctx.emit({ kind: 'message', level: 'error', text });
     const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
     return { ...notRestored, outcome, leftBehind, error };
   }
 
-  /** Returns the variants that may avoid a failure for lack of space, which a probe cannot always predict. */
-  private selectFallbacks(
-    { variants: [failed, ...others] = [] }: PlannedStream,
-    { error, step }: RestoreTaskFailure,
-  ): UploadVariant[] {
-    if (failed === undefined || !(isOutOfSpace(error.serverCode) || isTooLargeToPlace(error))) return [];
-    // A server that accepts the request has space for the requested `max_bytes`, so only the archive did not fit.
-    if (step !== 'asked') return others.filter(({ uploadBytes }) => uploadBytes < failed.uploadBytes);
-    return this.request.followsDeletion === true ? others : [];
+  private cleanupOf(stream: string): Cleanup {
+    const { request, ctx, cleanupSignal } = this;
+    return {
+      target: request,
+      isConfirmed: request.confirmedDeletions.includes(stream),
+      assertOwner: request.assertOwner ?? (() => Promise.resolve()),
+      ctx: { ...ctx, signal: cleanupSignal },
+    };
   }
 
   /** Uploads an archive, and repeats the request while a cluster may still count the stream that was deleted for it. */
@@ -198,6 +243,7 @@ export class StreamRestorer {
       ...(redirectsConsumers && { redirectsConsumers }),
       ...(suspendsExpiry && { suspendsExpiry }),
       ...(laterEnd && { laterEnd }),
+      ...(upload.usesSmallBlocks && { usesSmallBlocks: true }),
       addedConsumers: buildAddedConsumers(upload, rules.version),
       adaptsConsumers: summary.consumers.some(
         (each) => adaptConsumer(each.config, config, rules.version) !== undefined,
@@ -289,6 +335,13 @@ function createDelayedSignal(signal: AbortSignal, milliseconds: number): AbortSi
   const delayedController = new AbortController();
   onAbort(signal, () => void setTimeout(() => delayedController.abort(), milliseconds).unref());
   return delayedController.signal;
+}
+
+/** Returns why an upload failed, without the advice that a retry makes unnecessary. */
+function describeFailure(stream: string, { error }: RestoreTaskFailure): string {
+  if (isStalledRestore(error)) return `The server aborted the upload of stream ${stream}, because its disk is slow.`;
+  if (error.serverText === undefined) return withFinalPeriod(error.message);
+  return `The server rejected stream ${stream}: ${withFinalPeriod(error.serverText)}`;
 }
 
 /** Adds the cause and the remedy if the stream's name, which was free or freed for this restore, is in use. */

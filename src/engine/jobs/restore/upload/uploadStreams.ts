@@ -86,7 +86,7 @@ async function restoreAll(
   recordResult: (result: StreamRestoreResult) => void,
   ctx: OperationContext,
 ): Promise<void> {
-  const server = await ServerWatch.connect(request, ctx.signal, { changes: request.confirmedDeletions.length > 0 });
+  const server = await ServerWatch.connect(request, ctx.signal, { changes: true });
   const meter = new RunMeter(
     'upload',
     toRestore.map((planned) => [planned.name, planned.upload?.summary.archiveBytes ?? 0]),
@@ -99,7 +99,7 @@ async function restoreAll(
     pool.connect(request.settings);
     const api = await JetStreamApi.open(server.connection);
     const locks = new ServerLock(api, ctx);
-    const restorer = new StreamRestorer(api, { ...request, server: plan.server }, pool, meter, {
+    const restorer = new StreamRestorer(api, { ...request, server: plan.server }, plan, pool, meter, {
       ...ctx,
       emit: onEvent,
     });

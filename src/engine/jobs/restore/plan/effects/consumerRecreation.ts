@@ -1,4 +1,5 @@
 /** How a restore creates the consumers that it cannot upload, and what that means for their applications. */
+import { mayLoseZeroPosition } from '../../../../archive/merge/redefineConsumers';
 import {
   configuredStartSequence,
   resumeAfterSequence,
@@ -69,24 +70,27 @@ export function maySkipOnReplica({ config }: ConsumerSnapshot, stream: StreamCon
   return (stream.num_replicas ?? 1) > 1 && rules.policiesThatSkipOnReplicas.includes(textOf(config['deliver_policy']));
 }
 
+/** Returns whether a replica that has stored its own start would ignore the position (`stateWithCopyLocked` in `filestore.go`). */
+export function losesZeroOnReplica(
+  { config, position }: ConsumerSnapshot,
+  stream: StreamConfig,
+  rules: ServerRules,
+): boolean {
+  return !rules.scaleUpKeepsPositions && (stream.num_replicas ?? 1) > 1 && mayLoseZeroPosition(config, position);
+}
+
 /** Returns the plan's warnings about durable consumers that may not keep both their position and their configuration. */
 export function describeConsumerStarts({ config, summary, source }: PlannedUpload, rules: ServerRules): string[] {
   const target = { rules, stream: config, state: summary, canHold: true };
   const durable = source.missingConsumers.filter((each) => isUsersDurableConsumer(each.config));
   const select = (strategy: RecreationStrategy) =>
     durable.filter((each) => chooseRecreationStrategy(each, target) === strategy);
-  // A replica that has stored its own start takes a restored position of 0 for no position (`stateWithCopyLocked` in `filestore.go`).
-  const storesOwnStart = !rules.scaleUpKeepsPositions && (config.num_replicas ?? 1) > 1 && summary.messages > 0;
-  const losesZero = (each: ConsumerSnapshot) =>
-    storesOwnStart && each.position.delivered.stream === 0n && !hasResettablePolicy(each.config);
   const change =
     "get the deliver policy by_start_sequence with their position as its start, so their applications' own create calls will fail";
   return [
     ...nameConsumers(
       `Unless the stream is restored with one replica, these consumers can skip messages, because nats-server ${rules.version} applies their deliver policy again on the other replicas`,
-      summary.consumers.filter(
-        (each) => isUsersDurableConsumer(each.config) && (maySkipOnReplica(each, config, rules) || losesZero(each)),
-      ),
+      summary.consumers.filter((each) => isUsersDurableConsumer(each.config) && maySkipOnReplica(each, config, rules)),
     ),
     ...nameConsumers(
       `The server cannot position these consumers with their own configuration. They ${change}`,

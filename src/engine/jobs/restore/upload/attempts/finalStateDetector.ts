@@ -1,4 +1,4 @@
-import type { ArchiveSummary, StreamState } from '../../../model';
+import type { ArchiveSummary, StreamState } from '../../../../model';
 
 /**
  * Number of identical replies after which the server must have aborted the restore. All versions abort a restore that

@@ -1,10 +1,10 @@
-import type { ArchiveFormat, StreamInfo, StreamState } from '../../../model';
-import { isNameTaken } from '../../../nats/api/apiRequest';
-import { toStreamState } from '../../../nats/api/replies';
-import { isRestoreFailureBeforeMessages } from '../../../nats/api/serverTexts';
-import type { RestoreTaskFailure } from '../../../transfer/threads/transferTasks';
-import { isUnusedStream } from '../../server/emptyStreams';
-import type { PlannedUpload } from '../plan/restorePlan';
+import type { ArchiveFormat, StreamInfo, StreamState } from '../../../../model';
+import { isNameTaken } from '../../../../nats/api/apiRequest';
+import { toStreamState } from '../../../../nats/api/replies';
+import { isRestoreFailureBeforeMessages } from '../../../../nats/api/serverTexts';
+import type { RestoreTaskFailure } from '../../../../transfer/threads/transferTasks';
+import { isUnusedStream } from '../../../server/emptyStreams';
+import type { PlannedUpload } from '../../plan/restorePlan';
 
 /**
  * The leftover that a failed restore can have caused, determined without querying the server:

@@ -1,0 +1,99 @@
+import { encodeVarints } from '../../../archive/bytes/integers';
+import { lastMessageOf } from '../../../archive/write/streamContent';
+import { BackupError } from '../../../errors';
+import { toStreamState } from '../../../nats/api/replies';
+import type { ArchiveChanges } from '../../../transfer/threads/rewriteTask';
+import { withWorkers } from '../../../transfer/threads/workerPool';
+import { reportProgress, type OperationContext } from '../../run/operationContext';
+import { RunMeter } from '../../run/runMeter';
+import { statisticsOfArchive } from '../../sets/verify/archiveStatistics';
+import { rewriteArchive, type RewrittenArchive } from '../rewrite/rewriteArchive';
+import { addedConsumersOf } from './addOmittedConsumers';
+import { archivePathOf, type PlannedStream, type PlannedUpload, type RestorePlan } from './restorePlan';
+
+export type UploadedStream = PlannedStream & { upload: PlannedUpload };
+
+/**
+ * Writes a changed copy of the archive that a plan would upload. The copy belongs to the plan's backup.
+ *
+ * @throws BackupError An error of the rewrite.
+ */
+export async function copyUpload(
+  { backups: [backup] }: RestorePlan,
+  upload: PlannedUpload,
+  changes: ArchiveChanges,
+  ctx: OperationContext,
+): Promise<RewrittenArchive> {
+  const { source, summary, config, sha256 } = upload;
+  if (backup === undefined) throw new BackupError('internal', `The plan for stream ${config.name} has no backup.`);
+  const local = { ...source, isIncrement: false, archivePath: archivePathOf(upload), sha256 };
+  const meter = new RunMeter('verify', [[source.name, summary.archiveBytes]]);
+  return await withWorkers(ctx, 'rewrite', (pool) =>
+    rewriteArchive(local, changes, config, {
+      backup,
+      pool,
+      signal: ctx.signal,
+      onProgress: (progress) => reportProgress(ctx, meter.report(progress)),
+    }),
+  );
+}
+
+/** Returns the stream with a copy from {@link copyUpload} in place of its archive. */
+export function withCopy(planned: UploadedStream, archive: RewrittenArchive): UploadedStream {
+  const upload = { ...planned.upload };
+  delete upload.download;
+  const { source, summary, rewritten: earlier } = upload;
+  const { path, remove, copy, state } = archive;
+  // The plan's summary has the configurations that the consumers get during the upload.
+  const configs = new Map(summary.consumers.map((each) => [each.name, each.config]));
+  const archived = copy.summary.consumers.map((each) => ({ ...each, config: configs.get(each.name) ?? each.config }));
+  const consumers = [...archived, ...addedConsumersOf(upload)].map((each) =>
+    copy.summary.format === 'v1' && each.config.mem_storage === true
+      ? { ...each, config: { ...each.config, mem_storage: false } }
+      : each,
+  );
+  // The plan's size includes the consumers that are added during the upload.
+  const uncompressedBytes = Math.max(copy.summary.uncompressedBytes, summary.uncompressedBytes);
+  const changes = { ...earlier?.changes, ...archive.changes };
+  return {
+    ...planned,
+    expected: { ...statisticsOfArchive(copy.summary), consumers: planned.expected.consumers },
+    upload: {
+      ...upload,
+      ...copy,
+      laterEnd: undefined,
+      source: { ...source, state },
+      summary: { ...copy.summary, consumers, uncompressedBytes, exact: copy.summary.exact || summary.exact },
+      rewritten: { ...archive, originalState: source.state, ...earlier, path, remove, copy, state, changes },
+    },
+  };
+}
+
+/** Returns the stream with `lastSeq` as its last sequence, or undefined if that needs another copy of its archive. */
+export function raiseEndDuringUpload(planned: UploadedStream, lastSeq: bigint): UploadedStream | undefined {
+  const { upload, expected } = planned;
+  if (lastSeq === upload.summary.lastSeq) return planned;
+  if (!canRaiseDuringUpload(upload, lastSeq)) return undefined;
+  return { ...planned, expected: { ...expected, lastSeq: String(lastSeq) }, upload: withLaterEnd(upload, lastSeq) };
+}
+
+/**
+ * Returns whether the archive can stay as it is, which matters if publishers are waiting. A server's own archive cannot,
+ * because its index and its consumers depend on its end. An empty one gets another first sequence too.
+ */
+function canRaiseDuringUpload({ rewritten, summary }: PlannedUpload, lastSeq: bigint): boolean {
+  if (rewritten === undefined || summary.messages === 0) return false;
+  if (summary.format === 'v2') return true;
+  // The marker's index is overwritten, so the two sequences in it must keep their size.
+  const sizeOf = (seq: bigint) => encodeVarints([seq, seq + 1n]).length;
+  return summary.endMarker !== undefined && sizeOf(lastSeq) === sizeOf(summary.lastSeq);
+}
+
+function withLaterEnd(upload: PlannedUpload, lastSeq: bigint): PlannedUpload {
+  const { source, summary } = upload;
+  const { firstSeq, messages, endMarker: marker } = summary;
+  const stateChanges = { last_seq: lastSeq, num_deleted: lastSeq - firstSeq + 1n - BigInt(messages) };
+  const state = { ...source.state, ...stateChanges };
+  const laterEnd = { ...lastMessageOf(toStreamState(state)), marker, stateChanges };
+  return { ...upload, source: { ...source, state }, summary: { ...summary, lastSeq }, laterEnd };
+}

@@ -1,0 +1,71 @@
+import type { StreamInfo } from '../../../../model';
+import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
+import { isStalledRestore } from '../../../../nats/api/serverTexts';
+import type { LeftBehind } from '../../../../results/runResults';
+import type { RestoreTaskFailure } from '../../../../transfer/threads/transferTasks';
+import { neverAborted } from '../../../../util/async/abort';
+import { isAssignedInCluster } from '../../../server/findAssignedStream';
+import { retryRequest } from '../../../server/retryRequest';
+import type { PlannedUpload } from '../../plan/restorePlan';
+import { classifyLeftover, holdsOnlyArchiveData, isLoadedFromExistingFiles } from './classifyLeftover';
+import { awaitEndOfRestore, removeUpload, type Cleanup } from './removeUpload';
+
+/**
+ * Checks what a failed restore left on the server, and deletes it. A V2 archive
+ * leaves a partial stream that goes live, and a cluster may keep the name assigned although no server responds for it.
+ * Deleting the stream removes either leftover. A stream that cannot be attributed to this restore, or that holds anything
+ * that the archive lacks, is never deleted.
+ *
+ * @param signal Aborts the check. The result is then `unknown`.
+ * @returns The leftover, or the stream if the server has loaded it from existing files.
+ */
+export async function cleanUpFailedRestore(
+  api: JetStreamApi,
+  upload: PlannedUpload,
+  failure: RestoreTaskFailure,
+  cleanup: Cleanup,
+  signal: AbortSignal,
+): Promise<LeftBehind | StreamInfo> {
+  const leftover = classifyLeftover(failure, upload.summary.format, api.clustered);
+  if (leftover === 'nothing') return leftover;
+  const stream = upload.config.name;
+  const check = async (): Promise<LeftBehind | StreamInfo> => {
+    // After a stall, the server still stores the rest of the block that it was reading.
+    if (isStalledRestore(failure.error)) await awaitEndOfRestore(api, upload);
+    const found = (await api.findStream(stream)) ?? ((await isAssignedInCluster(api, stream)) ? 'name' : undefined);
+    if (found === undefined) return leftover === 'all' ? 'unknown' : 'nothing';
+    if (found === 'name') return leftover === 'part' ? 'name' : 'unknown';
+    if (isLoadedFromExistingFiles(found, upload, failure)) return found;
+    const isOpened = upload.openConfig && String(found.config.subjects) !== String(upload.config.subjects);
+    return leftover === 'part' && holdsOnlyArchiveData(found.state, upload) && !isOpened ? 'partial' : 'unknown';
+  };
+  // For a confirmed cleanup, keep waiting for an unreachable server until the run closes the connection.
+  const withRetries = <T>(abort: AbortSignal, work: () => Promise<T>) =>
+    retryRequest(api.connection, `Checking stream ${stream}`, abort, work, cleanup.isConfirmed ? Infinity : undefined);
+  try {
+    const found = await withRetries(signal, check);
+    if (found !== 'name' && found !== 'partial') return found;
+    // A removal ends its pause before it reports a cancellation.
+    const isRemoved = await withRetries(neverAborted, () => removeUpload(api, upload, cleanup)).catch(() => false);
+    return isRemoved ? 'nothing' : await check();
+  } catch {
+    return 'unknown';
+  }
+}
+
+/** Describes a leftover for the user, in sentences that follow an error message. */
+export function describeLeftBehind(stream: string, leftover: LeftBehind): string {
+  switch (leftover) {
+    case 'nothing':
+      return 'The upload left no partial stream on the server.';
+    case 'partial':
+      return `The server has an incomplete copy of stream ${stream}. It was kept, because it may have received other messages.`;
+    case 'name':
+      return `The name ${stream} is still assigned in the cluster. Delete that stream before you restore it again, even if it does not appear to exist.`;
+    case 'unknown':
+      return (
+        `It is unknown whether this restore left all or part of stream ${stream} on the server. Check the stream. If its ` +
+        `messages match the backup, it came from this restore. Otherwise, it belongs to another client or has received other messages, and must not be deleted without a backup.`
+      );
+  }
+}

@@ -1,0 +1,63 @@
+/**
+ * A V2 upload has two faults that a V1 upload lacks. With `sync_interval: always`, the server flushes each message, and aborts
+ * once a chunk has waited for 5 seconds. And 30 seconds after its start, a clustered server deletes the consumers of an upload
+ * that is still running (`checkForOrphans`).
+ */
+import { tmpdir } from 'node:os';
+import { readFreeDiskBytes } from '../../../../disk/freeSpace';
+import { BackupError, messageOf } from '../../../../errors';
+import { Semaphore } from '../../../../util/async/semaphore';
+import { joinFirstNames } from '../../../../util/text/format';
+import type { OperationContext } from '../../../run/operationContext';
+import { copyUpload, type UploadedStream } from '../../plan/copyUpload';
+import type { PlannedUpload, RestorePlan } from '../../plan/restorePlan';
+import type { RewrittenArchive } from '../../rewrite/rewriteArchive';
+
+/** Each conversion needs a thread of its own, and a run can upload dozens of small streams concurrently. */
+const conversions = new Semaphore(1);
+
+/** Returns whether a V1 copy would fit with the stream's own `max_bytes`, and restore the same stream as its V2 archive. */
+export function hasEquivalentV1({ upload, v1Variants }: UploadedStream): boolean {
+  return v1Variants?.[0]?.limits.length === 0 && describeConversion(upload).length === 0;
+}
+
+/** Returns what a stream loses if it is uploaded as V1. */
+export function describeConversion({ config, summary }: PlannedUpload): string[] {
+  const isCompressed = (config['compression'] ?? 'none') !== 'none';
+  const inMemory = summary.consumers.filter((each) => each.config.mem_storage && each.config.durable_name);
+  return [
+    ...(isCompressed ? ['Its restored messages are stored uncompressed.'] : []),
+    ...(inMemory.length > 0
+      ? [
+          `These consumers now have file storage: ${joinFirstNames(
+            inMemory.map(({ name }) => name),
+            10,
+          )}.`,
+        ]
+      : []),
+  ];
+}
+
+/**
+ * Writes a V1 copy of a V2 upload. The copy gives the stream a new identity, as the plan expects of V2. Returns undefined if that
+ * fails, because the archive itself can still be uploaded.
+ */
+export async function convertUpload(
+  plan: RestorePlan,
+  upload: PlannedUpload,
+  ctx: OperationContext,
+): Promise<RewrittenArchive | undefined> {
+  const { lastSeq, archiveBytes } = upload.summary;
+  try {
+    return await conversions.run(async () => {
+      // The server may share the disk, and needs at least as much space as the copy.
+      if ((await readFreeDiskBytes(tmpdir())) < 2 * archiveBytes)
+        throw new BackupError('diskFull', `${tmpdir()} has too little free space.`);
+      return await copyUpload(plan, upload, { format: 'v1', lastSeq, isNewStream: true }, ctx);
+    });
+  } catch (error) {
+    const text = `Stream ${upload.config.name} was not converted to a V1 archive. ${messageOf(error)}`;
+    ctx.emit({ kind: 'message', level: 'info', text, brief: '' });
+    return undefined;
+  }
+}

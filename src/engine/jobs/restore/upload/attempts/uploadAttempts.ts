@@ -1,0 +1,129 @@
+import { isAccountLimit, isOutOfSpace } from '../../../../nats/api/apiRequest';
+import { JetStreamApi } from '../../../../nats/api/jetstreamApi';
+import { isStalledRestore, isTooLargeToPlace } from '../../../../nats/api/serverTexts';
+import type { StreamRestoreResult } from '../../../../results/runResults';
+import type { RestoreTaskFailure } from '../../../../transfer/threads/transferTasks';
+import { mayIgnoreTtls } from '../../checks/limitRemovals';
+import { reservedBytesOf, type UploadVariant } from '../../checks/listUploadVariants';
+import { raiseEndDuringUpload, withCopy, type UploadedStream } from '../../plan/copyUpload';
+import { listDurableConsumers } from '../../plan/planClosedSwap';
+import type { PlannedStream } from '../../plan/restorePlan';
+import { SpaceProbe } from '../../plan/space/spaceProbe';
+import type { RewrittenArchive } from '../../rewrite/rewriteArchive';
+import { describeConversion, hasEquivalentV1 } from './convertUpload';
+
+/** The next upload of a stream, and the sentence that announces it. */
+export interface Retry {
+  attempt: UploadedStream;
+  text: string;
+}
+
+/** Chooses the archive format and the `max_bytes` for each upload of one stream. Call {@link dispose} after the last one. */
+export class UploadAttempts {
+  private copy: RewrittenArchive | undefined;
+  private hasStalled = false;
+  private hasLostConsumers = false;
+
+  constructor(
+    private readonly api: JetStreamApi,
+    private readonly planned: UploadedStream,
+    private readonly followsDeletion: boolean,
+    private readonly convert: () => Promise<RewrittenArchive | undefined>,
+  ) {}
+
+  /**
+   * Prefers V1 if a failure would be costly. A missing stream on a standalone server starts as V2, which needs no copy, and which
+   * keeps the files of a stream that the server skipped at its start.
+   */
+  async chooseFirst(): Promise<UploadedStream> {
+    const { api, planned } = this;
+    const { upload, v1Variants = [] } = planned;
+    const isAtRisk = this.followsDeletion || (api.clustered && listDurableConsumers(upload).length > 0);
+    // Only a closed upload is known to allow the update that sets a relaxed `max_age` back.
+    const needsUpdate = !upload.openConfig && mayIgnoreTtls({ ...upload.summary, format: 'v1' }, upload.config);
+    if (!isAtRisk || needsUpdate || !hasEquivalentV1(planned)) return planned;
+    return (await this.convertIfFitting(v1Variants.slice(0, 1))) ?? planned;
+  }
+
+  /** Returns the upload that may succeed after a failed one that left nothing, or undefined if there is none. */
+  async chooseAfterFailure(failed: UploadedStream, failure: RestoreTaskFailure): Promise<Retry | undefined> {
+    const variants = this.selectSmallerVariants(failed, failure);
+    if (variants.length > 0) return { attempt: { ...failed, variants }, text: 'Retrying with a temporary max_bytes.' };
+    if (this.isConverted(failed)) {
+      await this.dispose();
+      return mayDependOnArchive(failure) ? this.retryAsV2() : undefined;
+    }
+    if (this.hasStalled || failed.upload.summary.format !== 'v2' || !isStalledRestore(failure.error)) return undefined;
+    this.hasStalled = true;
+    const converted = await this.convertIfFitting(this.planned.v1Variants ?? []);
+    return converted ? { attempt: converted, text: 'Retrying as a V1 archive.' } : this.retryAsV2();
+  }
+
+  /** Returns true for the first upload whose consumers a new cluster may have deleted. A server does that only once. */
+  shouldRepeat({ upload }: UploadedStream, { differences }: StreamRestoreResult): boolean {
+    if (this.hasLostConsumers || !this.api.clustered || upload.summary.format !== 'v2') return false;
+    const missing = new Set(differences.flatMap(({ what, actual }) => (actual === 'missing' ? what : [])));
+    this.hasLostConsumers = upload.summary.consumers.some(({ name }) => missing.has(`consumer ${name}`));
+    return this.hasLostConsumers;
+  }
+
+  /** Returns how a successful upload differs from the planned one. */
+  describeChanges(restored: UploadedStream): string[] {
+    const changes = this.isConverted(restored) ? describeConversion(this.planned.upload) : [];
+    const cause = "It was uploaded as a V1 archive, because the server's disk was too slow for V2.";
+    return changes.length === 0 ? [] : [[cause, ...changes].join(' ')];
+  }
+
+  async dispose(): Promise<void> {
+    await this.copy?.remove();
+  }
+
+  private isConverted({ upload }: UploadedStream): boolean {
+    return upload.summary.format !== this.planned.upload.summary.format;
+  }
+
+  private retryAsV2(): Retry {
+    const { planned } = this;
+    if (!this.hasStalled) return { attempt: planned, text: 'Retrying as a V2 archive.' };
+    const attempt = { ...planned, upload: { ...planned.upload, usesSmallBlocks: true as const } };
+    return { attempt, text: 'Retrying in small blocks, which takes longer.' };
+  }
+
+  private async convertIfFitting(candidates: readonly UploadVariant[]): Promise<UploadedStream | undefined> {
+    const { planned } = this;
+    const { preparedV1, summary } = planned.upload;
+    const variants = await this.skipOversized(candidates);
+    if (variants.length === 0) return undefined;
+    const prepared = preparedV1 && raiseEndDuringUpload(withCopy(planned, preparedV1), summary.lastSeq);
+    if (prepared !== undefined) return { ...prepared, variants };
+    this.copy = await this.convert();
+    return this.copy && { ...withCopy(planned, this.copy), variants };
+  }
+
+  /** Tests a standalone server's space. A cluster has no dry run, so there only the upload shows whether a variant fits. */
+  private async skipOversized(variants: readonly UploadVariant[]): Promise<UploadVariant[]> {
+    const { config } = this.planned.upload;
+    if (this.api.clustered || reservedBytesOf(config) === 0) return [...variants];
+    const probe = new SpaceProbe(this.api);
+    for (const [index, { peakBytes }] of variants.entries())
+      if ((await probe.test(config, peakBytes).catch(() => undefined))?.kind !== 'full') return variants.slice(index);
+    return [];
+  }
+
+  /** Returns the variants that may avoid a failure for lack of space, which a probe cannot always predict. */
+  private selectSmallerVariants(
+    { variants: [failed, ...others] = [] }: PlannedStream,
+    { error, step }: RestoreTaskFailure,
+  ): UploadVariant[] {
+    if (failed === undefined || !(isOutOfSpace(error.serverCode) || isTooLargeToPlace(error))) return [];
+    // A server that accepts the request has space for the requested `max_bytes`, so only the archive did not fit.
+    if (step !== 'asked') return others.filter(({ uploadBytes }) => uploadBytes < failed.uploadBytes);
+    return this.followsDeletion ? others : [];
+  }
+}
+
+/** Returns false for the failures that any archive would meet, such as a taken name or a lost connection. */
+function mayDependOnArchive({ error: { code, serverCode }, step }: RestoreTaskFailure): boolean {
+  if (code !== 'serverError') return code === 'fileAccess' || code.startsWith('archive');
+  return step !== 'asked' && (isOutOfSpace(serverCode) || !isAccountLimit(serverCode));
+}

@@ -1,0 +1,142 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { AckPolicy, StoreCompression, type StreamConfig } from 'nats';
+import { inParallel } from '../../../../src/engine/util/async/inParallel';
+import { drainConsumer } from '../../../support/application/checkAftermath';
+import { assertReceived } from '../../../support/application/ledger';
+import { findPrintedCommand, useConfigurationTool } from '../../../support/cli/useConfigurationTool';
+import { readPayloads } from '../../../support/engine/replaceRun';
+import { eventually } from '../../../support/eventually';
+import { scriptModule } from '../../../support/scriptModule';
+import { startCluster, type Cluster } from '../../../support/servers/cluster';
+import { createReservedAccount } from '../../../support/servers/limitedAccounts';
+import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
+import { startRelay, type Relay, type RelayOptions } from '../../../support/servers/network/relay';
+import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
+
+const version = '2.15.2';
+const replace = ['restore', '--existing', 'replace', '--confirm', 'ORDERS'];
+
+describe(`a restore with sync_interval always on a slow disk, on nats-server ${version}`, () => {
+  const tool = useConfigurationTool();
+  let servers: NatsServer[];
+  let cluster: Cluster | undefined;
+  let relay: Relay;
+  let hold: RelayOptions['hold'];
+  let payloads: string[];
+  const url = () => servers[0]!.url;
+  const readInfo = () => withClient(url(), (_, jsm) => jsm.streams.info('ORDERS'));
+  const run = async (exitCode: number, ...args: string[]) => {
+    const { out, log } = await tool.run(exitCode, ...args, '--yes', '--verbose');
+    return out + log;
+  };
+  const restart = async () => {
+    await servers[0]!.end();
+    servers.unshift(await servers[0]!.restart({ flushDelayMs: 2 }));
+  };
+
+  before(async function () {
+    const { ensureStrace } = await scriptModule<{ ensureStrace: () => Promise<boolean> }>('tools/debianPrograms.mjs');
+    if (!(await ensureStrace())) this.skip();
+  });
+  afterEach(async () => {
+    hold = undefined;
+    await relay.cut();
+    await cluster?.stop();
+    for (const server of servers) await server.stop();
+  });
+
+  /** Fills and backs up ORDERS while the disk is still fast. */
+  async function start({ count = 6000, size = 200, stream = {} as Partial<StreamConfig>, config = '' } = {}) {
+    servers = [await startNatsServer({ version, config })];
+    relay = await startRelay({ target: new URL(url()).host, hold: (bytes) => hold?.(bytes) });
+    tool.select(relay.url);
+    payloads = Array.from({ length: count }, () => randomBytes(size / 2).toString('hex'));
+    await withClient(url(), async (nc, jsm) => {
+      await jsm.streams.add({ name: 'ORDERS', ...stream });
+      await jsm.consumers.add('ORDERS', { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
+      const js = nc.jetstream();
+      await inParallel(payloads, 500, (payload) => js.publish('ORDERS', payload));
+    });
+    await tool.run(0, 'backup');
+    await restart();
+  }
+
+  const assertRestored = async () =>
+    assertReceived('worker', await drainConsumer(url(), 'ORDERS', 'worker'), { payloads });
+
+  it('replaces 20,000 small messages in one upload, with a new creation time that survives a restart', async () => {
+    await start({ count: 20_000, size: 40 });
+    const before = await readInfo();
+    assert.doesNotMatch(await run(0, ...replace), /Retrying/);
+    const { created } = await readInfo();
+    assert.ok(Date.parse(created) > Date.parse(before.state.last_ts), created);
+    await restart();
+    const after = await readInfo();
+    assert.deepEqual([after.created, after.config], [created, before.config]);
+    await assertRestored();
+  });
+
+  it('rolls a replace back after a lost connection', async () => {
+    await start();
+    hold = (bytes) => {
+      if (!bytes.includes('PUB $JS.SNAPSHOT.RESTORE.ORDERS') || bytes.length < 1000) return undefined;
+      hold = undefined;
+      relay.dropConnections();
+      return new Promise(() => undefined);
+    };
+    const output = await run(1, ...replace);
+    assert.match(output, /rolled back to its safety backup/);
+    assert.doesNotMatch(output, /Retrying/);
+    await assertRestored();
+  });
+
+  it('restores a missing stream as V1 after its V2 upload has stalled', async () => {
+    await start();
+    await deleteStream(url(), 'ORDERS');
+    assert.match(await run(0, 'restore'), /Retrying as a V1 archive/);
+    await assertRestored();
+  });
+
+  it('restores a stream without consumers into a cluster after a stall', async () => {
+    await start();
+    await withClient(url(), (_, jsm) => jsm.consumers.delete('ORDERS', 'worker'));
+    await tool.run(0, 'backup');
+    cluster = await startCluster({ version, flushDelayMs: 2 });
+    tool.select(cluster.url);
+    assert.match(await run(0, 'restore'), /Retrying as a V1 archive/);
+    assert.deepEqual(await readPayloads(cluster.url, 'ORDERS'), payloads);
+  });
+
+  it('keeps its connection while messages of 1 KB delay its pings', async () => {
+    await start({ count: 12_000, size: 1024 });
+    await deleteStream(url(), 'ORDERS');
+    await run(0, 'restore');
+    await assertRestored();
+  });
+
+  it('reports that the messages of a compressed stream are now uncompressed', async () => {
+    await start({ stream: { compression: StoreCompression.S2 } });
+    assert.match(await run(0, ...replace), /ORDERS: .* stored uncompressed/);
+    assert.equal((await readInfo()).config.compression, StoreCompression.S2);
+    await assertRestored();
+  });
+
+  it('sends small blocks if the account has no room for a V1 archive', async () => {
+    await start({ stream: { max_bytes: 2e6 }, config: createReservedAccount(2e6, 1).config });
+    assert.match(await run(0, ...replace), /Retrying in small blocks/);
+    await assertRestored();
+  });
+
+  it('prints the command that completes a stalled stream which a publisher has used', async () => {
+    await start();
+    await deleteStream(url(), 'ORDERS');
+    const [output] = await Promise.all([
+      run(1, 'restore'),
+      withClient(url(), (nc) => eventually(() => nc.jetstream().publish('ORDERS', 'new', { msgID: 'new' }))),
+    ]);
+    await tool.runInShell(`${findPrintedCommand(output)} --yes --confirm ORDERS`);
+    payloads.push('new');
+    await assertRestored();
+  });
+});
