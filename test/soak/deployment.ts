@@ -3,6 +3,7 @@ import { connect } from 'nats';
 import { eventually } from '../support/eventually';
 import { startCluster } from '../support/servers/cluster';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
+import { buildServerOptions, startAgeMsOf } from './productionServers';
 import type { Scenario } from './scenario';
 
 /** A server that was stopped or that crashed counts as `killed`. It can lose the latest consumer state. */
@@ -17,13 +18,23 @@ export class Deployment {
 
   private wasSuspended = false;
 
-  private constructor(private readonly servers: NatsServer[]) {
+  private constructor(
+    private readonly servers: NatsServer[],
+    private readonly operationTime: number,
+  ) {
     this.allStartedServers = [...servers];
   }
 
-  static async start({ version, clustered }: Pick<Scenario, 'version' | 'clustered'>): Promise<Deployment> {
-    if (!clustered) return new Deployment([await startNatsServer({ version })]);
-    return new Deployment([...(await startCluster({ version })).servers]);
+  static async start(scenario: Pick<Scenario, 'version' | 'clustered'> & Partial<Scenario>): Promise<Deployment> {
+    const options = { version: scenario.version, ...buildServerOptions(scenario) };
+    const operationTime = performance.now() + startAgeMsOf(scenario);
+    const servers = scenario.clustered ? (await startCluster(options)).servers : [await startNatsServer(options)];
+    return new Deployment([...servers], operationTime);
+  }
+
+  /** Waits until the servers have the age at which the scenario's operation starts. */
+  async awaitStartAge(): Promise<void> {
+    await delay(Math.max(0, this.operationTime - performance.now()));
   }
 
   /** URL of the server to which operations connect. */

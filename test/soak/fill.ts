@@ -79,6 +79,7 @@ async function fillStream(nc: NatsConnection, jsm: JetStreamManager, stream: Pla
     subjects: [`${name}.*`],
     storage: StorageType.File,
     num_replicas: replicas,
+    max_bytes: stream.maxBytes ?? -1,
     retention: kind === 'queue' ? RetentionPolicy.Workqueue : RetentionPolicy.Limits,
   });
   await inParallel(messageIndexes, 64, (index) =>

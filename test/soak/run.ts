@@ -105,9 +105,8 @@ export class Run {
       this.restore = await this.engine.replace({ ...request, safetyFolder, toolVersion: '0.0.0' });
     } else {
       const streamsToCleanUp = cleanUp ? streams.map(({ name }) => name) : [];
-      this.restore = await this.engine.restore(
-        restoreRequest(settings, source, { parallel, confirmedDeletions: streamsToCleanUp, ...timeouts }),
-      );
+      const request = restoreRequest(settings, source, { parallel, confirmedDeletions: streamsToCleanUp, ...timeouts });
+      this.restore = await this.engine.replace({ ...request, safetyFolder, toolVersion: '0.0.0' });
     }
   }
 }

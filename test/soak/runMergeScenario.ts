@@ -4,13 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { DeliverPolicy } from 'nats';
-import { findOperations, planResolution, resolveOperation } from '../../src/engine';
-import { messageOf } from '../../src/engine/errors';
 import { isFenceName } from '../../src/engine/util/fenceName';
 import { drainConsumer, type UsedStream } from '../support/application/checkAftermath';
 import { DeclaringApplication } from '../support/application/declaringApplication';
 import { createFollowers, readFollower } from '../support/application/followers';
-import { backupRequest, finishRun, plainSettings, runBackup } from '../support/engine/engineRun';
+import { backupRequest, plainSettings, runBackup } from '../support/engine/engineRun';
 import { readPayloads } from '../support/engine/replaceRun';
 import { eventually } from '../support/eventually';
 import { startRelay, type Relay } from '../support/servers/network/relay';
@@ -21,6 +19,7 @@ import { Deployment } from './deployment';
 import { fillStreams, growStreams, publishMoreMessages, workerConfig } from './fill';
 import type { Finding } from './finding';
 import { OtherClient } from './otherClient';
+import { resolveUnfinished } from './resolveUnfinished';
 import { context, getChainOptions, Run } from './run';
 import type { ScenarioOutcome } from './runScenario';
 import { totalPayloadBytes, type PlannedFault, type Scenario } from './scenario';
@@ -71,6 +70,7 @@ class MergeRunner {
     const both = [...backedUp, ...live];
     const aftermath = new Aftermath(deployment, this.folder, this.folder);
     await aftermath.exportFiles();
+    await deployment.awaitStartAge();
     const app = await this.startApplication();
     const listRepeats = app.watchForRepeats();
 
@@ -78,10 +78,16 @@ class MergeRunner {
     await Promise.all([first.ended, ...this.scenario.faults.map((fault) => this.inject(fault, first))]);
     findings.push(...first.checkCompletion(injectedFaults.some(({ kind }) => kind === 'engine killed')));
     await first.engine.kill();
+    this.relay.dropConnections();
     await deployment.recover();
     if (first.hasRestored(stream)) await this.checkStream('false success', 'the merge', both);
 
-    const resolution = await this.resolve();
+    const resolution = await resolveUnfinished(
+      deployment.url,
+      this.folder,
+      this.scenario.merge?.resolution ?? 'finish',
+      findings,
+    );
     // An open upload on 2.9 accepts messages, which its rollback sets aside. The result has the step that merges them.
     for (const step of first.restore?.streams[0]?.steps ?? [])
       if (step.kind === 'restore' && step.source) await this.startMerge(deployment.url, step.source).ended;
@@ -238,26 +244,6 @@ class MergeRunner {
       disk: undefined,
       startSecondRun,
     });
-  }
-
-  /** Resolves the unfinished operation, if there is one, and returns what was done. */
-  private async resolve(): Promise<'finish' | 'rollBack' | 'no record' | 'unresolved'> {
-    const [operation] = (await findOperations(this.folder)).operations;
-    if (operation === undefined) return 'no record';
-    const { resolution = 'finish' } = this.scenario.merge ?? {};
-    const settings = plainSettings(this.deployment.url, context);
-    const request = { settings, safetyFolder: this.folder, parallel: 1, toolVersion: '0.0.0', confirmed: [stream] };
-    try {
-      const { result } = await finishRun(async (ctx) => {
-        const plan = await planResolution({ ...request, folder: operation.folder, resolution }, ctx);
-        return await resolveOperation(request, plan, ctx);
-      });
-      assert.ok(result.isResolved, result.restore?.streams[0]?.error?.message);
-      return resolution;
-    } catch (error) {
-      this.findings.push({ broken: 'left-over', text: `${resolution} failed: ${messageOf(error)}` });
-      return 'unresolved';
-    }
   }
 
   /** Checks that the stream has each expected and each acknowledged message exactly once, and that it is not paused. */

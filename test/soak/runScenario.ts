@@ -13,6 +13,7 @@ import { readPayloads } from '../support/engine/replaceRun';
 import { eventually } from '../support/eventually';
 import { startRelay, type Relay } from '../support/servers/network/relay';
 import { withClient } from '../support/streams/sampleStreams';
+import { resolveUnfinished } from './resolveUnfinished';
 import { readAccount } from './streamContents';
 import { withDestination } from './destination';
 import { fillStreams, growStreams, publishMoreMessages, streamNameOnServer } from './fill';
@@ -118,9 +119,10 @@ class ScenarioRunner {
       const source = await this.createEarlierSet();
       const before = this.scenario.operation === 'replace' ? await readAccount(this.deployment.url) : backedUp;
       const earlierSetHashes = new Map(this.listSetPaths().map((path) => [path, hashFiles(path)]));
+      await this.deployment.awaitStartAge();
       await this.hazard.start();
       await this.runWithFaults(source).finally(() => this.hazard.stop());
-      const findings = await this.collectFindings(before, backedUp);
+      const findings = await this.collectFindings(before, backedUp, source);
       findings.push(...checkEarlierSets(earlierSetHashes));
       return {
         injectedFaults: this.injectedFaults,
@@ -222,7 +224,11 @@ class ScenarioRunner {
     for (const each of this.runs) await each.ended;
   }
 
-  private async collectFindings(before: AccountContents, backedUp: AccountContents): Promise<Finding[]> {
+  private async collectFindings(
+    before: AccountContents,
+    backedUp: AccountContents,
+    source: string | undefined,
+  ): Promise<Finding[]> {
     const { deployment, others, scenario } = this;
     const findings = this.runs.flatMap((run, index) =>
       run.checkCompletion(index === 0 && this.wasInjected('engine killed')),
@@ -232,6 +238,7 @@ class ScenarioRunner {
     findings.push(...(await checkAbandonedSetsOffered(this.backupFolder, this.contextFolder)));
     findings.push(...checkFinishedSets(this.contextFolder));
 
+    this.relay.dropConnections();
     await deployment.recover();
     // Streams can still be electing leaders after the meta group has one.
     const after = await eventually(() => readAccount(deployment.url));
@@ -253,9 +260,34 @@ class ScenarioRunner {
     const missing = others.findLostStreams(after);
     if (missing.length > 0) findings.push({ broken: 'stream of others deleted', text: missing.join(', ') });
     if (scenario.incremental) findings.push(...(await this.checkNextIncrement(after)));
+    if (scenario.server && findings.length === 0) return await this.checkOneCommand([backedUp, before], source);
     if (this.aftermath && findings.length === 0)
       return await this.aftermath.check(await this.listUsableStreams(before, after));
     return findings;
+  }
+
+  /** Checks that the only stream is as planned or as it was after one more command, and then checks the aftermath. */
+  private async checkOneCommand(accepted: AccountContents[], source: string | undefined): Promise<Finding[]> {
+    const { scenario, deployment, backupFolder, safetyFolder } = this;
+    const { url } = deployment;
+    const { name } = scenario.streams[0]!;
+    const findings: Finding[] = [];
+    if (scenario.operation === 'replace') {
+      await resolveUnfinished(url, safetyFolder, 'rollBack', findings);
+    } else if (!this.runs[0]?.hasRestored(name)) {
+      // This is the printed step for a leftover, and a plain restore if there is none.
+      const run = new Run({ scenario: { ...scenario, operation: 'merge' }, url, backupFolder, safetyFolder, source });
+      this.runs.push(run);
+      await run.ended;
+    }
+    const after = await eventually(() => readAccount(url));
+    if (!accepted.some((each) => isDeepStrictEqual(each.get(name)?.messages, after.get(name)?.messages))) {
+      const cause = this.runs.at(-1)?.restore?.streams[0]?.error?.message ?? '';
+      findings.push({ broken: 'left-over', text: `${name} is neither as planned nor as it was. ${cause}` });
+    }
+    if (findings.length > 0) return findings;
+    const owed = findOwedToWorker(scenario.streams[0]!, await readPayloads(url, name), scenario, deployment.outage);
+    return await this.aftermath!.check([{ name, subject: `${name}.later`, consumers: { WORKER: owed } }]);
   }
 
   /** Returns the streams that ended restored, or that a replace left as they were, with the messages that their consumer is owed. */

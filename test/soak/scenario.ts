@@ -16,7 +16,7 @@ const commonFaults = [
   'link frozen',
   'other client',
 ] as const;
-const singleRunFaults = commonFaults.filter((kind) => kind !== 'second run' && kind !== 'other client');
+export const singleRunFaults = commonFaults.filter((kind) => kind !== 'second run' && kind !== 'other client');
 const backupFaults = ['disk frozen', 'disk full', 'stream deleted'] as const;
 const restoreFaults = ['name taken'] as const;
 const clusterFaults = ['leader moved', 'leader moved'] as const;
@@ -31,6 +31,10 @@ const faultsWithoutOutage = [
   'link dropped',
   'leader moved',
 ] as const;
+
+/** The ways in which a production server differs from a test server. */
+export const serverKinds = ['slow-disk', 'new-cluster', 'old-cluster', 'reserved-storage', 'few-connections'] as const;
+export type ServerKind = (typeof serverKinds)[number];
 
 const hazardKinds = ['busy-bucket', 'offline-consumer', 'election'] as const;
 export type HazardKind = (typeof hazardKinds)[number];
@@ -72,6 +76,7 @@ export interface PlannedStream {
   /** Size of each message body in bytes. */
   messageSize: number;
   replicas: number;
+  maxBytes?: number;
 }
 
 /** An operation and the faults to inject into it, fully determined by the seed. */
@@ -90,6 +95,7 @@ export interface Scenario {
     hasFollowers: boolean;
   };
   hazard?: Hazard | undefined;
+  server?: ServerKind;
   /** Whether the backup that is taken or restored continues a base. */
   incremental?: boolean;
   streams: PlannedStream[];
@@ -141,7 +147,7 @@ export function generateScenario(
   return random.chance(0.17) && scenario.hazard === undefined ? withMerge(scenario, random) : scenario;
 }
 
-function withMerge(scenario: Scenario, random: Random, forcesFollowers = false): Scenario {
+export function withMerge(scenario: Scenario, random: Random, forcesFollowers = false): Scenario {
   const { clustered, incremental } = scenario;
   const loss = random.pick(['purge', 'wipe'] as const);
   const stream: PlannedStream = {
@@ -263,7 +269,7 @@ function withOutage(scenario: Scenario, kind: HazardKind, random: Random): Scena
   };
 }
 
-function generatePlainScenario(seed: number, random: Random): Scenario {
+export function generatePlainScenario(seed: number, random: Random): Scenario {
   const clustered = random.chance(0.25);
   const verb = random.pick(['backup', 'restore'] as const);
   const faultKinds = [
@@ -313,13 +319,13 @@ export function totalPayloadBytes({ streams }: Pick<Scenario, 'streams'>): numbe
 
 /** Returns a short description of a scenario for the log line. */
 export function describeScenario(scenario: Scenario): string {
-  const { version, clustered, operation: verb, streams, hazard, incremental, merge } = scenario;
+  const { version, clustered, operation: verb, streams, hazard, incremental, merge, server } = scenario;
   const condition =
     hazard?.kind ??
     (merge &&
       `${merge.loss} of ${merge.hasInterest ? 'interest' : streams[0]?.kind} stream${merge.hasFollowers ? ' with followers' : ''}, client ${merge.habit}`);
   const size = `${streams.length} streams, ${(totalPayloadBytes(scenario) / bytesPerMiB).toFixed(1)} MiB`;
-  return `${incremental ? 'incremental ' : ''}${verb} ${version}${clustered ? ' cluster' : ''}, ${size}${condition ? `, ${condition}` : ''}`;
+  return `${incremental ? 'incremental ' : ''}${verb} ${version}${clustered ? ' cluster' : ''}${server ? ` (${server})` : ''}, ${size}${condition ? `, ${condition}` : ''}`;
 }
 
 /** Lists the faults and the progress at which each one fires. */

@@ -1,6 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { natsCliPath } from '../support/servers/tools';
+import { generateProductionScenario, parseServerKinds } from './productionServers';
 import { runConsumerScenario } from './runConsumerScenario';
 import { runMergeScenario } from './runMergeScenario';
 import { runScenario } from './runScenario';
@@ -31,7 +32,7 @@ const operationFlags = [
  * @returns Whether no invariant was violated.
  */
 export async function soak(args: string[]): Promise<boolean> {
-  const { minutes, seed, only, lanes, hazard, incremental, operation } = readOptions(args);
+  const { minutes, seed, only, lanes, hazard, incremental, operation, servers } = readOptions(args);
   // Fail early if the NATS CLI is missing. Otherwise, every backup would appear to be unrestorable.
   natsCliPath();
   const tally = new SoakStatistics();
@@ -39,8 +40,10 @@ export async function soak(args: string[]): Promise<boolean> {
   let nextSeed = seed;
   let stopped = false;
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => (stopped = true));
+  const generate = (each: number) =>
+    servers ? generateProductionScenario(each, servers) : generateScenario(each, hazard, incremental, operation);
   const runLoop = async () => {
-    do await runAndReport(generateScenario(nextSeed++, hazard, incremental, operation), tally, () => stopped);
+    do await runAndReport(generate(nextSeed++), tally, () => stopped);
     while (!only && !stopped && performance.now() < end);
   };
   await Promise.all(Array.from({ length: only ? 1 : lanes }, runLoop));
@@ -56,6 +59,7 @@ function readOptions(args: string[]) {
       seed: { type: 'string', default: String(randomInt(1_000_000)) },
       only: { type: 'boolean', default: false },
       hazard: { type: 'string' },
+      server: { type: 'string' },
       incremental: { type: 'boolean', default: false },
       consumers: { type: 'boolean', default: false },
       merge: { type: 'boolean', default: false },
@@ -76,6 +80,7 @@ function readOptions(args: string[]) {
     operation: operationFlags.find(([flag]) => values[flag])?.[1],
     lanes: readNumberOption('lanes'),
     hazard: parseHazard(values.hazard),
+    servers: parseServerKinds(values.server),
   };
 }
 
