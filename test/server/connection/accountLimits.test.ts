@@ -163,12 +163,11 @@ for (const replicas of [1, 3]) {
       assert.match(out + log, /needs 3 .*max_subscriptions/);
     });
 
-    it('does not start a replace that could run out of subscriptions', async () => {
+    it('replaces a stream with only the two subscriptions of a transfer', async () => {
       await start(buildLimitedAccountConfig({ subscriptions: 2 }));
       await create(['ORDERS'], 1);
       await run(0, 'backup');
-      const { out, log } = await run(1, ...replace('ORDERS'));
-      assert.match(out + log, /needs 3 .*max_subscriptions/);
+      await run(0, ...replace('ORDERS'));
       await assertStreams(['ORDERS'], 1);
     });
   });

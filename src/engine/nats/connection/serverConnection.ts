@@ -4,7 +4,7 @@ import { MsgHdrsImpl } from 'nats/lib/nats-base-client/headers';
 import type { MsgImpl, NatsConnectionImpl } from 'nats/lib/nats-base-client/internal_mod';
 import { BackupError, ContextError } from '../../errors';
 import type { ConnectionSettings, Credentials } from '../../model';
-import { minSubscriptions, subscriptionLimitError } from './accountLimits';
+import { minSubscriptions, subscriptionLimitError, subscriptionsPerTransfer } from './accountLimits';
 import type { ClientLink } from './clientLink';
 import { toConnectionLostError } from './connectErrors';
 import { assertReadOnlyRequest } from './readOnly';
@@ -192,7 +192,7 @@ export class ServerConnection {
       this.closed,
     ]);
     if (typeof limit !== 'number') throw this.lostReason ?? this.lostError(undefined);
-    if (limit < minSubscriptions) throw subscriptionLimitError(this.settings.context);
+    if (limit < subscriptionsPerTransfer) throw subscriptionLimitError(this.settings.context);
   }
 
   /** Counts an acknowledgment as the reply to all pings so far, which may be waiting behind the data of an upload. */
