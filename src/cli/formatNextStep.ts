@@ -323,6 +323,7 @@ function formatRestoreFlags(step: RestoreStep, invocation: Invocation): string[]
     ...formatFlag('stream', step.config && kept['rename-to'] ? kept.stream : (step.streams ?? kept.stream)),
     ...formatFlag('exclude', exclude),
     ...formatFlag('existing', existing),
+    ...formatFlag('assume-lost', step.assumeLost),
     ...formatFlag('next-sequence', nextSequence),
     ...repeatFlags(options, alternativeFlags),
   ];

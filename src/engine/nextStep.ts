@@ -56,6 +56,8 @@ export interface RestoreStep {
   /** Selects each stream's last good restore point before this time. */
   before?: string;
   existing?: 'fail' | 'skip' | 'update' | 'replace' | 'replace-empty' | 'merge';
+  /** Streams that the replace may delete without a safety backup if they do not respond. */
+  assumeLost?: string[];
   renameTo?: string;
   /** True if the user must give the renamed stream other subjects, because its original exists. */
   needsSubjects?: boolean;

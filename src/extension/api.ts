@@ -274,7 +274,7 @@ export interface RestoreStreamOptions extends Cancellable, Writing {
   subjects?: string | string[];
   /**
    * Names of the streams for which destructive steps are allowed: replacing the stream, deleting what a failed restore
-   * left on the server, and applying a configuration update that can delete messages.
+   * left on the server even if it cannot be paused, and applying a configuration update that can delete messages.
    */
   confirm?: string | string[];
 }

@@ -105,8 +105,9 @@ export class Run {
       this.restore = await this.engine.replace({ ...request, safetyFolder, toolVersion: '0.0.0' });
     } else {
       const streamsToCleanUp = cleanUp ? streams.map(({ name }) => name) : [];
-      const request = restoreRequest(settings, source, { parallel, confirmedDeletions: streamsToCleanUp, ...timeouts });
-      this.restore = await this.engine.replace({ ...request, safetyFolder, toolVersion: '0.0.0' });
+      this.restore = await this.engine.restore(
+        restoreRequest(settings, source, { parallel, confirmedDeletions: streamsToCleanUp, ...timeouts }),
+      );
     }
   }
 }

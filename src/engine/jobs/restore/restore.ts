@@ -1,6 +1,5 @@
 import { BackupError } from '../../errors';
 import { assertWritable } from '../../nats/connection/readOnly';
-import type { NextStep } from '../../nextStep';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { pathExists } from '../../storage/storedFiles';
 import { withWorkers } from '../../transfer/threads/workerPool';
@@ -25,7 +24,7 @@ import {
 } from './plan/restorePlan';
 import { PlanMeter } from './planMeter';
 import { recordRestore } from './recordRestore';
-import { buildReplacement, replaceStream, type ReplaceRequest } from './replace/replaceStream';
+import { replaceStream, type ReplaceRequest } from './replace/replaceStream';
 import { restoreMissingStream } from './replace/restoreMissingStream';
 import { buildRestoreObservations } from './replace/restoreObservations';
 import { runMerge } from './runMerge';
@@ -145,8 +144,7 @@ class PlanRun {
       const time = Date.now();
       const { streams: results } = await uploadStreams(request, plan, tracked);
       await recordStreamChanges(request, plan, buildRestoreObservations(streams, results, time));
-      const byName = new Map(streams.map((each) => [each.name, each]));
-      return results.map((result) => withCompletionStep(plan, byName.get(result.restoredAs)!, result));
+      return results;
     };
     await this.collect(streams, () => this.meter?.track(streams, ctx, work) ?? work(ctx));
   }
@@ -213,25 +211,6 @@ class PlanRun {
       if (replaced !== undefined && replaced.now !== 'asItWas')
         this.server = omitStreamFromIdentity(this.server, restoredAs);
   }
-}
-
-/** Adds the step that completes a stream whose failed upload could not be removed, for example because it is in use. */
-function withCompletionStep(
-  plan: RestorePlan,
-  planned: PlannedStream,
-  result: StreamRestoreResult,
-): StreamRestoreResult {
-  const { name, upload, renamedFrom, filtered } = planned;
-  const { leftBehind, actual, steps = [] } = result;
-  if (leftBehind === 'nothing' || actual || upload === undefined || renamedFrom || filtered) return result;
-  const step: NextStep = {
-    kind: 'restore',
-    source: buildReplacement({ plan, planned }).source,
-    streams: [name],
-    existing: upload.config.mirror || upload.config.sources?.length ? 'replace' : 'merge',
-    goal: `complete ${name}`,
-  };
-  return { ...result, steps: [...steps, leftBehind === 'name' ? { kind: 'assess' } : step] };
 }
 
 /**

@@ -21,6 +21,7 @@ import type { PlannedEntry } from '../../../results/bucketResults';
 import type { StreamRepair } from '../../../results/recoveryResults';
 import type { MergeReport, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import type { IndexedArchive } from '../../../transfer/threads/mergeTask';
+import { isInsideFolder } from '../../../util/paths';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import type { StreamFingerprint } from '../../safety/streamFingerprint';
 import type { KnownServer } from '../../server/knownServer';
@@ -330,6 +331,13 @@ export interface PlannedUpload {
 /** Returns the path of the local file that is uploaded. */
 export function archivePathOf({ rewritten, download, source }: PlannedUpload): string {
   return rewritten?.path ?? download?.path ?? source.archivePath;
+}
+
+/** Returns the path from which another run can restore an upload. It outlives the temporary copy of a packed backup. */
+export function findBackupPath({ source, backups }: RestorePlan, upload: PlannedUpload): string {
+  const { archivePath, folder } = upload.source;
+  const packedFile = backups.find((backup) => backup.contains(archivePath))?.packedFile;
+  return packedFile ?? (isInsideFolder(source, archivePath) ? source : folder);
 }
 
 export interface RewrittenUpload extends RewrittenArchive {

@@ -4,7 +4,6 @@ import type { StreamConfig } from '../../../model';
 import { stepsFieldOf } from '../../../nextStep';
 import type { Emit } from '../../../progress';
 import type { ReplacedStream, StreamRestoreResult } from '../../../results/runResults';
-import { isInsideFolder } from '../../../util/paths';
 import { optionName } from '../../../util/userTerms';
 import type { Replacement } from '../../journal/operationRecord';
 import type { OperationContext } from '../../run/operationContext';
@@ -17,6 +16,7 @@ import { probePlacement } from '../plan/probePlacement';
 import {
   createFailedResult,
   createRejectedStream,
+  findBackupPath,
   needsConfirmation,
   type PlannedStream,
   type RestorePlan,
@@ -279,20 +279,15 @@ export function notConfirmedError(stream: string, kind: ArchiveSource['kind'] = 
  * Returns the details needed to plan the restore of this stream again. A plan can combine streams from several sources.
  */
 export function buildReplacement({ plan, planned }: { plan: RestorePlan; planned: PlannedStream }): Replacement {
-  const { source, backups } = plan;
   const { name, renamedFrom = name, upload, nextSequence, merge } = planned;
-  if (upload === undefined) return { source, stream: renamedFrom, overrides: {} };
+  if (upload === undefined) return { source: plan.source, stream: renamedFrom, overrides: {} };
   const clearedFields = Object.fromEntries(Object.keys(upload.source.config).map((field) => [field, null]));
-  const { archivePath, folder } = upload.source;
   const { filter = merge?.options.filter, rename, consumers } = upload.rewritten?.changes ?? {};
   const { until, subjects } = filter ?? {};
   // A merge is repeated with the stream as it is then, so it records the user's options instead of their effect.
   const nextSeq = merge ? merge.options.nextSequence?.seq : nextSequence && upload.summary.lastSeq + 1n;
   return {
-    // The record must outlive the temporary copy of a packed backup.
-    source:
-      backups.find((backup) => backup.contains(archivePath))?.packedFile ??
-      (isInsideFolder(source, archivePath) ? source : folder),
+    source: findBackupPath(plan, upload),
     stream: renamedFrom,
     overrides: merge?.options.overrides ?? { config: { ...clearedFields, ...upload.config } },
     inactive: planned.outputs === 'inactive',

@@ -4,6 +4,7 @@ import { BackupError, fromPlainError, toPlainError, type PlainError } from '../.
 import type { StreamInfo, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { isStalledRestore, isTooLargeToPlace } from '../../../nats/api/serverTexts';
+import { stepsFieldOf } from '../../../nextStep';
 import type { Emit } from '../../../progress';
 import type { StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import type {
@@ -43,7 +44,7 @@ import {
 import { storageReportDelayMs } from '../plan/space/spaceProbe';
 import type { RewrittenArchive } from '../rewrite/rewriteArchive';
 import { classifyLeftover, isLoadedFromExistingFiles, startsWithArchiveData } from './attempts/classifyLeftover';
-import { describeLeftBehind, cleanUpFailedRestore } from './attempts/cleanUpFailedRestore';
+import { cleanUpFailedRestore, describeLeftBehind, listCompletionSteps } from './attempts/cleanUpFailedRestore';
 import { convertUpload } from './attempts/convertUpload';
 import { FinalStateDetector } from './attempts/finalStateDetector';
 import { removeUpload, type Cleanup } from './attempts/removeUpload';
@@ -198,7 +199,10 @@ export class StreamRestorer {
     const text = `${withFinalPeriod(error.message)} ${describeLeftBehind(name, leftBehind)}`;
     this.ctx.emit({ kind: 'message', level: 'error', text });
     const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
-    return { ...notRestored, outcome, leftBehind, error };
+    // A swap has its own ways to deal with a leftover.
+    const isKept = leftBehind !== 'nothing' && this.request.assertOwner === undefined;
+    const steps = isKept ? listCompletionSteps(this.api, this.plan, planned, failure) : [];
+    return { ...notRestored, outcome, leftBehind, error, ...stepsFieldOf([{ steps }]) };
   }
 
   private cleanupOf(stream: string): Cleanup {

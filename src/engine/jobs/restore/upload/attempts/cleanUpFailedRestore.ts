@@ -1,12 +1,15 @@
+import { mirrorAndSourcesOf } from '../../../../config/names/origins';
 import type { StreamInfo } from '../../../../model';
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { isStalledRestore } from '../../../../nats/api/serverTexts';
+import type { NextStep } from '../../../../nextStep';
 import type { LeftBehind } from '../../../../results/runResults';
 import type { RestoreTaskFailure } from '../../../../transfer/threads/transferTasks';
 import { neverAborted } from '../../../../util/async/abort';
 import { isAssignedInCluster } from '../../../server/findAssignedStream';
 import { retryRequest } from '../../../server/retryRequest';
-import type { PlannedUpload } from '../../plan/restorePlan';
+import type { UploadedStream } from '../../plan/copyUpload';
+import { findBackupPath, type PlannedUpload, type RestorePlan } from '../../plan/restorePlan';
 import { classifyLeftover, holdsOnlyArchiveData, isLoadedFromExistingFiles } from './classifyLeftover';
 import { awaitEndOfRestore, removeUpload, type Cleanup } from './removeUpload';
 
@@ -53,13 +56,37 @@ export async function cleanUpFailedRestore(
   }
 }
 
+/** Returns the step that completes a stream whose leftover was kept. The step cannot repeat a new name or a filter. */
+export function listCompletionSteps(
+  { clustered }: JetStreamApi,
+  plan: RestorePlan,
+  { name, upload, renamedFrom, filtered }: UploadedStream,
+  failure: RestoreTaskFailure,
+): NextStep[] {
+  if (renamedFrom !== undefined || filtered !== undefined) return [];
+  const { config, summary } = upload;
+  // A cluster never starts the leftover of a single replica, so it can neither receive a message nor be backed up.
+  const isStopped =
+    clustered && (config.num_replicas ?? 1) === 1 && classifyLeftover(failure, summary.format, clustered) === 'part';
+  return [
+    {
+      kind: 'restore',
+      source: findBackupPath(plan, upload),
+      streams: [name],
+      existing: isStopped || mirrorAndSourcesOf(config).length > 0 ? 'replace' : 'merge',
+      ...(isStopped && { assumeLost: [name] }),
+      goal: `complete the restore of ${name}`,
+    },
+  ];
+}
+
 /** Describes a leftover for the user, in sentences that follow an error message. */
 export function describeLeftBehind(stream: string, leftover: LeftBehind): string {
   switch (leftover) {
     case 'nothing':
       return 'The upload left no partial stream on the server.';
     case 'partial':
-      return `The server has an incomplete copy of stream ${stream}. It was kept, because it may have received other messages.`;
+      return `The server has an incomplete copy of stream ${stream}. It could not be deleted safely.`;
     case 'name':
       return `The name ${stream} is still assigned in the cluster. Delete that stream before you restore it again, even if it does not appear to exist.`;
     case 'unknown':
