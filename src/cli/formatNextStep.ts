@@ -58,6 +58,9 @@ const targetFlags = [...placement, 'next-sequence'] as const;
 /** The options that an alternative to a restore keeps, because it would otherwise write something else. */
 const alternativeFlags = ['rename-to', 'until', 'subject', 'keep-outputs', ...placement, 'dry-run'] as const;
 
+/** The options of a backup, except for the keys, which every command gets in the same way. */
+const backupFlags = commandTable.backup.flags.filter((name) => !recipients.some((each) => each === name));
+
 /** Adds the command lines of an outcome's steps to it, as data and as the last lines of text. */
 export async function withCommandLines(
   invocation: Invocation,
@@ -145,7 +148,7 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
   // Nothing can be written to the earlier versions of a bucket.
   if (asOfTimeOf(ownLocation) !== undefined && (step.kind === 'backUp' || step.kind === 'acceptLoss')) return undefined;
   // The correction would discard the user's own changes to the configuration. Its error says what to add to them.
-  if ('config' in step && invocation.flags.config !== undefined) return undefined;
+  if ('config' in step && !('renameTo' in step) && invocation.flags.config !== undefined) return undefined;
   switch (step.kind) {
     case 'repair':
       return {
@@ -228,6 +231,18 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
         words: ['backup', ...formatFlag('stream', step.streams)],
         archives: 'writes',
       };
+    case 'repeatBackup': {
+      const { exclude, readsMemoryStreams } = step;
+      const flags = { ...invocation.flags, ...(readsMemoryStreams && { 'memory-streams': true }) };
+      return {
+        goal:
+          exclude.length === 0
+            ? 'save the memory streams too'
+            : `back up without ${describeStreams(exclude, 'the streams that cannot be saved')}`,
+        words: ['backup', ...repeatFlags(flags, backupFlags), ...formatFlag('exclude', exclude)],
+        archives: 'writes',
+      };
+    }
     case 'promoteMirror':
       return {
         goal: `replace ${step.stream} with a copy of its mirror ${step.mirror}`,
@@ -280,6 +295,12 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
         ],
         archives: 'reads',
         saves: 'messages',
+      };
+    case 'undoPlan':
+      return {
+        goal: 'undo the updates',
+        words: ['apply', step.source, '--update-streams', ...formatFlag('recreate', step.recreates)],
+        ...(step.recreates ? { archives: 'reads', saves: 'messages' } : { saves: 'records' }),
       };
     case 'showMessages':
     case 'addBackupLocation':

@@ -103,6 +103,7 @@ export {
   offerRecreation,
   toDryRunResult,
 } from './jobs/configuration/assessConfiguration';
+export { canUndo } from './jobs/configuration/describeUndo';
 export { assessDrift, toDriftResult } from './jobs/configuration/assessDrift';
 export type { BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
 export type { BackupComparison, CompareBackupsRequest } from './jobs/configuration/compare/compareBackups';

@@ -25,6 +25,8 @@ type StepAction =
   | { kind: 'resolve'; stream: string; resolution: 'finish' | 'roll-back' | 'dismiss'; location?: string }
   /** Without `streams`, backs up all streams. */
   | { kind: 'backUp'; streams?: string[] }
+  /** Repeats the tool's backup with its options, and with those that its unsaved memory streams need. */
+  | { kind: 'repeatBackup'; exclude: string[]; readsMemoryStreams: boolean }
   /** Replaces the lost origin `stream` with its mirror. */
   | { kind: 'promoteMirror'; stream: string; mirror: string }
   | { kind: 'removePeer'; stream: string; server: string }
@@ -41,6 +43,8 @@ type StepAction =
   | { kind: 'applyPlan'; source: string; confirm: string[]; exclude?: string[]; withoutBackup?: true }
   /** Plans a source again, with the recreation of the streams whose updates the server refuses. */
   | { kind: 'recreate'; source: string; streams: string[] }
+  /** Applies the previous configurations that an apply has saved in `source`. */
+  | { kind: 'undoPlan'; source: string; recreates: boolean }
   | { kind: 'showMessages' }
   | { kind: 'addBackupLocation' }
   | { kind: 'addPrivateKey' }

@@ -110,6 +110,10 @@ export interface AppliedChange {
   differences: { field: string; sent: PlainValue; returned: PlainValue }[];
   /** Safety backup with the messages that the change has deleted. */
   savedIn?: string;
+  /** The actions that bring back the deleted messages from a safety backup. */
+  steps?: NextStep[];
+  /** Changed fields that an undo cannot set back. Absent if there are none. */
+  irreversible?: string[];
   /** The failure that the stream or consumer no longer survives, if it now has fewer replicas. */
   warning?: string;
 }

@@ -1,5 +1,6 @@
 import { workspace } from 'vscode';
 import {
+  canUndo,
   collectSteps,
   listLosingStreams,
   type ConfigurationPlan,
@@ -41,7 +42,7 @@ export function createPlanProvider(pages: PlanPages): PageProvider {
 /** Builds the buttons that apply, cancel or undo a plan. */
 function buildDecisionButtons(page: PlanPage): PageButton[] {
   const { plan, state, result } = page;
-  if (state === 'applied' && result?.saved !== undefined && result.applied.length > 0) {
+  if (state === 'applied' && result !== undefined && canUndo(result)) {
     const hasCreations = result.applied.some(({ action }) => action === 'create');
     return [createButton(page, hasCreations ? t('Undo Updates') : t('Undo'), 'undoPlan')];
   }

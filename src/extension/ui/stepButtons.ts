@@ -117,6 +117,8 @@ function toCommand(step: NextStep, context: string | undefined): StepCommand {
       return { id: 'resolveOperation', targets: [] };
     case 'backUp':
       return { id: 'backupStream', targets: select(step.streams) };
+    case 'repeatBackup':
+      return { id: 'backupStream', targets: [{}] };
     case 'promoteMirror':
       return { id: 'promoteMirror', targets: [{ stream: step.stream }] };
     case 'removePeer':
@@ -128,6 +130,7 @@ function toCommand(step: NextStep, context: string | undefined): StepCommand {
     case 'saveConfiguration':
       return { id: 'backupConfiguration', targets: select(step.streams) };
     case 'applyPlan':
+    case 'undoPlan':
     case 'recreate':
       return { id: 'restoreConfiguration', targets: [{ source: step.source }] };
     case 'showMessages':

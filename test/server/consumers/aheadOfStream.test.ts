@@ -104,13 +104,19 @@ for (const version of [...natsServerVersions, ...intermediateServerVersions]) {
       assert.deepEqual(stream.consumersAhead, [{ name: 'worker', deliveredSeq: '100', lastSeq: '30', remedy: 'move' }]);
     });
 
-    it('is named in the plan that restores its backup, with a way to keep the skipped messages', async () => {
+    it('is named in the plan and the result of a restore, with a way to keep the skipped messages', async () => {
       const url = await createIncident('workqueue');
       await run(0, 'backup', ...prod);
       await deleteStream(url, 'JOBS');
       assert.match((await run(0, 'restore', ...prod, '--dry-run')).out, /were ahead of the stream .*: worker\./);
       writeFileSync(folder('limits.json'), '{"retention":"limits"}');
-      await run(0, 'restore', ...prod, '--config', 'limits.json', '--yes');
+      const restore = async (...args: string[]) =>
+        (await runWithJson(0, 'restore', ...prod, '--yes', ...args)).details.join('\n');
+      assert.match(
+        await restore('--config', 'limits.json'),
+        /^JOBS: These consumers were ahead of the stream .*: worker\./m,
+      );
+      assert.doesNotMatch(await restore('--existing', 'skip'), /^JOBS: These consumers were ahead/m);
       assert.equal((await readStream(url, 'JOBS')).messages.length, 30);
     });
 

@@ -1,4 +1,4 @@
-import { stepsFieldOf, type NextStep, createRepairStep } from '../../nextStep';
+import { collectSteps, createRepairStep, stepsFieldOf, type NextStep } from '../../nextStep';
 import type { AccountBackup, BackupResult, DeletedConsumers, StreamBackupResult } from '../../results/runResults';
 import { groupBy } from '../../util/groupBy';
 import { restrictNames, type StreamSelection } from '../../util/streamSelection';
@@ -27,7 +27,7 @@ export function assessBackup(result: BackupResult, selection: StreamSelection = 
   const directories = sets.flatMap(({ directory }) => directory ?? []);
   const findings = [
     ...sets.flatMap((account) => findLosses(account, selection)),
-    ...streams.flatMap(findStreamProblems),
+    ...combineRepetitions(streams.flatMap(findStreamProblems), streams.length),
     ...toFindings('note', describeFullBackups(streams)),
     ...sets.flatMap(({ context, mayLackStreams }) => toFindings('error', [mayLackStreams], { context })),
     ...accounts.flatMap(({ error }) => toFindings('error', [error?.message])),
@@ -132,6 +132,18 @@ function findStreamProblems(result: StreamBackupResult): Finding[] {
     ...toFindings('warning', [result.temporaryLimits], { ...fields, steps: result.steps }),
     ...toFindings('warning', [notChecked, consumers, describeRolledBackConsumers(result)], fields),
   ];
+}
+
+/** Replaces the steps that repeat the backup for one stream each with a single step, because only that can succeed. */
+function combineRepetitions(findings: readonly Finding[], streamCount: number): Finding[] {
+  const steps = collectSteps(findings).filter((step) => step.kind === 'repeatBackup');
+  const exclude = steps.flatMap((step) => step.exclude);
+  const readsMemoryStreams = steps.some((step) => step.readsMemoryStreams);
+  const combined: NextStep[] =
+    exclude.length < streamCount ? [{ kind: 'repeatBackup', exclude, readsMemoryStreams }] : [];
+  return findings.map((finding) =>
+    finding.steps?.some(({ kind }) => kind === 'repeatBackup') ? { ...finding, steps: combined } : finding,
+  );
 }
 
 /** Returns one line for each reason why streams got a full backup instead of an increment. */

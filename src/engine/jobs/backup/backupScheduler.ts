@@ -3,6 +3,7 @@ import { toBackupError, type BackupError } from '../../errors';
 import { serverCodes } from '../../nats/api/apiRequest';
 import { isApiImported } from '../../nats/api/importedApi';
 import { missingExportsError } from '../../nats/stream/missingExports';
+import type { NextStep } from '../../nextStep';
 import { maxSmallTransfersPerWorker } from '../../transfer/threads/workerPool';
 import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { inParallel } from '../../util/async/inParallel';
@@ -202,7 +203,8 @@ export class BackupScheduler {
   }
 
   private skipMemoryStreamData(backup: ListedStream, readerProblem?: string): StreamBackup {
-    const name = backup.info.config.name;
+    const { name, retention = 'limits' } = backup.info.config;
+    const isReadable = retention === 'limits' && readerProblem === undefined;
     const remedy = isCommandLine()
       ? 'the option --memory-streams saves its messages too'
       : 'a schedule or a task can be set to save its messages too: see "Memory streams" in the manual';
@@ -211,9 +213,14 @@ export class BackupScheduler {
       'snapshot memory streams. That requires version 2.15 or later.' +
       (readerProblem === undefined
         ? ` With limits retention, ${remedy}.`
-        : ` Reading it through a consumer was not possible either. ${readerProblem}`);
+        : ` Reading it through a consumer was not possible either. ${readerProblem}`) +
+      (isReadable ? '' : ' If you do not need its messages, exclude the stream.');
+    const step: NextStep = { kind: 'repeatBackup', exclude: isReadable ? [] : [name], readsMemoryStreams: isReadable };
     this.run.emit({ kind: 'message', level: 'warning', text });
-    const errors = mergeIntoErrorField([backup.result.error, { code: 'notSupported', message: text }]);
+    const errors = mergeIntoErrorField([
+      backup.result.error,
+      { code: 'notSupported', message: text, ...(isCommandLine() && { steps: [step] }) },
+    ]);
     return { ...backup, result: { ...createEmptyStreamResult(name), ...errors } };
   }
 }

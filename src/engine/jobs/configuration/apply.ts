@@ -23,6 +23,7 @@ import { ServerLock } from '../server/serverLock';
 import { ServerWatch } from '../server/serverWatch';
 import { applyRecreations, type RunRecreation } from './applyRecreations';
 import { toDryRunResult } from './assessConfiguration';
+import { buildUndoFields } from './describeUndo';
 import { assertStillAsPlanned, formatItemLabel } from './plan/assertStillAsPlanned';
 import { describeFewerReplicas } from './plan/consequences';
 import { withNeededStarts } from './plan/obsoleteStarts';
@@ -92,6 +93,7 @@ export async function applyConfiguration(
           applied.set(item, {
             ...(await applyConfigurationItem(api, item, outcomes.has(item), isDeclared)),
             ...(savedIn && { savedIn }),
+            ...buildUndoFields(item, savedIn, recreated),
           });
         } catch (error) {
           fail(item, toBackupError(error));

@@ -1,7 +1,6 @@
 import { describeValue, formatChangedValues } from '../../config/fields/describeField';
-import { collectSteps, createSafetyMergeStep, stepsFieldOf, type NextStep } from '../../nextStep';
+import { collectSteps, stepsFieldOf, type NextStep } from '../../nextStep';
 import type {
-  AppliedChange,
   BackupConfigurationResult,
   FieldChange,
   PlannedChange,
@@ -15,6 +14,7 @@ import { countOf, formatFirstNames } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
 import { createAssessment, toFindings, type Assessment, type Finding, type RunReport } from '../run/assessment';
 import { describeKnownServer } from '../server/knownServer';
+import { describeUndo } from './describeUndo';
 import {
   isSent,
   listLosingStreams,
@@ -264,31 +264,6 @@ function describeRecreation(
       orBrief(`Their safety backups are in ${parentOf(savedIn)}`),
     ),
   ];
-}
-
-/** States how to undo the updates, and whether that includes the messages that they have deleted. */
-function describeUndo({ plan, applied, saved, recreated = [] }: RestoreConfigurationResult): Finding[] {
-  const deleting = new Set(plan.filter(({ deletes }) => deletes).map(labelOf));
-  const findBackup = (item: AppliedChange) => (recreated.find(({ stream }) => stream === item.stream) ?? item).savedIn;
-  const backups = new Map(
-    applied.filter((item) => deleting.has(labelOf(item))).map((item) => [item.stream, findBackup(item)]),
-  );
-  if (saved === undefined) return [];
-  if (backups.size === 0) return toFindings('note', [`To undo the updates, apply ${saved}`]);
-  const losses = [...backups].map(([stream, savedIn]): Finding => {
-    if (savedIn === undefined)
-      return {
-        severity: 'warning',
-        text: `The messages deleted from ${stream} cannot be brought back, unless an earlier backup has them.`,
-      };
-    const goal = `bring back the messages of ${stream} after you have applied its previous configuration`;
-    return {
-      severity: 'note',
-      text: `The messages of ${stream} were saved in ${savedIn}`,
-      steps: [{ ...createSafetyMergeStep(stream, savedIn), goal }],
-    };
-  });
-  return [...losses, { severity: 'note', text: `To return to the previous configuration, apply ${saved}` }];
 }
 
 /** Assesses an export of configuration files. */

@@ -3,6 +3,7 @@ import { workspace } from 'vscode';
 import {
   assessApply,
   BackupError,
+  canUndo,
   isSent,
   withUpdateStreams,
   type ConfigurationPlan,
@@ -225,9 +226,7 @@ export class ConfigurationPrompts {
   private reportResult(context: string, result: RestoreConfigurationResult, page: PlanPage): void {
     const actions: NotificationAction[] = [
       ...createStepActions(result.failed, context),
-      ...(result.saved === undefined || result.applied.length === 0
-        ? []
-        : [{ title: formatUndoTitle(result), run: () => this.undo(page) }]),
+      ...(canUndo(result) ? [{ title: formatUndoTitle(result), run: () => this.undo(page) }] : []),
       { title: t('Show Plan'), run: () => this.services.plans.show(page) },
     ];
     this.services.notifier.report(summarizeAppliedPlan(context, result), ...actions);

@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import type { RestoreConfigurationResult } from '../../../../src/engine';
 import { answerOnTerminal } from '../../../support/cli/answerOnTerminal';
-import { findPrintedCommand, useConfigurationTool, useToolWithServer } from '../../../support/cli/useConfigurationTool';
+import {
+  findPrintedCommand,
+  listPrintedCommands,
+  useConfigurationTool,
+  useToolWithServer,
+} from '../../../support/cli/useConfigurationTool';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
@@ -29,8 +34,7 @@ describe('applying an edit that deletes messages', () => {
     const applied = await runInShell(findPrintedCommand(dryRun));
     assert.doesNotMatch(applied, /cannot be brought back/);
     assert.equal(await count(), 5);
-    await run(0, 'apply', /configuration, apply (.*)/.exec(applied)?.[1] ?? '', '--update-streams', '--yes');
-    await runInShell(`${findPrintedCommand(applied)} --yes --confirm ORDERS`);
+    for (const command of listPrintedCommands(applied)) await runInShell(`${command} --yes --confirm ORDERS`);
     assert.equal(await count(), 20);
   });
 

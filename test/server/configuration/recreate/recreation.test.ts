@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { AckPolicy, DeliverPolicy, headers, StorageType } from 'nats';
 import { useRecreationSite } from '../../../support/application/useRecreationSite';
 import { backlog, history } from '../../../support/application/useSwapSite';
-import { findPrintedCommand } from '../../../support/cli/useConfigurationTool';
+import { findPrintedCommand, listPrintedCommands } from '../../../support/cli/useConfigurationTool';
 import { eventually } from '../../../support/eventually';
 import { withClient } from '../../../support/streams/sampleStreams';
 
@@ -39,7 +39,7 @@ describe('the recreation of a stream', () => {
     await app.work(3);
     assert.doesNotMatch((await run(0, 'backup')).out, /lost/);
     await site.tool.run(0, 'status', ...site.location());
-    await site.run(0, 'apply', /, apply (\S+)/.exec(out)?.[1] ?? '', '--update-streams', '--recreate');
+    await site.tool.run(0, ...findPrintedCommand(out).split(' ').slice(1), '--yes', '--confirm', 'ORDERS');
     assert.equal(await readRetention(), 'limits');
     await app.work(3);
     assert.deepEqual([await app.listUndelivered(backlog), listRepeats()], [[], []]);
@@ -96,8 +96,8 @@ describe('the recreation of a stream', () => {
     await site.edit({ stream: { max_msgs: 5 }, consumer: { max_waiting: 7 } });
     const { out } = await site.run(0, ...site.command());
     assert.doesNotMatch(out, /To undo/);
-    await site.run(0, 'apply', /configuration, apply (\S+)/.exec(out)?.[1] ?? '', '--update-streams', '--recreate');
-    await site.tool.run(0, ...findPrintedCommand(out).split(' ').slice(1), '--yes', '--confirm', 'ORDERS');
+    for (const command of listPrintedCommands(out))
+      await site.tool.run(0, ...command.split(' ').slice(1), '--yes', '--confirm', 'ORDERS');
     assert.equal((await site.readInfo()).state.messages, 30);
   });
 

@@ -138,6 +138,13 @@ export class AccountStreams {
     return [...found];
   }
 
+  /** Returns a configuration without the subjects that overlap those of another stream. */
+  omitTakenSubjects(config: StreamConfig): StreamConfig {
+    const { name, subjects } = config;
+    const isFree = (subject: string) => this.overlapWith({ name, subjects: [subject] }) === undefined;
+    return subjects === undefined ? config : { ...config, subjects: subjects.filter(isFree) };
+  }
+
   private adjustReservation(config: StreamConfig, sign: 1 | -1): void {
     const { bytes, ...kind } = reservationOf(config);
     const key = `${kind.inMemory} ${kind.replicas}`;

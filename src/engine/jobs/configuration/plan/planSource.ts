@@ -24,6 +24,7 @@ import { findOnlyOnServer, mayAffectStreams } from '../read/coverage';
 import { findLiveConfig, type LiveAccount } from '../read/liveAccount';
 import { readConfigurationSource, requestedStreams, sourceSelectionsOf, toSourceProblems } from '../read/readSource';
 import { ConsumerStarts } from './consumerStarts';
+import { keepIrreversibleFields } from './irreversibleFields';
 import {
   createsEmptyStream,
   type ConfigurationPlan,
@@ -63,10 +64,13 @@ export async function planConfiguration(
       ...(await buildPlannedServer(api, live.assigned, account)),
       recreation: checkRecreation && (request.recreate ? 'planned' : 'offered'),
     });
-    const desired = request.keepsPlacement
+    const placed = request.keepsPlacement
       ? await mapYielding(selected, (each) => withLivePlacement(each, live))
       : selected;
-    const kept = new Set(desired.flatMap((each, index) => (each === selected[index] ? [] : each.stream)));
+    const kept = new Set(placed.flatMap((each, index) => (each === selected[index] ? [] : each.stream)));
+    const desired = isUndoFolder(source.path)
+      ? placed.map((each) => keepIrreversibleFields(each, live, request.recreate === true))
+      : placed;
     const options = { ...request, checkRecreation, invalidFile: findInvalidStreamFile(source, request) };
     const planned = await planWithAndWithoutUpdates(api, live, createServer, desired, options, signal);
     const absent = planMissingStreams(source.configurations, request);
@@ -107,7 +111,11 @@ function isWholeFolder(
   { file, source, root = source }: ConfigurationRequest,
 ): boolean {
   const isFolder = kind === 'configurationFolder' || kind === 'accountFolder';
-  return isFolder && file === undefined && root === source && basename(dirname(path)) !== undoFolderName;
+  return isFolder && file === undefined && root === source && !isUndoFolder(path);
+}
+
+function isUndoFolder(path: string): boolean {
+  return basename(dirname(path)) === undoFolderName;
 }
 
 function listOnlyOnServer(live: LiveAccount, source: ConfigurationSource, request: ConfigurationRequest): EntityName[] {

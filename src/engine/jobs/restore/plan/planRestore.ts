@@ -48,7 +48,7 @@ import { planClosedSwaps, withoutClosedUploads } from './planClosedSwap';
 import { prepareUpload, raiseToOriginLimits, type PreparedStream, type PreparedUpload } from './prepareUpload';
 import { probeReplacements } from './probeReplacements';
 import { readTarget } from './readTarget';
-import { Declarations, withRepairDetails } from './recreatedStreams';
+import { assertSubjectsFree, Declarations, withRepairDetails } from './recreatedStreams';
 import { partitionReplacedStreams, planReplacement, subtractStreamUsage } from './replacement';
 import {
   createRejectedStream,
@@ -236,7 +236,13 @@ async function createPlan(
       ...(request.isRepair && { isRepair: true }),
       streams: await withOperationWarnings(
         [...merges.finished, ...streams, ...(update?.planned ?? []), ...absent].map((each) =>
-          withRepairDetails(withConfig(each), replaced.get(each.name) ?? kept.get(each.name), request, api),
+          withRepairDetails(
+            withConfig(each),
+            replaced.get(each.name) ?? kept.get(each.name),
+            request,
+            api,
+            server.streams,
+          ),
         ),
         request,
       ),
@@ -320,7 +326,7 @@ async function planStreams(
 
 /** @param live The existing stream of the same name, if it responds and is not replaced. */
 async function planStream(
-  { warnings, ...prepared }: PreparedUpload,
+  { warnings, advice, ...prepared }: PreparedUpload,
   request: RestoreRequest,
   server: TargetServer,
   live: StreamInfo | undefined,
@@ -339,6 +345,7 @@ async function planStream(
   try {
     if (live !== undefined && request.existing === 'replace-empty') throw streamNotEmptyError(live);
     if (exists) throw new BackupError('streamExists', `Stream ${name} already exists`, { serverCode: 10058 });
+    if (request.isRepair) assertSubjectsFree(config, server.streams);
     const toRestore = { config, summary, state: toStreamState(source.state), missingConsumers };
     const check = await checkAgainstServer({ ...toRestore, isRecreation: request.isRecreation === true }, server);
     checkMaxAge(config, source.config, summary, server.now.getTime());
@@ -353,7 +360,13 @@ async function planStream(
       buildInterestRetentionWarnings(upload),
       describeConsumerStarts(upload, server.rules),
     ].flat();
-    return { ...base, ...check, action: 'restore', warnings: [...warnings, ...dataRiskWarnings, ...check.warnings] };
+    return {
+      ...base,
+      ...check,
+      ...(advice && { advice }),
+      action: 'restore',
+      warnings: [...warnings, ...dataRiskWarnings, ...check.warnings],
+    };
   } catch (error) {
     const rejected = createRejectedStream(name, toBackupError(error));
     return { ...base, ...rejected, exists, expected: base.expected, upload, warnings };

@@ -21,7 +21,7 @@ import { toDetail, toWarningFields, type PlanWarning } from '../../run/planNotes
 /** A stream and the upload that is prepared for it. */
 export interface PreparedUpload extends Pick<
   PlannedStream,
-  'outputs' | 'filtered' | 'nextSequence' | 'consumersInUse' | 'merge' | 'warnings' | 'notes'
+  'outputs' | 'filtered' | 'nextSequence' | 'consumersInUse' | 'merge' | 'warnings' | 'notes' | 'advice'
 > {
   name: string;
   renamedFrom?: string;
@@ -52,7 +52,7 @@ export function prepareUpload(
   if ('error' in verified) return { name, ...renamed, error: verified.error };
   const { source, found, download, rewritten } = verified;
   const { summary, sha256, identity } = found;
-  const saved = declared.get(name)?.extend(source.config) ?? source.config;
+  const saved = declared.get(name)?.extend(server.streams.omitTakenSubjects(source.config)) ?? source.config;
   const { config, warnings } = buildRestoreConfig({ ...saved, name }, summary, request.overrides, server);
   const upload = {
     source,
@@ -70,10 +70,12 @@ export function prepareUpload(
     server,
     isOwnBackup,
   );
+  const skipping = describeSkippingConsumers(upload);
   return {
     name,
     ...renamed,
     ...planned,
+    ...(skipping.length > 0 && { advice: skipping.map((text) => ({ text })) }),
     ...(rewritten?.changes.filter && { filtered: { kept: summary.messages, dropped: rewritten.dropped } }),
     ...(request.nextSequence && { nextSequence: request.nextSequence }),
     // Clients may still be waiting for a stream that is missing from its own context.
@@ -85,7 +87,7 @@ export function prepareUpload(
       ...[source.manifestEntry && describeRolledBackConsumers(source.manifestEntry)].filter(
         (text) => text !== undefined,
       ),
-      ...describeSkippingConsumers(upload),
+      ...skipping,
       ...buildRenameWarnings(source.config, config, names, rename !== undefined),
       ...(rewritten === undefined
         ? []

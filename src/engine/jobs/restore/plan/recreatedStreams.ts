@@ -2,14 +2,18 @@
 import { formatChangedValues } from '../../../config/fields/describeField';
 import { withOverrides } from '../../../config/fields/overrides';
 import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
-import { subjectsOverlap } from '../../../config/names/subjects';
+import { effectiveSubjects, subjectsOverlap } from '../../../config/names/subjects';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { findEffectiveChanges } from '../../../config/verdict/formatToMatch';
+import type { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { isSubjectSubset } from '../../../config/verdict/server/subjectChecks';
+import { BackupError } from '../../../errors';
 import type { ConsumerConfig, ConsumerSnapshot, StreamConfig, StreamInfo } from '../../../model';
+import { serverCodes } from '../../../nats/api/apiRequest';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { createCorrectedStep } from '../../../nextStep';
 import { inParallel } from '../../../util/async/inParallel';
-import { countOf } from '../../../util/text/format';
+import { countOf, joinNames } from '../../../util/text/format';
 import { toWarningFields, warningsOf, type PlanNote } from '../../run/planNotes';
 import { withAdvice, type PlannedStream, type RestoreRequest } from './restorePlan';
 
@@ -69,13 +73,14 @@ export function withRepairDetails(
   live: StreamInfo | undefined,
   request: RestoreRequest,
   api: JetStreamApi,
+  streams: AccountStreams,
 ): PlannedStream {
   const { isRecreated, holdsOnlyCopies, keptBackups = [] } = request.repairs?.get(planned.name) ?? {};
   if (planned.action === 'refused') return planned;
-  const marked = { ...planned, ...(holdsOnlyCopies && { holdsOnlyCopies }) };
+  const marked = { ...withTakenSubjects(planned, request, streams), ...(holdsOnlyCopies && { holdsOnlyCopies }) };
   const described =
     isRecreated && live
-      ? withDifferingSettings(withDroppedSubjects(marked, live.config), live.config, request, api)
+      ? withDifferingSettings(withDroppedSubjects(marked, live.config, streams), live.config, request, api, streams)
       : marked;
   if (keptBackups.length === 0) return described;
   const texts = keptBackups.map(
@@ -98,10 +103,14 @@ function withDifferingSettings(
   live: StreamConfig,
   { overrides }: RestoreRequest,
   api: JetStreamApi,
+  streams: AccountStreams,
 ): PlannedStream {
   const { merge, upload, emptyOriginal } = planned;
   const result = upload?.config ?? live;
-  const other = merge?.source.config ?? (emptyOriginal && { ...live, ...pickExtendedFields(result) });
+  const saved = merge?.source.config;
+  // No update can bring back subjects that another stream has taken.
+  const applicable = saved && streams.overlapWith(saved) ? { ...saved, subjects: live.subjects ?? [] } : saved;
+  const other = applicable ?? (emptyOriginal && { ...live, ...pickExtendedFields(result) });
   if (other === undefined) return planned;
   const { list, canApply } = compareSettings(result, withOverrides(other, overrides), api);
   if (list === '') return planned;
@@ -124,9 +133,42 @@ export function compareSettings(
   };
 }
 
-function withDroppedSubjects(planned: PlannedStream, live: StreamConfig): PlannedStream {
+/**
+ * Rejects a missing stream if another one has taken some of its subjects. No declaration shows which subjects the
+ * application still expects it to store, so the user must choose the correction.
+ */
+export function assertSubjectsFree(config: StreamConfig, streams: AccountStreams): void {
+  const overlap = streams.overlapWith(config);
+  if (overlap === undefined) return;
+  const subjects = effectiveSubjects(streams.omitTakenSubjects(config));
+  const text =
+    `Stream ${config.name} uses subject ${overlap.subject}, which overlaps ${overlap.taken} of stream ${overlap.stream}. ` +
+    'Repair it with other subjects, or change that stream first. All its messages return either way.';
+  const steps = streams.overlapWith({ ...config, subjects })
+    ? []
+    : [createCorrectedStep(config.name, JSON.stringify({ subjects }))];
+  throw new BackupError('serverError', text, { serverCode: serverCodes.subjectsOverlap, steps });
+}
+
+function withTakenSubjects(
+  planned: PlannedStream,
+  { isRepair }: RestoreRequest,
+  streams: AccountStreams,
+): PlannedStream {
+  const saved = planned.upload?.source.config;
+  if (!isRepair || saved?.name !== planned.name || planned.action === 'skip') return planned;
+  const free = streams.omitTakenSubjects(saved).subjects;
+  const taken = saved.subjects?.filter((subject) => !free?.includes(subject)) ?? [];
+  if (taken.length === 0) return planned;
+  const owners = joinNames(streams.findOverlappingStreams(saved).map((name) => `stream ${name}`));
+  return withAdvice(planned, {
+    text: `It no longer listens on ${taken.join(', ')}, because ${owners} would overlap. Its backed-up messages all stay in ${planned.name}.`,
+  });
+}
+
+function withDroppedSubjects(planned: PlannedStream, live: StreamConfig, streams: AccountStreams): PlannedStream {
   const { config, source } = planned.upload ?? {};
-  const dropped = (source?.config.subjects ?? []).filter(
+  const dropped = ((source && streams.omitTakenSubjects(source.config).subjects) ?? []).filter(
     (each) =>
       !config?.subjects?.some((other) => isSubjectSubset(each, other)) &&
       live.subjects?.some((other) => subjectsOverlap(other, each)),

@@ -1,0 +1,111 @@
+import { entityKey } from '../../config/names/entityKey';
+import type { StreamConfig } from '../../model';
+import { createSafetyMergeStep, stepsFieldOf, type NextStep } from '../../nextStep';
+import type { AppliedChange, RecreatedStream, RestoreConfigurationResult } from '../../results/configurationResults';
+import { bucketOf } from '../../util/bucketNames';
+import { groupBy } from '../../util/groupBy';
+import { joinNames } from '../../util/text/format';
+import { findMergeObstacle } from '../repairPlan/findMergeObstacle';
+import { toFindings, type Finding } from '../run/assessment';
+import { listIrreversibleFields, preventsUndo } from './plan/irreversibleFields';
+import type { PlannedConfiguration } from './plan/plan';
+
+/** States how to undo the updates, and whether that includes the messages that they have deleted. */
+export function describeUndo(result: RestoreConfigurationResult): Finding[] {
+  const { plan, applied, failed, saved, recreated = [] } = result;
+  if (saved === undefined) return [];
+  const deleting = new Set(plan.filter(({ deletes }) => deletes).map(entityKey));
+  const losing = applied.filter((item) => deleting.has(entityKey(item)));
+  const losses = [...groupBy(losing, ({ stream }) => stream)].map(([stream, items]): Finding => {
+    const savedIn = (recreated.find((each) => each.stream === stream) ?? items[0])?.savedIn;
+    if (savedIn !== undefined)
+      return { severity: 'note', text: `The messages of ${stream} were saved in ${savedIn}`, ...stepsFieldOf(items) };
+    const text = `The messages deleted from ${stream} cannot be brought back, unless an earlier backup has them.`;
+    return { severity: 'warning', text };
+  });
+  const permanent = applied.flatMap(({ stream, irreversible }) =>
+    irreversible ? `The change of ${joinNames(irreversible)} in stream ${stream} cannot be undone.` : [],
+  );
+  const updates = permanent.length > 0 ? 'the other updates' : 'the updates';
+  const goal = losses.length > 0 ? 'return to the previous configuration' : `undo ${updates}`;
+  const steps: NextStep[] = canUndo(result)
+    ? [{ kind: 'undoPlan', source: saved, recreates: recreated.length > 0, goal }]
+    : [];
+  // An update that has timed out may have been stored.
+  const isUseful = steps.length > 0 || failed.some(({ action }) => action === 'update');
+  return [
+    ...toFindings('note', permanent),
+    ...toFindings('note', isUseful ? [`The previous configuration is in ${saved}`] : [], { steps }),
+    ...losses,
+  ];
+}
+
+/** Returns whether applying the saved configurations would undo any update. */
+export function canUndo({ plan, applied, saved }: RestoreConfigurationResult): boolean {
+  const isReversible = ({ action, stream, irreversible }: AppliedChange) => {
+    if (irreversible === undefined) return action === 'update';
+    const changes = plan.find((each) => each.kind === 'stream' && each.stream === stream)?.changes ?? [];
+    return (
+      !preventsUndo(irreversible) &&
+      changes.some(({ field, verdict }) => verdict !== 'ignored' && !irreversible.includes(field))
+    );
+  };
+  return saved !== undefined && applied.some(isReversible);
+}
+
+/**
+ * Returns the fields of an applied change that {@link describeUndo} needs.
+ *
+ * @param savedIn The safety backup that was taken before the update.
+ */
+export function buildUndoFields(
+  { change, live, liveStream, wanted }: PlannedConfiguration,
+  savedIn: string | undefined,
+  recreated: readonly RecreatedStream[],
+): Pick<AppliedChange, 'irreversible' | 'steps'> {
+  if (live === undefined) return {};
+  const previous = liveStream ?? (live as StreamConfig);
+  const current = liveStream ?? (wanted as StreamConfig);
+  const irreversible = listIrreversibleFields(previous, current, recreated.length > 0);
+  const backup = savedIn ?? recreated.find(({ stream }) => stream === change.stream)?.savedIn;
+  return {
+    ...(irreversible.length > 0 && { irreversible }),
+    ...(change.deletes && backup && { steps: listRecoverySteps(previous, current, backup) }),
+  };
+}
+
+/** Returns the steps that bring back the messages which an update has deleted. */
+function listRecoverySteps(previous: StreamConfig, current: StreamConfig, source: string): NextStep[] {
+  const { name, max_msgs_per_subject: history } = previous;
+  const goal = `bring back the messages of ${name} after you have applied its previous configuration`;
+  const merge = { ...createSafetyMergeStep(name, source), goal };
+  const copy = createStaticCopyStep(previous, source);
+  if (findMergeObstacle(previous) !== undefined || current.sealed === true) return [copy];
+  if (bucketOf(name)?.kind !== 'kv' || history === 1) return [merge];
+  // A bucket's merge returns missing keys, but no earlier revisions.
+  if (current['max_msgs_per_subject'] !== history) return [copy];
+  return [
+    { ...merge, goal: `bring back the missing keys of ${name} after you have applied its previous configuration` },
+    copy,
+  ];
+}
+
+/** Returns the step that restores a copy which neither follows an origin nor takes the subjects of its original. */
+function createStaticCopyStep(previous: StreamConfig, source: string): NextStep {
+  const { name } = previous;
+  const renameTo = `${name}_restored`;
+  const inputs = ['mirror', 'mirror_direct', 'sources', 'subject_transform'].filter((field) => previous[field]);
+  const config = {
+    ...Object.fromEntries(inputs.map((field) => [field, null])),
+    // A renamed bucket gets the subjects of its new name.
+    ...(bucketOf(name) === undefined && { subjects: [renameTo] }),
+  };
+  return {
+    kind: 'restore',
+    source,
+    streams: [name],
+    renameTo,
+    ...(Object.keys(config).length > 0 && { config: JSON.stringify(config) }),
+    goal: `get the deleted messages of ${name} in a copy under a new name`,
+  };
+}
