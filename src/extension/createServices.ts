@@ -185,7 +185,17 @@ export function createServices(context: ExtensionContext): Services {
   const fileContexts = new FileContexts(contexts, backupSets, configurationFolders);
   const drift = new DriftTracker(configurationFolders, requests, log);
   const lastBackups = new LastBackups(backupSets, settings, log);
-  const losses = new DataLosses({ contexts, connections, backupSets, lastBackups, transfers, requests, notifier, log });
+  const losses = new DataLosses({
+    contexts,
+    connections,
+    backupSets,
+    lastBackups,
+    transfers,
+    operations,
+    requests,
+    notifier,
+    log,
+  });
   const scheduleFolder = join(context.globalStorageUri.fsPath, 'schedules');
   const schedules = new Schedules(
     { contexts, transfers, undoFolders, runner, notifier, log },

@@ -19,6 +19,7 @@ export { planPointInTime } from '../jobs/restore/planPointInTime';
 export { inspectMirror } from '../jobs/recovery/promote/inspectMirror';
 export { promoteMirror } from '../jobs/recovery/promote/promoteMirror';
 export { cleanUpRestore } from '../jobs/recovery/interrupted/cleanUpRestore';
+export { finishInterrupted } from '../jobs/recovery/finishInterrupted';
 export { compareWithBackups } from '../jobs/recovery/compareWithBackups';
 export { repair } from '../jobs/recovery/repair';
 export { planRestore } from '../jobs/restore/plan/planRestore';

@@ -49,6 +49,7 @@ export const removePeer = lazy(loadChanging, 'removePeer');
 export const compareWithBackups = lazy(loadChanging, 'compareWithBackups');
 export const repair = lazy(loadChanging, 'repair');
 export const dismissOperation = lazy(loadChanging, 'dismissOperation');
+export const finishInterrupted = lazy(loadChanging, 'finishInterrupted');
 export const reopenStreams = lazy(loadChanging, 'reopenStreams');
 export const resolveOperation = lazy(loadChanging, 'resolveOperation');
 export const restore = lazy(loadChanging, 'restore');

@@ -70,7 +70,8 @@ function renderAssessment({ context, runbook, offline }: RunbookPage): PageLine[
 function renderPhases({ context, runbook, offline }: RunbookPage): PageLine[] {
   const steps = offline?.steps ?? runbook?.steps ?? [];
   const deleted = offline === undefined && runbook !== undefined ? renderDeletedStreams(runbook.report) : [];
-  if (steps.length === 0 && deleted.length === 0) return ['', styled('success', t('No action is needed.'))];
+  const closed = offline === undefined && runbook !== undefined ? renderClosedStreams(runbook.report) : [];
+  if (steps.length + deleted.length + closed.length === 0) return ['', styled('success', t('No action is needed.'))];
   const stepLines = phases.flatMap((phase) => {
     const lines = steps.flatMap((step, index) =>
       step.phase === phase
@@ -79,7 +80,15 @@ function renderPhases({ context, runbook, offline }: RunbookPage): PageLine[] {
     );
     return lines.length === 0 ? [] : ['', styled('heading', formatPhaseTitle(phase, steps)), ...lines];
   });
-  return [...stepLines, ...deleted];
+  return [...closed, ...stepLines, ...deleted];
+}
+
+function renderClosedStreams({ context, closedStreams = [] }: RecoveryReport): PageLine[] {
+  return closedStreams.flatMap(({ text, steps = [] }) => [
+    '',
+    styled('error', text),
+    ...arrangeButtons(toStepButtons(steps, context), 2),
+  ]);
 }
 
 /** Names the missing streams that count as deleted, because some losses cannot be distinguished from a deletion. */

@@ -114,7 +114,7 @@ function toCommand(step: NextStep, context: string | undefined): StepCommand {
       return { id: 'restoreEntry', targets: [{ stream, entries }] };
     }
     case 'resolve':
-      return { id: 'resolveOperation', targets: [] };
+      return { id: 'resolveOperation', targets: context === undefined ? [] : [{ stream: step.stream }] };
     case 'backUp':
       return { id: 'backupStream', targets: select(step.streams) };
     case 'repeatBackup':

@@ -48,6 +48,7 @@ describe('the tracking of data loss @quick', () => {
         },
       },
       lastBackups: { onDidReadCatalog: never, catalogOf: () => catalog },
+      operations: { onDidChangeClosedStreams: never, closedStreamsOf: () => new Map() },
       transfers: { listPendingChanges: () => state.changes },
       notifier: { warn: (text: string) => warnings.push(text) },
       log: { error: (_: string, error: unknown) => warnings.push(String(error)) },

@@ -19,6 +19,7 @@ import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { operationLabel } from '../../ui/texts/operationLabel';
 import { WritePrompts } from '../contexts/writePrompts';
 import type { Selection } from '../options/selection';
+import { promptToFinish, type FinishServices } from '../restore/promptToFinish';
 import { summarizeResolution } from './summarizeResolution';
 
 /** Reports interrupted stream replacements and deletions, and lets the user finish them or roll them back. */
@@ -27,7 +28,7 @@ export class OperationPrompts {
   private readonly writes: WritePrompts;
   private readonly notifier: Notifier;
 
-  constructor(services: Pick<Services, 'operations' | 'guard' | 'notifier'>) {
+  constructor(private readonly services: FinishServices & Pick<Services, 'operations'>) {
     this.operations = services.operations;
     this.writes = new WritePrompts(services.guard);
     this.notifier = services.notifier;
@@ -53,10 +54,15 @@ export class OperationPrompts {
   }
 
   /** Prompts for the operation to resolve, unless one is selected, and for how to resolve it. */
-  async chooseAndResolve({ paths }: Selection): Promise<void> {
+  async chooseAndResolve({ paths, contexts: [selected] }: Selection): Promise<void> {
     await this.operations.reload();
-    const candidates = this.operations.interrupted.filter(({ folder }) => paths.length === 0 || paths.includes(folder));
-    if (candidates.length === 0) return this.notifier.info(t('There are no unfinished operations.'));
+    const candidates = this.operations.interrupted
+      .filter(({ folder }) => paths.length === 0 || paths.includes(folder))
+      .filter(
+        ({ context, stream }) =>
+          selected === undefined || (context === selected.context && (selected.streams?.includes(stream) ?? true)),
+      );
+    if (candidates.length === 0) return await this.resolveWithoutRecord(selected);
     const title = t('Resolve Unfinished Operation');
     const choices = candidates.map((value) => ({
       label: operationLabel(value),
@@ -75,6 +81,14 @@ export class OperationPrompts {
     ]);
     if (resolution === 'dismiss') await this.dismiss(operation);
     else if (resolution !== undefined) await this.resolve(operation, resolution);
+  }
+
+  /** Acts on the fences of a context, whose operations may have run on another machine. */
+  private async resolveWithoutRecord(selected: Selection['contexts'][number] | undefined): Promise<void> {
+    const work = selected && (await promptToFinish(this.services, selected.context, selected));
+    if (work === undefined || work.finished.length + work.obstacles.size === 0)
+      return this.notifier.info(t('There are no unfinished operations.'));
+    for (const { text } of work.obstacles.values()) this.notifier.warn(text);
   }
 
   private async dismiss(operation: UnfinishedOperation): Promise<void> {

@@ -53,6 +53,7 @@ export async function formatRecoveryMarkdown(
     ...(onlyInBackups.length === 0
       ? []
       : ['', t('Deleted or lost streams that still exist in backups:'), '', ...onlyInBackups.map(formatSavedStream)]),
+    ...(report.closedStreams ?? []).flatMap(({ text }) => ['', escapeMarkdown(text)]),
     ...notKnown.flatMap((each) => ['', escapeMarkdown(each)]),
     '',
   ];

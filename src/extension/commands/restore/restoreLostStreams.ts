@@ -19,11 +19,12 @@ import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { RowCommand } from '../options/command';
 import { getSingleContext } from '../options/selection';
 import { groupByBackup } from './groupByBackup';
+import { promptToFinish, type FinishServices } from './promptToFinish';
 import type { RestorePrompts } from './restorePrompts';
 
 const maxNames = 10;
 
-type RepairServices = Pick<Services, 'losses' | 'backupSets' | 'transfers' | 'notifier'>;
+type RepairServices = FinishServices & Pick<Services, 'losses' | 'backupSets'>;
 
 /** Creates the command that opens the review with the repair plan of a context, or of the selected streams. */
 export function createRestoreLostStreamsCommand(
@@ -48,8 +49,9 @@ async function reviewRepair(
   { config, ...options }: Pick<RepairRequest, 'streams' | 'exclude' | 'existing'> & { config?: string },
 ): Promise<void> {
   const { losses, backupSets, transfers, notifier } = services;
+  const { obstacles } = await promptToFinish(services, context, options);
   const compare = async (isFollowUp: boolean) => {
-    const request = { ...options, isFollowUp, readBackups: () => backupSets.readForRestore(context) };
+    const request = { ...options, obstacles, isFollowUp, readBackups: () => backupSets.readForRestore(context) };
     const title = t('Checking {0} for data loss', context);
     const found = await transfers.run(context, { title }, (target, ctx) =>
       compareWithBackups({ ...request, ...target }, ctx),

@@ -21,6 +21,7 @@ import type { Contexts } from '../contexts/contexts';
 import { createAlarmActions, isDisposableContext, onDidChangeDisposableContexts } from '../disposableContexts';
 import { Disposables } from '../disposables';
 import type { RefreshRequest, RefreshRequests } from '../refreshRequests';
+import type { Operations } from '../runs/operations';
 import type { Transfers } from '../runs/transfers';
 import type { BackupSets } from './backupSets';
 import type { LastBackups } from './lastBackups';
@@ -31,6 +32,7 @@ interface DataLossServices {
   backupSets: BackupSets;
   lastBackups: LastBackups;
   transfers: Transfers;
+  operations: Operations;
   requests: RefreshRequests;
   notifier: Notifier;
   log: Log;
@@ -64,7 +66,12 @@ export class DataLosses implements Disposable {
   private readonly tracked = new Map<string, TrackedContext>();
 
   constructor(private readonly services: DataLossServices) {
-    const { contexts, backupSets, lastBackups, requests } = services;
+    const { contexts, backupSets, lastBackups, operations, requests } = services;
+    this.owned.add(
+      operations.onDidChangeClosedStreams((context) => {
+        if (this.tracked.has(context)) this.refresh(context);
+      }),
+    );
     this.owned.add(lastBackups.onDidReadCatalog((context) => this.compareListing(context)));
     this.owned.add(backupSets.onDidChange(() => this.refreshLosses({})));
     this.owned.add(requests.onDidRequest((request) => this.refreshLosses(request)));
@@ -178,7 +185,9 @@ export class DataLosses implements Disposable {
   private async findLosses(context: string, { live, lost: known }: TrackedContext): Promise<StreamRepair[]> {
     const { catalog, unread } = await this.services.backupSets.readCatalog(context);
     const plan = await planRepair(catalog, live);
-    const found = plan.filter(({ loss }) => loss !== undefined);
+    // The safety backup of an unfinished operation can have newer messages than any restore point.
+    const closed = this.services.operations.closedStreamsOf(context);
+    const found = plan.filter(({ name, loss }) => loss !== undefined && !closed.has(name));
     // A known loss does not end because its evidence is unavailable.
     const names = new Set(found.map(({ name }) => name));
     const isUnknown = ({ name, backup }: StreamRepair) =>

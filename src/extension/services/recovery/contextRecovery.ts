@@ -136,7 +136,7 @@ export class ContextRecovery {
 async function buildFingerprint({ report, supposed, error }: ShownRecovery): Promise<string> {
   const { streams = [], servers = [], quorumOfMeta, onlyInBackups = [], unreadLocations } = report ?? {};
   const account = JSON.stringify([
-    [supposed, error?.message, unreadLocations, quorumOfMeta?.held],
+    [supposed, error?.message, unreadLocations, quorumOfMeta?.held, report?.closedStreams],
     onlyInBackups.map(({ name, lastVerifiedBackup: { directory, takenAt, isDamaged, reset } }) => [
       name,
       directory,

@@ -1,14 +1,18 @@
 import { EventEmitter, type Disposable, type Event } from 'vscode';
 import {
   autoNextSequence,
+  describeOperation,
   dismissOperation,
   findOperations,
+  listClosedStreams,
+  mayHaveLeftStreamClosed,
   planResolution,
   resolveOperation,
   type BackupError,
   type Resolution,
   type ResolutionPlan,
   type ResolutionResult,
+  type StreamListing,
   type UnfinishedOperation,
 } from '../../../engine';
 import { t } from '../../ui/l10n';
@@ -31,6 +35,11 @@ export class Operations implements Disposable {
   problems: readonly BackupError[] = [];
   private readonly changeEmitter = new EventEmitter<void>();
   readonly onDidChange: Event<void> = this.changeEmitter.event;
+  private readonly closedEmitter = new EventEmitter<string>();
+  /** Fires with the name of a context whose {@link closedStreamsOf} may have changed. */
+  readonly onDidChangeClosedStreams: Event<string> = this.closedEmitter.event;
+  /** The descriptions of the streams behind a fence, by context and then by stream. */
+  private readonly fenced = new Map<string, ReadonlyMap<string, string>>();
   private readonly subscription: Disposable;
   private timer: NodeJS.Timeout | undefined;
   private pendingRead: Promise<void> = Promise.resolve();
@@ -49,6 +58,26 @@ export class Operations implements Disposable {
   /** Reads the records of unfinished operations from disk again. Connects to no server and never throws. */
   reload(): Promise<void> {
     return (this.pendingRead = this.pendingRead.then(() => this.read()));
+  }
+
+  /** Returns the streams that an operation of any machine may have left missing or closed, each with its description. */
+  closedStreamsOf(context: string): ReadonlyMap<string, string> {
+    const closed = new Map(this.fenced.get(context));
+    for (const operation of this.interrupted)
+      if (operation.context === context && mayHaveLeftStreamClosed(operation))
+        closed.set(operation.stream, describeOperation(operation));
+    return closed;
+  }
+
+  /** Records the fences of a listing that the tree has read, unless they may belong to a run of this window. */
+  recordListing(context: string, listing: StreamListing): void {
+    const closed = new Map([...listClosedStreams(listing)].map(([name, { message }]) => [name, message]));
+    if (closed.size > 0 && this.transfers.listPendingChanges(context).length > 0) return;
+    if ([...closed].join() === [...(this.fenced.get(context) ?? [])].join()) return;
+    this.fenced.set(context, closed);
+    this.closedEmitter.fire(context);
+    // The tool may have written or removed a record in this workspace.
+    void this.reload();
   }
 
   /**
@@ -100,6 +129,7 @@ export class Operations implements Disposable {
     clearTimeout(this.timer);
     this.subscription.dispose();
     this.changeEmitter.dispose();
+    this.closedEmitter.dispose();
   }
 
   private async read(): Promise<void> {
@@ -109,9 +139,12 @@ export class Operations implements Disposable {
     if (operations.some(({ isRunning }) => isRunning))
       this.timer = setTimeout(() => void this.reload(), pollIntervalMs);
     const before = this.computeFingerprint();
+    const contexts = new Set([...this.interrupted, ...operations].map(({ context }) => context));
     this.interrupted = operations.filter(({ isRunning }) => !isRunning);
     this.problems = problems;
-    if (this.computeFingerprint() !== before) this.changeEmitter.fire();
+    if (this.computeFingerprint() === before) return;
+    this.changeEmitter.fire();
+    for (const context of contexts) this.closedEmitter.fire(context);
   }
 
   private computeFingerprint(): string {

@@ -149,6 +149,7 @@ export class AccountRows {
     if (this.isObsolete) return [];
     const accountInfo = account.status === 'fulfilled' ? account.value : undefined;
     drift.recordStreamListing(context, listing, api, accountInfo);
+    this.services.operations?.recordListing(context, listing);
     void losses?.recordListing(context, listing, { time: this.requestedAt, deployment });
     const outage = describeOutage(listing);
     if (outage !== this.outage) changed.push(this.parent);

@@ -24,6 +24,7 @@ import {
 import { buildTooltip, type TooltipLine } from '../buildTooltip';
 import { dataLossIcon, DataLossRow } from '../dataLossRow';
 import { ErrorRow } from '../noteRows';
+import { ResolveOperationRow } from '../resolveOperationRow';
 import { Row } from '../row';
 import { AccountRows } from './accountRows';
 import { ConfigurationFilesRow } from './filesRow';
@@ -76,14 +77,15 @@ export class ContextRow extends Row {
     const schedule = this.services.schedules?.stateOf(this.context);
     const hasWarning = file !== undefined && hasScheduleWarning(schedule);
     const { lostCount, outage } = this;
-    const problemIcon = lostCount > 0 ? dataLossIcon : hasWarning || outage ? warningIcon : undefined;
+    const unfinished = this.closedStreams.length > 0 ? t('unfinished operation') : undefined;
+    const problemIcon = lostCount > 0 ? dataLossIcon : hasWarning || outage || unfinished ? warningIcon : undefined;
     const lockIcon = problemIcon && this.protection !== 'none' ? new ThemeIcon('lock', problemIcon.color) : undefined;
     item.iconPath = lockIcon ?? problemIcon ?? rowAppearance.icon;
     const loss = lostCount > 0 ? formatLostCount(lostCount) : undefined;
     const activity = file && schedule && describeScheduleActivity(schedule);
-    item.description = loss ?? outage ?? (state || activity || this.describeSetup());
+    item.description = loss ?? outage ?? (state || unfinished || activity || this.describeSetup());
     const flags = [
-      file === undefined ? 'damaged' : lostCount > 0 ? 'lost' : outage && 'outage',
+      file === undefined ? 'damaged' : lostCount > 0 ? 'lost' : outage ? 'outage' : unfinished && 'unfinished',
       this.selected && 'selected',
     ];
     item.contextValue = ['context', ...flags].filter(Boolean).join(' ');
@@ -124,6 +126,7 @@ export class ContextRow extends Row {
     const [first, ...others] = this.account?.rows ?? [];
     if (first === undefined) return fallbackRows;
     return [
+      ...this.closedStreams.map(([name, text]) => new ResolveOperationRow(this, this.context, { name, text })),
       ...(this.lostCount > 0 ? [this.loss] : []),
       first,
       ...(this.files.hasFolder ? [this.files] : []),
@@ -208,6 +211,10 @@ export class ContextRow extends Row {
       protection !== 'none' && this.connections.stateOf(context).kind === 'connected' ? t('connected') : '',
     ];
     return joinWithDots(...facts.filter(Boolean).slice(0, 2));
+  }
+
+  private get closedStreams(): [name: string, description: string][] {
+    return [...(this.services.operations?.closedStreamsOf(this.context) ?? [])];
   }
 
   private get lostCount(): number {

@@ -28,7 +28,8 @@ export class ContextsTree extends RowTree {
     requests: RefreshRequests,
   ) {
     super(() => this.loadContextRows());
-    const { connections, drift, lastBackups, losses, schedules } = services;
+    const { connections, drift, lastBackups, losses, operations, schedules } = services;
+    if (operations) this.listeners.add(operations.onDidChangeClosedStreams((context) => this.redrawContext(context)));
     if (losses) this.listeners.add(losses.onDidChange((context) => this.redrawContext(context)));
     if (schedules) this.listeners.add(schedules.onDidChange((context) => this.redrawContext(context)));
     this.listeners.add(drift.onDidChange((change) => void this.handleDriftChange(change)));

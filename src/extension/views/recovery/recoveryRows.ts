@@ -24,6 +24,7 @@ import {
 import { buildTooltip } from '../buildTooltip';
 import { DataLossRow } from '../dataLossRow';
 import { ErrorRow, InfoRow } from '../noteRows';
+import { ResolveOperationRow } from '../resolveOperationRow';
 import { Row } from '../row';
 import { createShowMapCommand, DetailRow } from './detailRow';
 import { createStateIcon, recoveryStatusIcons } from './recoveryIcons';
@@ -51,7 +52,16 @@ export function buildRecoveryRows(shown: ShownRecovery | undefined, order: Strea
   const missingRows = (report.onlyInBackups ?? [])
     .filter(riskOf)
     .map((each) => new BackupOnlyStreamRow(undefined, context, each));
-  return [...failed, ...unread, new AccountRow(shown, report), ...lossRows, ...missingRows, ...streamRows];
+  const closedRows = (report.closedStreams ?? []).map((each) => new ResolveOperationRow(undefined, context, each));
+  return [
+    ...failed,
+    ...unread,
+    new AccountRow(shown, report),
+    ...closedRows,
+    ...lossRows,
+    ...missingRows,
+    ...streamRows,
+  ];
 }
 
 /**
@@ -72,12 +82,12 @@ class AccountRow extends Row {
   }
 
   override item(): TreeItem {
-    const { streams, onlyInBackups = [], quorumOfMeta } = this.report;
+    const { streams, onlyInBackups = [], closedStreams = [], quorumOfMeta } = this.report;
     // Without a quorum, the streams cannot be listed, so those in the report may not be all.
     const lacksQuorum = quorumOfMeta?.held === false;
     const deleted = this.listDeleted();
     const lostCount = onlyInBackups.length - deleted.length;
-    const atRiskCount = streams.filter(riskOf).length + lostCount;
+    const atRiskCount = new Set([...streams.filter(riskOf), ...closedStreams].map(({ name }) => name)).size + lostCount;
     const item = new TreeItem(this.context, TreeItemCollapsibleState.Collapsed);
     const caveat = this.isSimulated ? t('simulation') : this.shown.error && t('outdated');
     const healthy = streams.length === 0 ? t('no streams') : t('{0} healthy', groupDigits(streams.length));

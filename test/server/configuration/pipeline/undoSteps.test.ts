@@ -44,7 +44,7 @@ for (const version of ['2.14.9', '2.15.2']) {
           const bucket = await nc.jetstream().views.kv('STATE', { history: 20 });
           for (let id = 0; id < 18; id += 1) await bucket.put('key', `${id}`);
         });
-        await runPrintedCommands(await edit('KV_STATE', { [field]: 1 }));
+        await runPrintedCommands(await edit('KV_STATE', { [field]: 1, discard: 'old' }));
         assert.equal((await read('KV_STATE_restored')).state.messages, 18);
         await withClient(url(), async (nc) => {
           const copy = await nc.jetstream().views.kv('STATE_restored', { bindOnly: true });

@@ -104,6 +104,7 @@ describe('the context menus of rows', () => {
     assert.deepEqual(buttonsOf(viewIds.contexts, 'stream file'), ['backupStream', 'restoreStream']);
     assert.deepEqual(buttonsOf(viewIds.contexts, 'stream file bucket'), ['backupStream', 'restoreEntry']);
     assert.deepEqual(buttonsOf(viewIds.contexts, 'context lost').sort(), ['backupAccount', 'restoreLostStreams']);
+    assert.deepEqual(buttonsOf(viewIds.contexts, 'context unfinished').sort(), ['backupAccount', 'resolveOperation']);
     assert.deepEqual(buttonsOf(viewIds.contexts, 'context damaged'), []);
     assert.deepEqual(buttonsOf(viewIds.backups, 'stream verified remote'), ['restoreStream']);
     assert.deepEqual(buttonsOf(viewIds.backups, 'contextGroup remote'), ['showBackupHistory']);

@@ -149,6 +149,11 @@ function buildHeadline(report: RecoveryReport, isSimulated: boolean): Mark {
     const text = count > lossCount ? t('{0}, and {1} of {2} are at risk', loss, groupDigits(count), total) : loss;
     return { shape: 'error', text };
   }
+  if (!isSimulated && report.closedStreams)
+    return {
+      shape: 'error',
+      text: t('{0} closed by an unfinished operation', countOf(report.closedStreams.length, 'stream')),
+    };
   if (atRisk[0] !== undefined) {
     const text = isSimulated
       ? t('{0} of {1} would be at risk', groupDigits(count), total)

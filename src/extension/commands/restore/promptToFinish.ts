@@ -1,0 +1,74 @@
+import {
+  assessRestore,
+  BackupError,
+  finishInterrupted,
+  type FinishedWork,
+  type Proposal,
+  type RepairRequest,
+} from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
+import type { Services } from '../../createServices';
+import { summarizeJudgement } from '../../ui/describeFindings';
+import { formatFirstNames } from '../../ui/format';
+import { t } from '../../ui/l10n';
+import { createStepActions } from '../../ui/notify';
+import { confirm, runPromptSteps } from '../../ui/questions/ask';
+import { createTypedConfirmationStep } from '../../ui/questions/typedName';
+import { WritePrompts } from '../contexts/writePrompts';
+
+export type FinishServices = Pick<Services, 'transfers' | 'guard' | 'requests' | 'notifier'>;
+
+/**
+ * Finishes the interrupted merges and repairs of a context, and reopens the streams that another machine has left closed.
+ * Prompts before each change, and reports the changes. The caller reports the obstacles.
+ *
+ * @throws BackupError `cancelled` if the user declines.
+ */
+export async function promptToFinish(
+  { transfers, guard, requests, notifier }: FinishServices,
+  context: string,
+  { streams, exclude }: Pick<RepairRequest, 'streams' | 'exclude'>,
+): Promise<FinishedWork> {
+  const work: FinishedWork = { streams: [], seconds: 0, finished: [], obstacles: new Map(), preview: [] };
+  let wasApproved = false;
+  const approve = async (proposal: Proposal) => {
+    if (!(await confirmProposal(new WritePrompts(guard), context, proposal)))
+      throw new BackupError('cancelled', t('The operation was left unfinished.'));
+    wasApproved = true;
+  };
+  try {
+    await transfers.run(context, { title: t('Checking {0} for unfinished operations', context) }, (target, ctx) =>
+      finishInterrupted({ ...target, streams, exclude, approve }, work, ctx),
+    );
+  } finally {
+    if (wasApproved) requests.request({ context, hasChangedMessages: true });
+    if (work.streams.length > 0) {
+      const assessment = assessRestore(context, work);
+      notifier.report(
+        summarizeJudgement(assessment, ...work.finished),
+        ...createStepActions(assessment.findings, context),
+      );
+    } else if (work.finished.length > 0) notifier.info(work.finished.join(' '));
+  }
+  return work;
+}
+
+async function confirmProposal(
+  writes: WritePrompts,
+  context: string,
+  { lines, streams, toConfirm }: Proposal,
+): Promise<boolean> {
+  writes.assertWritable(context);
+  const title = t('Resolve Unfinished Operation');
+  const question = t('Resolve the unfinished operation on {0} in {1}?', formatFirstNames(streams, 3), context);
+  if (!(await confirm(question, lines.map((line) => escapeInvisible(line.trim())).join('\n'), t('Resolve'))))
+    return false;
+  if ((await writes.requestPermit(context, title)) === undefined) return false;
+  const steps = toConfirm.map((stream) =>
+    createTypedConfirmationStep(
+      stream,
+      t('Stream {0} will be recreated with all its messages. Type its name to confirm.', escapeInvisible(stream)),
+    ),
+  );
+  return steps.length === 0 || (await runPromptSteps(title, () => steps));
+}

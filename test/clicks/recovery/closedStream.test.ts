@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { backlog, history, mergeCommand, useSwapSite, type SwapStep } from '../../support/application/useSwapSite';
+import { useCleanUp } from '../../support/disk/cleanUp';
+import { readPayloads } from '../../support/engine/replaceRun';
+import { deleteStream, withClient } from '../../support/streams/sampleStreams';
+import { openWithContexts } from '../../support/vscode/openWithContexts';
+
+describe('A stream that a killed merge has left closed', () => {
+  // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
+  const cleanUp = useCleanUp();
+  const site = useSwapSite('2.14.9', 1);
+  const { folder } = site.tool;
+  const resolveRow = /^Resolve Operation on ORDERS…/;
+  const ownLocation = () => folder('workspace', 'jetstream-backups');
+  const relayUrl = () => site.target()[1] ?? '';
+
+  async function killAndOpen(safetyFolder: string, step: SwapStep) {
+    await site.loseBacklog();
+    await site.tool.run(0, 'backup', '--server', relayUrl(), '--name', 'test', '--directory', ownLocation());
+    await site.kill([...mergeCommand, '--stream', 'ORDERS', '--safety-directory', safetyFolder], step);
+    const vscode = cleanUp(await openWithContexts(folder(), { test: { url: relayUrl() } }), (each) => each.close());
+    await vscode.openContainer('JetStream');
+    await vscode.expandTreeRow('Contexts', /^test/);
+    await vscode.treeRow('Contexts', resolveRow);
+    return vscode;
+  }
+
+  async function assertMerged(): Promise<void> {
+    assert.deepEqual(await readPayloads(site.url(), 'ORDERS'), [...history, ...backlog]);
+    await site.assertOpen();
+  }
+
+  it("is resolved from its context's row in the next window", async () => {
+    const vscode = await killAndOpen(ownLocation(), 'before the upload');
+    await vscode.treeRow('Contexts', /^testunfinished operation/);
+    await vscode.clickRowButton('Contexts', /^test/, 'Resolve Unfinished Operation…');
+    await vscode.quickPickRow('Finish…').waitFor();
+    await vscode.screenshot('closed-own');
+    assert.doesNotMatch(await vscode.view('Contexts').innerText(), /lost/i);
+    await vscode.pickQuickPick('Roll Back…');
+    await vscode.answerDialog('Roll Back');
+    await vscode.waitForNotification(/Restored ORDERS/);
+    await vscode.waitForTreeRowRemoval('Contexts', resolveRow);
+    assert.deepEqual(await readPayloads(site.url(), 'ORDERS'), history);
+  });
+
+  it('is reopened by a repair if the record is on another machine', async () => {
+    const createEvents = () => withClient(site.url(), (_, jsm) => jsm.streams.add({ name: 'EVENTS' }));
+    await createEvents();
+    await withClient(site.url(), (nc) => nc.jetstream().publish('EVENTS'));
+    const vscode = await killAndOpen(folder('other'), 'after the comparison');
+    await deleteStream(site.url(), 'EVENTS');
+    await createEvents();
+    await (await vscode.treeRow('Contexts', /^Restore Lost Streams…/)).click();
+    await vscode.waitForDialog(/Resolve the unfinished operation on ORDERS in test\?/);
+    await vscode.screenshot('closed-reopen');
+    await vscode.answerDialog('Resolve');
+    await vscode.waitForNotification(/Stream ORDERS accepts messages again/);
+    await vscode.waitForTreeRowRemoval('Contexts', resolveRow);
+    await vscode.review.waitFor(/EVENTS/);
+    await deleteStream(site.url(), 'EVENTS');
+    await assertMerged();
+  });
+
+  it('stays closed until the machine with its safety backup resolves it', async () => {
+    const vscode = await killAndOpen(folder('other'), 'before the upload');
+    await (await vscode.treeRow('Contexts', resolveRow)).click();
+    await vscode.waitForNotification(/Stream ORDERS stays closed/);
+    await vscode.runCommand('NATS JetStream: Assess Recovery…');
+    await vscode.treeRow('Recovery', resolveRow);
+    await vscode.screenshot('closed-elsewhere');
+    await site.run(0, 'repair', '--safety-directory', folder('other'));
+    await vscode.waitForTreeRowRemoval('Contexts', resolveRow);
+    await assertMerged();
+  });
+});
