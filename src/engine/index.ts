@@ -381,6 +381,7 @@ export type {
   SavedStream,
   SeenMirror,
   StreamRecovery,
+  StreamMismatch,
   StreamRepair,
   StreamReset,
   VerifiedBackup,

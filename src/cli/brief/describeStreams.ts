@@ -30,11 +30,13 @@ export function describeByKind(findings: readonly { kind: string; stream: string
 }
 
 /** Returns which streams lost data, and what the backups from before the loss hold. */
-export function describeLosses(losses: readonly LossFigures[]): string[] {
+export function describeLosses(figures: readonly LossFigures[]): string[] {
+  const losses = figures.filter(({ mismatch }) => mismatch === undefined);
   const select = (test: (loss: LossFigures) => boolean) => losses.filter(test).map(({ stream }) => stream);
   const [existing] = losses.filter(({ isMissing }) => !isMissing);
   const unsaved = 'no good backup from before the loss';
   return [
+    ...new Set(figures.flatMap(({ mismatch }) => mismatch?.text ?? [])),
     ...describeGroup(
       select(({ isMissing }) => isMissing),
       'is missing',

@@ -7,7 +7,7 @@ import { Chains } from './chains';
 import { Evidence, wouldContainStream } from './judgement/evidence';
 import { explainEndings } from './judgement/explainEndings';
 import { findPointWithNewerMessages } from './judgement/findPointWithNewerMessages';
-import type { HistoryLog } from './judgement/records';
+import type { HistoryLog, SetVerdict } from './judgement/records';
 import { buildHistory, isDeleted, selectReset, type StreamHistory } from './judgement/streamHistory';
 import { StreamReplay, type Ending, type Step } from './judgement/streamReplay';
 import { mergeHistoryLogs } from './logs/historyLog';
@@ -95,6 +95,16 @@ export class Catalog {
     return await Catalog.build({
       ...this.input,
       sets: this.input.sets.filter((set) => !directories.has(set.directory)),
+    });
+  }
+
+  /** Returns the catalog as it would be if a run had recorded its verdict by a time. */
+  async withVerdict({ findings, acceptances }: SetVerdict, time: number): Promise<Catalog> {
+    const { log, now } = this.input;
+    return await Catalog.build({
+      ...this.input,
+      log: { ...log, findings: [...log.findings, ...findings], acceptances: [...log.acceptances, ...acceptances] },
+      now: Math.max(now, time),
     });
   }
 

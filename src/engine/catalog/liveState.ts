@@ -4,7 +4,7 @@ import type { VerifiedBackup } from '../results/recoveryResults';
 import { mapYielding } from '../util/async/eventLoopYielder';
 import { isLeaderless } from '../util/isLeaderless';
 import { isStreamSelected } from '../util/streamSelection';
-import { Catalog, selectBackup } from './catalog';
+import { selectBackup, type Catalog } from './catalog';
 import { findLoss } from './judgement/compareStates';
 import type { Deployment } from './judgement/deployment';
 import { judgeRun } from './judgement/judgeRun';
@@ -52,7 +52,7 @@ export async function judgeLiveAccount(catalog: Catalog, account: LiveAccount): 
 /** Returns the catalog with the findings that a backup would record now. */
 export async function addLiveFindings(catalog: Catalog, account: LiveAccount): Promise<Catalog> {
   const { time, deployment, streams, isComplete } = account;
-  const { histories, input } = catalog;
+  const { histories } = catalog;
   const sightings = new Map(
     await mapYielding(streams, ([name, info]) => [name, toSighting(histories.get(name), info, time)] as const),
   );
@@ -64,12 +64,7 @@ export async function addLiveFindings(catalog: Catalog, account: LiveAccount): P
     listed: isComplete ? {} : undefined,
     expectResets: declared.flat(),
   });
-  const log = {
-    ...input.log,
-    findings: [...input.log.findings, ...verdict.findings],
-    acceptances: [...input.log.acceptances, ...verdict.acceptances],
-  };
-  return await Catalog.build({ ...input, log, now: Math.max(input.now, time) });
+  return await catalog.withVerdict(verdict, time);
 }
 
 /**

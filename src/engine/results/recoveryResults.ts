@@ -196,6 +196,8 @@ export type RepairReason =
   /** The stream is missing, and only a salvaged set or a safety backup has it. */
   | 'onlyCopy'
   | 'noBackup'
+  /** See {@link StreamMismatch}. */
+  | 'mismatch'
   | 'oldLoss'
   | 'partialLoss'
   /** The stream was purged, and its backups expect that. */
@@ -225,6 +227,8 @@ export interface StreamRepair {
   backup?: VerifiedBackup;
   /** The latest loss that is neither repaired nor accepted. Absent for a deletion and for a partial loss. */
   loss?: OpenLoss;
+  /** Present if the stream or its server does not seem to be the one that was backed up. */
+  mismatch?: StreamMismatch;
   /** Present if the configuration of the live stream rules out a merge. */
   isUnmergeable?: true;
   /** Present if a running server keeps the stream offline. `why` has the server's reason. */
@@ -248,6 +252,14 @@ export interface StreamRepair {
 
 export type FollowerRepair = Pick<StreamRepair, 'name' | 'backup' | 'usedFollower'>;
 
+/** Evidence that an apparent loss is another stream of the same name. Such a stream is repaired only if it is named. */
+export interface StreamMismatch {
+  /** `otherStream` if a further stream continues its backup, which proves that the server is the right one. */
+  kind: 'otherServer' | 'otherStream';
+  /** Sentence that names the streams with different messages. All affected streams have the same one. */
+  text: string;
+}
+
 export interface OpenLoss {
   /** Clause that describes the evidence. */
   reason: string;
@@ -265,6 +277,7 @@ export interface OpenLoss {
 export interface LossFigures extends Pick<OpenLoss, 'reason' | 'count'> {
   stream: string;
   isMissing: boolean;
+  mismatch?: StreamMismatch | undefined;
   /** The backup from before the loss. Undefined if there is no good one. */
   backup: Pick<VerifiedBackup, 'startedAt' | 'messages'> | undefined;
 }

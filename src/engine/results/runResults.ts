@@ -6,6 +6,7 @@ import type { PlainError } from '../errors';
 import type { ArchiveFormat } from '../model';
 import type { Advice, NextStep } from '../nextStep';
 import type { ConsumerAhead } from './consumerResults';
+import type { StreamMismatch } from './recoveryResults';
 
 /** Outcome of comparing a backup with the server. */
 export type Compared = 'equal' | 'differs' | 'notCompared';
@@ -106,6 +107,8 @@ export interface FoundReset {
   mayBeCleanup?: true;
   /** Sentences that name both servers. Present if that backup came from another server or account than this one. */
   serverChange?: string;
+  /** Present if the stream or its server does not seem to be the one that was backed up before. */
+  mismatch?: StreamMismatch;
 }
 
 export interface BackupResult {

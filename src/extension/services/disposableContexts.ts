@@ -1,5 +1,6 @@
 import { ConfigurationTarget, workspace, type Disposable } from 'vscode';
 import type { BackupResult } from '../../engine';
+import type { LostStream } from '../ui/dataLoss';
 import { t } from '../ui/l10n';
 import { createDataLossActions, type NotificationAction, type Notifier } from '../ui/notify';
 import { matchesAny, readStringList } from './settings';
@@ -24,13 +25,17 @@ export function withoutHiddenLosses(result: BackupResult, context: string): Back
 }
 
 /** Returns the buttons of an unprompted notification about a data loss, which the user can turn off. */
-export function createAlarmActions(context: string, notifier: Notifier): NotificationAction[] {
+export function createAlarmActions(
+  context: string,
+  lost: readonly LostStream[],
+  notifier: Notifier,
+): NotificationAction[] {
   const stopReporting = async () => {
     await setDisposable(context, true);
     const text = t('Data loss in {0} is no longer shown, because the setting {1} now lists it.', context, settingKey);
     notifier.info(text, { title: t('Undo'), run: () => setDisposable(context, false) });
   };
-  return [...createDataLossActions(context), { title: t('Stop Reporting'), run: stopReporting }];
+  return [...createDataLossActions(context, lost), { title: t('Stop Reporting'), run: stopReporting }];
 }
 
 async function setDisposable(context: string, isDisposable: boolean): Promise<void> {

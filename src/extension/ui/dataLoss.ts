@@ -1,4 +1,4 @@
-import type { FoundReset } from '../../engine';
+import type { FoundReset, StreamMismatch } from '../../engine';
 import { withProblemCount } from './describeFindings';
 import { countOf, formatLostCount } from './format';
 import { t } from './l10n';
@@ -11,6 +11,33 @@ interface BackupOutcome {
   otherProblems?: number;
 }
 
+/** A stream with an open loss. */
+export interface LostStream {
+  mismatch?: StreamMismatch | undefined;
+}
+
+/** Returns the mismatch that explains all of these losses, if there is one. */
+export function findCommonMismatch(lost: readonly LostStream[]): StreamMismatch | undefined {
+  const mismatches = lost.flatMap(({ mismatch }) => mismatch ?? []);
+  return mismatches.find(({ kind }) => kind === 'otherServer' || mismatches.length === lost.length);
+}
+
+/** Formats the headline of a context's losses: `6 streams lost data` or `looks like another server`. */
+export function formatLosses(lost: readonly LostStream[]): string {
+  const mismatch = findCommonMismatch(lost);
+  if (mismatch === undefined) return formatLostCount(lost.filter((each) => !each.mismatch).length);
+  return mismatch.kind === 'otherServer'
+    ? t('looks like another server')
+    : t('{0} with mismatched backups', countOf(lost.length, 'stream'));
+}
+
+/** Returns the sentence that announces a context's losses. */
+export function describeContextLosses(context: string, lost: readonly LostStream[]): string {
+  const mismatch = findCommonMismatch(lost);
+  if (mismatch === undefined) return t('{0} in {1}.', formatLosses(lost), context);
+  return t('Context {0} does not match its backups.', context);
+}
+
 /**
  * Returns the two sentences that announce a data loss.
  *
@@ -18,10 +45,10 @@ interface BackupOutcome {
  */
 export function describeDataLoss(
   context: string,
-  backups: readonly { messages: number; isDamaged?: boolean }[],
+  backups: readonly (LostStream & { messages: number; isDamaged?: boolean })[],
   { conclusion, otherProblems = 0 }: BackupOutcome = {},
 ): string {
-  const good = backups.filter(({ isDamaged }) => !isDamaged);
+  const good = backups.filter(({ isDamaged, mismatch }) => !isDamaged && !mismatch);
   const messages = countOf(
     good.reduce((sum, backup) => sum + backup.messages, 0),
     'message',
@@ -30,12 +57,12 @@ export function describeDataLoss(
     good.length === 0
       ? t('The backups from before the loss are damaged or unverified.')
       : t('The last good backups from before the loss have {0}.', messages);
-  const loss = t('{0} in {1}.', formatLostCount(backups.length), context);
-  return `${withProblemCount(loss, otherProblems)} ${conclusion ?? remedy}`;
+  const loss = describeContextLosses(context, backups);
+  return `${withProblemCount(loss, otherProblems)} ${conclusion ?? findCommonMismatch(backups)?.text ?? remedy}`;
 }
 
 /** Returns the sentences that announce the data loss that a backup of one account has found. */
 export function describeFoundLoss(context: string, resets: readonly FoundReset[], outcome?: BackupOutcome): string {
-  const backups = resets.map(({ messages, isVerified }) => ({ messages, isDamaged: !isVerified }));
+  const backups = resets.map(({ messages, isVerified, mismatch }) => ({ messages, mismatch, isDamaged: !isVerified }));
   return describeDataLoss(context, backups, outcome);
 }

@@ -5,6 +5,7 @@ import { commandId, type CommandTarget } from '../ids';
 import { createCommandTarget } from './commandTarget';
 import type { Summary } from './describeFindings';
 import { withLocalTimes } from './format';
+import { findCommonMismatch, type LostStream } from './dataLoss';
 import { t } from './l10n';
 import type { Log } from './log';
 import { arrangeDetails, condenseError, shortenNotification } from './shortenNotification';
@@ -155,7 +156,9 @@ export async function runStepButton({ command, targets }: StepButton): Promise<v
 }
 
 /** Returns the buttons of every notification about a data loss. */
-export function createDataLossActions(context: string): NotificationAction[] {
+export function createDataLossActions(context: string, lost: readonly LostStream[]): NotificationAction[] {
+  if (findCommonMismatch(lost))
+    return [createCommandAction(t('Show Backup History'), 'showBackupHistory', { context })];
   return [
     createCommandAction(t('Restore Lost Streams…'), 'restoreLostStreams', { context }),
     createCommandAction(t('Accept Data Loss…'), 'acceptReset', { context }),

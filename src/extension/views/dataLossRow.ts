@@ -1,12 +1,13 @@
 import { ThemeColor, ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import type { VerifiedBackup } from '../../engine';
 import { commandId } from '../ids';
-import { countOf, describeTimestamp, formatLostCount, joinWithDots } from '../ui/format';
+import { findCommonMismatch, formatLosses, type LostStream } from '../ui/dataLoss';
+import { countOf, describeTimestamp, joinWithDots } from '../ui/format';
 import { t } from '../ui/l10n';
 import { buildTooltip, type TooltipLine } from './buildTooltip';
 import { Row } from './row';
 
-type LostStream = { name: string; backup?: VerifiedBackup | undefined };
+type ListedStream = LostStream & { name: string; backup?: VerifiedBackup | undefined };
 
 const maxTooltipStreams = 10;
 
@@ -18,15 +19,16 @@ export class DataLossRow extends Row {
   constructor(
     parent: Row | undefined,
     override readonly context: string,
-    private readonly listLost: () => readonly LostStream[],
+    readonly listLost: () => readonly ListedStream[],
   ) {
     super(parent);
   }
 
   override item(): TreeItem {
-    const title = t('Restore Lost Streams…');
+    const lost = this.listLost();
+    const title = findCommonMismatch(lost) ? t('Review Mismatched Backups…') : t('Restore Lost Streams…');
     // The row of a context already shows the count.
-    const item = new TreeItem(this.parent === undefined ? formatLostCount(this.listLost().length) : title);
+    const item = new TreeItem(this.parent === undefined ? formatLosses(lost) : title);
     item.id = `${this.context}//loss`;
     item.iconPath = dataLossIcon;
     item.contextValue = 'dataLoss';
@@ -38,12 +40,13 @@ export class DataLossRow extends Row {
     const lost = this.listLost();
     const lines = lost.slice(0, maxTooltipStreams).map(describeBackup);
     if (lost.length > lines.length) lines.push([t('Not shown'), countOf(lost.length - lines.length, 'stream')]);
-    const text = t('Click to review a restore of the last backups from before the loss:');
-    return buildTooltip(formatLostCount(lost.length), lines, { text, icon: 'history' });
+    const text =
+      findCommonMismatch(lost)?.text ?? t('Click to review a restore of the last backups from before the loss:');
+    return buildTooltip(formatLosses(lost), lines, { text, icon: 'history' });
   }
 }
 
-function describeBackup({ name, backup }: LostStream): TooltipLine {
+function describeBackup({ name, backup }: ListedStream): TooltipLine {
   if (backup === undefined) return [name, t('damaged or unverified')];
   return [name, joinWithDots(countOf(backup.messages, 'message'), describeTimestamp(backup.startedAt))];
 }

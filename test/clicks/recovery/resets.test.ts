@@ -41,6 +41,24 @@ describe('Stream resets and pruning in the workbench', () => {
     };
   }
 
+  it('reports another server instead of a data loss, and selects no stream for a repair', async () => {
+    const production = await startScenario();
+    const local = await startScenario();
+    await production.create('ORDERS', 200);
+    await local.create('ORDERS', 30);
+    await local.create('SCRATCH', 5);
+    await local.backUp();
+    const vscode = await production.open();
+    await vscode.treeRow('Contexts', /^shop.*looks like another server/);
+    await vscode.treeRow('Contexts', /^ORDERS.*backup mismatch/);
+    await vscode.screenshot('other-server');
+    await (await vscode.treeRow('Contexts', /^Review Mismatched Backups/)).click();
+    await vscode.review.waitFor(/This looks like another server: ORDERS already had different messages/);
+    for (const stream of ['ORDERS', 'SCRATCH'])
+      assert.equal(await vscode.review.row(stream).locator('.action select').inputValue(), 'skip');
+    await vscode.screenshot('other-server-review');
+  });
+
   it('marks a stream as reset until the user restores it or accepts the reset', async () => {
     const { url, create: recreateStream, open: openWorkbench, backUp } = await startScenario();
     await recreateStream('ORDERS', 500);

@@ -63,6 +63,11 @@ export function isExpiredCache(older: StreamSample, newer: StreamSample, time: n
   return [older, newer].every(({ config }) => haveAllExpired({ ...older, config }, time));
 }
 
+/** Returns whether a state is that of a memory stream which has no message to lose in a restart. */
+export function isEmptyCache({ isInMemory, messages }: StreamSample): boolean {
+  return isInMemory && messages === 0;
+}
+
 function haveAllExpired({ isInMemory, config, messages, lastTime }: StreamSample, time: number): boolean {
   const maxAgeMs = numberOf(config['max_age']) / 1e6;
   if (!isInMemory || maxAgeMs <= 0) return false;
@@ -144,7 +149,11 @@ export function findRewind(older: MessageRange, newer: MessageRange): string | u
   if (BigInt(newer.lastSeq) < BigInt(older.lastSeq)) {
     return `it ends at sequence ${newer.lastSeq}, but it had reached ${older.lastSeq}`;
   }
-  const { firstSeq, firstTime } = newer;
+  return findDifferentMessage(older, newer);
+}
+
+/** Returns a clause that explains why the first message of a stream cannot be one of `older` or follow them, if so. */
+function findDifferentMessage(older: MessageRange, { firstSeq, firstTime }: MessageRange): string | undefined {
   if (!isKnownTime(firstTime)) return undefined;
   const { lastTime, lastTimeSeq = older.lastSeq } = older;
   const isAfterLast = lastTime !== undefined && BigInt(firstSeq) <= BigInt(lastTimeSeq) && isLater(firstTime, lastTime);
@@ -156,6 +165,42 @@ export function findRewind(older: MessageRange, newer: MessageRange): string | u
   if (isBeforeFirst)
     return `its first message (sequence ${firstSeq}) is older than its previous first message (sequence ${older.firstSeq})`;
   return isAfterLast || hasDifferentFirstMessage ? `sequence ${firstSeq} is now a different message` : undefined;
+}
+
+/**
+ * Returns whether a stream already held a message at the time of a backup, which the backed-up stream cannot have had. A
+ * stream that was wiped after its backup holds only later messages.
+ */
+export function existedSideBySide({ sample: backedUp, time }: TimedState, other: StreamSample): boolean {
+  // A mirror keeps the times of its origin, and a stream that was created later can have earlier messages from a restore.
+  if (backedUp.isMirror || other.isMirror || Date.parse(other.created ?? '') > time) return false;
+  if (hasSameCreationTime(backedUp, other)) return false;
+  // Two message times need no allowance: whatever inverted them, a merge would put the messages in the wrong order.
+  const isEarlier = startsBeforeEndOf(backedUp, other) || Date.parse(other.firstTime ?? '') + clockSkewMs < time;
+  return isEarlier && startsOutside(backedUp, other);
+}
+
+/** Returns whether the first message of `newer` cannot have been published to a stream until its state `older`. */
+function startsOutside(older: MessageRange, newer: MessageRange): boolean {
+  const firstSeq = BigInt(newer.firstSeq);
+  const isTooLate =
+    firstSeq < BigInt(older.firstSeq) &&
+    Date.parse(newer.firstTime ?? '') > Date.parse(older.firstTime ?? '') + clockSkewMs;
+  return isTooLate || firstSeq > BigInt(older.lastSeq) || findDifferentMessage(older, newer) !== undefined;
+}
+
+export function hasSameCreationTime(a: StreamSample, b: StreamSample): boolean {
+  return a.created !== undefined && a.created === b.created;
+}
+
+/** Returns whether `newer` is the stream of `original` again, after another stream of its name was seen in between. */
+export function isSameStreamAgain(
+  original: StreamSample,
+  between: StreamSample | undefined,
+  newer: StreamSample,
+): boolean {
+  if (between?.created === undefined || hasSameCreationTime(original, between)) return false;
+  return hasSameCreationTime(original, newer);
 }
 
 /**
@@ -214,8 +259,13 @@ export function isRestoreOf(backedUp: StreamSample, restored: StreamSample): boo
   return endsLike(backedUp, restored) && restored.messages >= Math.min(announced, backedUp.messages);
 }
 
-/** Returns whether the first message of `newer` was published before `older` was recorded. */
-export function hasMessageOf(older: MessageRange, { firstTime }: MessageRange): boolean {
+/** Returns whether the first message of `newer` can be one that the stream had received by its state `older`. */
+export function hasMessageOf(older: MessageRange, newer: MessageRange): boolean {
+  return startsBeforeEndOf(older, newer) && !startsOutside(older, newer);
+}
+
+/** Returns whether the first message of a stream is at least as old as the last one of `older`. */
+export function startsBeforeEndOf(older: MessageRange, { firstTime }: MessageRange): boolean {
   return isKnownTime(firstTime) && older.lastTime !== undefined && !isLater(firstTime, older.lastTime);
 }
 

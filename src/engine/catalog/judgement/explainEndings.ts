@@ -1,5 +1,7 @@
 import { groupBy } from '../../util/groupBy';
 import { isStreamSelected } from '../../util/streamSelection';
+import { isDataRestorePoint } from '../restorePoint';
+import { hasSameCreationTime } from './compareStates';
 import { mayBeSameDeployment } from './deployment';
 import type { Ending, Run, StreamReplay } from './streamReplay';
 
@@ -27,10 +29,11 @@ export function explainEndings(replays: readonly StreamReplay[], witnesses: read
   for (const [started, group] of groupBy(unrecorded, ({ run }) => run.started)) {
     const isProvablyDeleted = createDeletionTest(witnesses, started);
     const isBack = group[0] !== undefined && isBackOnEarlierServer(witnesses, group[0].run);
+    const interruptions = listInterruptions(witnesses, started);
     const declared: Ending[] = [];
     for (const { replay, ending, run } of group) {
       const { kind, seenAt } = ending.findings[0];
-      const isForeign = isBack && !wasReadBy(run, ending);
+      const isForeign = (isBack && !wasReadBy(run, ending)) || existedOnlyDuring(interruptions, ending);
       if (kind === 'lost' && seenAt === replay.missingSince && (isForeign || isProvablyDeleted(ending)))
         explanations.deleted.add(ending);
       else if (kind === 'reset' && expectsResets(run, replay.stream)) declared.push(ending);
@@ -46,6 +49,32 @@ export function explainEndings(replays: readonly StreamReplay[], witnesses: read
 function isBackOnEarlierServer(replays: readonly StreamReplay[], run: Run): boolean {
   return replays.some(({ endings }) =>
     endings.some((ending) => (ending.restoredAt ?? 0) >= run.started && wasReadBy(run, ending)),
+  );
+}
+
+/**
+ * Returns the resets during which backups did not see a stream that a run now finds again. Those backups read another
+ * server, even if it had the same address.
+ *
+ * @param started Start of the run.
+ */
+function listInterruptions(replays: readonly StreamReplay[], started: number): Ending[] {
+  return replays.flatMap(({ endings, witness }) => {
+    const current = witness?.sample;
+    const interruptions = endings.filter(({ era, after, restoredAt }) => {
+      const original = era.points.findLast(isDataRestorePoint)?.sample;
+      if (restoredAt === undefined || original === undefined || current === undefined) return false;
+      const wasOnlyEmptied = after?.sample !== undefined && hasSameCreationTime(original, after.sample);
+      return !wasOnlyEmptied && hasSameCreationTime(original, current);
+    });
+    return interruptions.some(({ restoredAt = 0 }) => restoredAt >= started) ? interruptions : [];
+  });
+}
+
+/** Returns whether every restore point before an ending was taken while one of some resets was open. */
+function existedOnlyDuring(resets: readonly Ending[], { era }: Ending): boolean {
+  return era.points.every(({ set: { finished } }) =>
+    resets.some(({ findings: [{ seenAt }], restoredAt = 0 }) => seenAt <= finished && finished < restoredAt),
   );
 }
 

@@ -1,9 +1,9 @@
 import { dayMs } from '../../util/dayMs';
 import { clipRanges, countSequences } from '../../util/sequenceRanges';
 import { countOf } from '../../util/text/format';
-import type { DataRestorePoint, RestorePoint } from '../restorePoint';
-import { countGaps } from '../streamSample';
-import { findRewind } from './compareStates';
+import { isDataRestorePoint, type DataRestorePoint, type RestorePoint } from '../restorePoint';
+import { countGaps, type StreamSample } from '../streamSample';
+import { existedSideBySide, findRewind, hasSameCreationTime } from './compareStates';
 import { mayBeSameDeployment, type Deployment } from './deployment';
 import type { StreamFinding } from './records';
 
@@ -29,15 +29,22 @@ export const supersededReason = 'a merge kept newer values or deletions instead 
  * Returns whether a restore point came from another server than the backups before and after it.
  *
  * @param current The deployment of the stream's latest backup.
+ * @param state The stream's state in that backup.
  */
 export function isStrayPoint(
   point: RestorePoint,
   points: readonly RestorePoint[],
   current: Deployment | undefined,
+  state: StreamSample | undefined,
 ): boolean {
+  const earlier = points.filter(({ time }) => time < point.time);
+  const original = earlier
+    .filter(isDataRestorePoint)
+    .findLast(({ sample }) => state && hasSameCreationTime(sample, state));
+  if (original && point.sample && existedSideBySide(original, point.sample)) return true;
   const isOwn = ({ set: { verdict } }: RestorePoint) =>
     verdict === undefined || mayBeSameDeployment(verdict.deployment, current);
-  return current !== undefined && !isOwn(point) && points.some((each) => each.time < point.time && isOwn(each));
+  return current !== undefined && !isOwn(point) && earlier.some(isOwn);
 }
 
 /**
@@ -75,7 +82,7 @@ export function listPartialLosses(
     const backups = listBackups();
     const before = backups.findLast(({ time }) => time <= lastSeen);
     if (before === undefined) continue;
-    const isStray = isStrayPoint(before, backups, latest?.set.verdict?.deployment);
+    const isStray = isStrayPoint(before, backups, latest?.set.verdict?.deployment, latest?.sample);
     losses.push({ seenAt, reason, before, restoredAt, ...(isEstimate && { isEstimate }), ...(isStray && { isStray }) });
   }
   for (const salvaged of salvagedPoints.filter(({ time }) => now - time < partialLossPeriodMs)) {

@@ -8,8 +8,10 @@ import {
   hasMessageOf,
   hasRegainedMessages,
   hasSurvived,
+  isEmptyCache,
   isExpiredCache,
   isRestoreOf,
+  isSameStreamAgain,
   type TimedState,
 } from './compareStates';
 import { isSameDeployment, mayBeSameDeployment, type Deployment } from './deployment';
@@ -189,7 +191,8 @@ export class StreamReplay {
     if (!hadMessages) return true;
     const last = points.findLast(isDataRestorePoint);
     if (last === undefined || state === undefined) return false;
-    if (!last.consumers && isExpiredCache(last.sample, state.sample, findings[0].seenAt)) return true;
+    const hadNothingLeft = isEmptyCache(last.sample) || isExpiredCache(last.sample, state.sample, findings[0].seenAt);
+    if (!last.consumers && hadNothingLeft) return true;
     return hasSurvived(last, state.sample) && findLoss(this.stream, last.sample, state) === undefined;
   }
 
@@ -352,6 +355,7 @@ export class StreamReplay {
       if (original === undefined) return false;
       const isBack =
         (change.isRestored && this.isRestoredBy(ending, sample)) ||
+        isSameStreamAgain(original, tip?.sample, sample) ||
         [this.findRemnant(ending, original), tip?.sample].every((previous) =>
           hasRegainedMessages(original, sample, previous),
         );
@@ -362,13 +366,16 @@ export class StreamReplay {
     const backedUp = change.isRestored ? this.findLastGoodPoint(this.current)?.sample : undefined;
     const isLastBackup = backedUp !== undefined && isRestoreOf(backedUp, sample);
     const isIntended = change.isConfirmed === true || isLastBackup || this.current.isWrittenOff === true;
-    const loss = isIntended || tip === undefined ? undefined : find(stream, tip.sample, state);
+    const point = this.findLastDataPoint();
+    const hadNothingToLose =
+      !change.isMissing && !isLegacy(run) && [tip, point].every((each) => each && isEmptyCache(each.sample));
+    const loss = isIntended || hadNothingToLose || tip === undefined ? undefined : find(stream, tip.sample, state);
     if (tip !== undefined && loss !== undefined) {
       const hasExpired = !change.isMissing && !isLegacy(run) && isExpiredCache(tip.sample, sample, time);
       const reason = change.isMissing ? missingReason : loss.reason;
-      const point = this.findLastDataPoint();
       // A stream that continues the state from before a reset has been repaired, whatever it had in between.
-      if (restored !== undefined && !isLegacy(run)) this.tracker.addInterim(point, time);
+      if ((restored !== undefined || this.isEmptyStreamBack(state)) && !isLegacy(run))
+        this.tracker.addInterim(point, time);
       else if (hasExpired)
         this.tracker.add({ lastSeen: point?.time ?? tip.time, seenAt: time, reason: expiredReason, isEstimate: true });
       else if (loss.kind === 'partialLoss')
@@ -377,6 +384,14 @@ export class StreamReplay {
         this.end(this.createFinding('reset', tip.time, time, reason), run);
     }
     if (restored !== undefined) this.resume(restored, time);
+  }
+
+  /** Returns whether a stream is back after a backup saw another one instead. That was no reset if it had no messages. */
+  private isEmptyStreamBack(state: TimedState): boolean {
+    const original = this.current.points.findLast(
+      ({ sample }) => sample && isSameStreamAgain(sample, this.tip?.sample, state.sample),
+    )?.sample;
+    return original?.messages === 0 && findLoss(this.stream, original, state) === undefined;
   }
 
   /** Returns the first backed-up state after a reset that still had some of the earlier messages. */

@@ -46,10 +46,12 @@ function describePartialLosses({ histories }: Catalog, stream: string): QuietLos
   return (histories.get(stream)?.partialLosses ?? [])
     .filter(({ salvaged }) => salvaged === undefined)
     .slice(-maxNamedLosses)
-    .map(({ seenAt, reason, isEstimate, before }) => ({
+    .map(({ seenAt, reason, isEstimate, isStray, before }) => ({
       kind: isEstimate ? 'possibleLoss' : 'partialLoss',
       stream,
-      text: `${stream}: It ${isEstimate ? 'may have lost' : 'lost'} messages before ${new Date(seenAt).toISOString()}: ${reason}. ${isEstimate ? 'Any' : 'The'} lost messages are in ${before.set.directory}`,
+      text: isStray
+        ? `${stream}: A backup that seems to be from another server is kept for 30 days: ${before.set.directory}`
+        : `${stream}: It ${isEstimate ? 'may have lost' : 'lost'} messages before ${new Date(seenAt).toISOString()}: ${reason}. ${isEstimate ? 'Any' : 'The'} lost messages are in ${before.set.directory}`,
     }));
 }
 

@@ -26,6 +26,18 @@ export function describeForeignSet(set: CatalogSet | undefined, live: Deployment
   return `The backup came from another server or account: ${describe(origin)}.`;
 }
 
+/** Returns the sentences that name both deployments, if a set was taken from one with another configured name. */
+export function describeNameChange(set: CatalogSet, live: Deployment | undefined): string | undefined {
+  const origin = set.verdict?.deployment;
+  if (origin === undefined || live === undefined || describeName(origin) === describeName(live)) return undefined;
+  return `The backup came from ${describeName(origin)}, but the target is ${describeName(live)}. Check that it is the right one.`;
+}
+
+/** A server without a configured name is named after its ID, which changes at every start. */
+function describeName({ name, serverId }: Deployment): string {
+  return name === serverId ? 'an unnamed server' : `the server or cluster ${name}`;
+}
+
 function describe({ addresses, account }: Deployment): string {
   return addresses.join(', ') + (account === undefined ? '' : ` (account ${account})`);
 }

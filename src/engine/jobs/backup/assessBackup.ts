@@ -66,6 +66,7 @@ type AccountResult = Partial<AccountBackup>;
 
 function findLosses(account: AccountResult, selection: StreamSelection): Finding[] {
   const { context, resets, expectedResets, deletedConsumers = [] } = account;
+  const lost = resets?.flatMap(({ stream, mismatch }) => (mismatch ? [] : stream)) ?? [];
   const partlyLost = account.partialLosses?.map(({ stream }) => stream) ?? [];
   const accepted = expectedResets && `Accepted the expected data loss of ${joinFirstNames(expectedResets, 5)}.`;
   return [
@@ -73,7 +74,7 @@ function findLosses(account: AccountResult, selection: StreamSelection): Finding
       kind: 'loss',
       context,
       isAboutResets: true,
-      steps: [createRepairStep(restrictNames(selection, resets?.map(({ stream }) => stream) ?? []))],
+      steps: lost.length === 0 ? [] : [createRepairStep(restrictNames(selection, lost))],
     }),
     ...toFindings('urgent', describeOtherLosses(account), {
       kind: 'loss',

@@ -11,6 +11,7 @@ import type { Sighting } from '../../catalog/judgement/streamReplay';
 import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
 import { appendToHistory } from '../../catalog/logs/historyLog';
 import { describeServerChange } from '../../catalog/queries/describeServerChange';
+import { findMismatches } from '../../catalog/queries/findMismatches';
 import { isDataRestorePoint } from '../../catalog/restorePoint';
 import { decodeSample, toLiveSample } from '../../catalog/streamSample';
 import { isCancelled, messageOf } from '../../errors';
@@ -85,11 +86,14 @@ async function compare(
     (backup) => [backup.result.name, toSighting(backup, startedAt)] as const,
   );
   const seen = new Map(sightings.flatMap(([name, sighting]) => (sighting === undefined ? [] : [[name, sighting]])));
+  const witnesses = new Map(
+    unselected.map((info) => [info.config.name, { time: started, sample: toLiveSample(info) }]),
+  );
   const judgement = await judgeRun(catalog, {
     started,
     deployment: identifyDeployment(api),
     sightings: seen,
-    witnesses: new Map(unselected.map((info) => [info.config.name, { time: started, sample: toLiveSample(info) }])),
+    witnesses,
     listed: unsure ? undefined : selectListedStreams(request, backups),
     expectResets: request.expectResets,
   });
@@ -97,6 +101,14 @@ async function compare(
   const previous = catalog.regularSets.find(({ points }) => points.some(isDataRestorePoint));
   const isNoLongerEncrypted = hasArchives && request.encryption === undefined && previous?.recipientsId !== undefined;
   const findings = describeJudgement(catalog, judgement, seen);
+  if (findings.resets !== undefined) {
+    const judged = await catalog.withVerdict(judgement.verdict, Date.now());
+    const mismatches = await findMismatches(judged, (name) => (seen.get(name) ?? witnesses.get(name))?.sample);
+    findings.resets = findings.resets.map((found) => {
+      const mismatch = mismatches.get(found.stream);
+      return { ...found, ...(mismatch && { mismatch }) };
+    });
+  }
   // The report of a reset covers the consumers that were lost with the stream.
   const reset = new Set([...(findings.resets ?? []).map(({ stream }) => stream), ...(findings.expectedResets ?? [])]);
   const compared = request.consumers ? backups.filter(({ result }) => !reset.has(result.name)) : [];
@@ -154,7 +166,7 @@ function describeJudgement(
     (finding) => toFoundReset(catalog, finding, verdict.deployment, sightings.get(finding.stream)) ?? [],
   );
   const partialLosses = select('partialLoss').flatMap(
-    (finding) => toFoundReset(catalog, finding, verdict.deployment) ?? [],
+    (finding) => toFoundReset(catalog, finding, verdict.deployment, sightings.get(finding.stream)) ?? [],
   );
   const missingStreams = select('lost', 'deleted')
     .filter(({ stream }) => !catalog.replay(stream).isDeletionConfirmed)
@@ -172,7 +184,7 @@ function toFoundReset(
   catalog: Catalog,
   { stream, kind, lastSeen, reason, isEstimate }: StreamFinding,
   deployment: Deployment,
-  sighting?: Sighting,
+  sighting: Sighting | undefined,
 ): FoundReset | undefined {
   const replay = catalog.replay(stream);
   // The restore point before a partial loss can be on the other side of a reset that this backup finds repaired.
@@ -180,7 +192,8 @@ function toFoundReset(
   const points = kind === 'partialLoss' ? (earlier ?? []) : replay.current.points;
   const good = replay.findLastGoodPoint({ points });
   const point = good ?? points.findLast(isDataRestorePoint) ?? points.at(-1);
-  if (point === undefined || (kind === 'partialLoss' && isStrayPoint(point, points, deployment))) return undefined;
+  if (point === undefined || (kind === 'partialLoss' && isStrayPoint(point, points, deployment, sighting?.sample)))
+    return undefined;
   const isVerified = catalog.isGood(point);
   const serverChange = kind === 'partialLoss' ? undefined : describeServerChange(point.set, deployment);
   return {
@@ -190,7 +203,7 @@ function toFoundReset(
     isVerified,
     messages: point.sample?.messages ?? 0,
     ...(isEstimate && { isEstimate }),
-    ...(mayBeCleanup(point, sighting?.sample) && { mayBeCleanup: true }),
+    ...(kind !== 'partialLoss' && mayBeCleanup(point, sighting?.sample) && { mayBeCleanup: true }),
     ...(serverChange !== undefined && { serverChange }),
   };
 }

@@ -9,13 +9,18 @@ const maxListedStreams = 5;
 /** Returns the warnings about the resets that a backup found. */
 export function describeResets(resets: readonly FoundReset[] = []): string[] {
   if (resets.length === 0) return [];
-  const warnings = resets.slice(0, maxListedStreams).map(describeReset);
-  if (resets.length > maxListedStreams) warnings.push(`In total, ${countOf(resets.length, 'stream')} lost data.`);
+  const losses = resets.filter(({ mismatch }) => mismatch === undefined);
+  const warnings = losses.slice(0, maxListedStreams).map(describeReset);
+  if (losses.length > maxListedStreams) warnings.push(`In total, ${countOf(losses.length, 'stream')} lost data.`);
+  const isOtherServer = resets.some(({ mismatch }) => mismatch?.kind === 'otherServer');
   const serverChanges = new Set(resets.flatMap(({ serverChange }) => serverChange ?? []));
   return [
     ...warnings,
+    ...new Set(resets.flatMap(({ mismatch }) => mismatch?.text ?? [])),
     ...serverChanges,
-    'The backups from before the loss are kept until you restore the data or accept the loss.',
+    isOtherServer
+      ? 'The earlier backups are kept, and count as a data loss until you back up their server again or accept the loss.'
+      : 'The backups from before the loss are kept until you restore the data or accept the loss.',
     ...suggestExpectedResets(resets.flatMap(({ stream, mayBeCleanup }) => (mayBeCleanup ? stream : []))),
   ];
 }

@@ -1,4 +1,4 @@
-import { isDamageCode } from '../../errors';
+import { isDamageCode, type ErrorCode } from '../../errors';
 import { collectSteps, createRepairStep, type NextStep } from '../../nextStep';
 import type { StreamRepair } from '../../results/recoveryResults';
 import type { RepairResult } from '../../results/repairResults';
@@ -20,6 +20,16 @@ import type { RunStatus } from '../run/exitCodes';
 
 const maxListedStreams = 10;
 
+/** The failures after which the same repair can succeed. */
+const transientCodes: readonly ErrorCode[] = [
+  'cancelled',
+  'connectionLost',
+  'connectionRefused',
+  'timeout',
+  'stalled',
+  'storageUnavailable',
+];
+
 /** Assesses a repair or its dry run. The status is `ok` only if no selected stream still needs a repair. */
 export function assessRepair(context: string, result: RepairResult): Assessment {
   const { plan, streams, remaining, gaps, unfinished, finished = [], absences = [], preview } = result;
@@ -37,6 +47,10 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
   ];
   const lacking = new Set(absences.map(({ stream }) => stream));
   const mqtt = remaining.find(({ reason }) => reason === 'mqtt');
+  const mismatches = remaining.filter(({ reason }) => reason === 'mismatch');
+  const losses = remaining.filter(({ reason }) => reason !== 'mismatch');
+  // Once a loss is accepted, prune can delete the backup that another attempt needs.
+  const failed = new Set(streams.flatMap(({ name, error }) => (error === undefined ? [] : name)));
   const followers = adviseOnUsedFollowers(remaining);
   const findings = [
     ...toFindings('note', finished),
@@ -50,7 +64,8 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
       'note',
       describeLeftOut(leftOut.filter(({ name, reason }) => reason !== 'intact' || !lacking.has(name))),
     ),
-    ...remaining
+    ...findMismatch(mismatches),
+    ...losses
       .filter((each) => each.reason !== 'mqtt' && !each.usedFollower)
       .map((repair) => findRemainingLoss(repair, result)),
     ...followers.map((advice): Finding => ({ severity: 'error', ...advice })),
@@ -61,9 +76,12 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
   const isComplete = remaining.length + gaps.length + unfinished.length + shortfalls.length === 0;
   const status = statusOf(restored?.status ?? 'ok', isComplete);
   const conclusion =
-    open.size > 0
-      ? `Still to be repaired: ${joinFirstNames([...open], maxListedStreams)}.`
-      : !isComplete && 'Some messages may still be missing.';
+    losses.length > 0
+      ? `Still to be repaired: ${joinFirstNames(
+          losses.map(({ name }) => name),
+          maxListedStreams,
+        )}.`
+      : !isComplete && mismatches.length === 0 && 'Some messages may still be missing.';
   const ended =
     finished.length === 0 ? undefined : `Ended ${countOf(finished.length, 'interrupted operation')} in ${context}.`;
   const work = preview === undefined ? (restored?.summary ?? ended) : summarizeDryRun(result);
@@ -76,13 +94,27 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
     ...listPostponedSteps(result),
     ...offerReplacement(streams),
     ...leftOut.slice(0, maxListedStreams).flatMap(listRepairSteps),
-    ...listAcceptanceSteps(remaining),
+    ...listAcceptanceSteps(losses.filter(({ name }) => !failed.has(name))),
   ];
   return {
     ...assessment,
     ...(preview && { details: [...preview, ...[...unfinished, ...absences, ...followers].map(({ text }) => text)] }),
     steps: collectSteps([assessment, { steps: furtherSteps }]),
   };
+}
+
+/** Returns one finding for all streams that are left out because they do not seem to be the ones that were backed up. */
+function findMismatch(repairs: readonly StreamRepair[]): Finding[] {
+  const mismatch = repairs[0]?.mismatch;
+  if (mismatch === undefined) return [];
+  const names = joinFirstNames(
+    repairs.map(({ name }) => name),
+    maxListedStreams,
+  );
+  const origins = repairs.flatMap(({ cautions }) => cautions).find(({ kind }) => kind === 'otherServer');
+  const advice = mismatch.kind === 'otherServer' && 'Check which server the connection leads to.';
+  const rule = `${names} ${repairs.length === 1 ? 'is' : 'are'} repaired only if selected by name.`;
+  return toFindings('error', [[mismatch.text, origins?.text ?? advice, rule].filter(Boolean).join(' ')]);
 }
 
 function listPostponedSteps({ plan, streams }: RepairResult): NextStep[] {
@@ -216,6 +248,6 @@ function findRemainingLoss(repair: StreamRepair, { plan, streams, absences = [] 
         : listAlternativesToMerge(stream, backup),
     );
   }
-  const isRepetition = isSameBackup && tried?.action === actionIfNamed && error.code !== 'cancelled';
+  const isRepetition = isSameBackup && tried?.action === actionIfNamed && !transientCodes.includes(error.code);
   return report(text, isRepetition ? [] : listRepairSteps(repair));
 }

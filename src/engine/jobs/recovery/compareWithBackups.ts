@@ -58,13 +58,15 @@ export async function compareWithBackups(request: ComparisonRequest, ctx: Operat
       ...selection,
       lostConsumers: await consumers.findLost(),
     });
-    const absences = request.isFollowUp
-      ? []
-      : [
-          ...(await consumers.listDeleted(plan)),
-          ...(await listLostSettings(api, { catalog, live, plan }, selection, ctx.signal)),
-          ...(await countAbsentMessages(settings, plan, live, ctx)),
-        ];
+    const isOtherServer = plan.some(({ mismatch }) => mismatch?.kind === 'otherServer');
+    const absences =
+      request.isFollowUp || isOtherServer
+        ? []
+        : [
+            ...(await consumers.listDeleted(plan)),
+            ...(await listLostSettings(api, { catalog, live, plan }, selection, ctx.signal)),
+            ...(await countAbsentMessages(settings, plan, live, ctx)),
+          ];
     const points = new Map(plan.flatMap(({ name, backup }) => (backup === undefined ? [] : [[name, backup]])));
     return {
       catalog,

@@ -113,11 +113,10 @@ async function repairLosses(request: RepairRun, ctx: OperationContext): Promise<
   if (request.dryRun) return { ...result, ...(await preview(comparison, request, ctx)) };
 
   Object.assign(result, await approveAndRestore(comparison, request, ctx));
-  if (result.streams.some(({ outcome }) => outcome === 'cancelled')) {
-    const repaired = new Set(result.streams.flatMap(({ name, error }) => (error === undefined ? name : [])));
-    const unrepaired = result.plan.filter((each) => !repaired.has(each.name) || hasOtherLoss(each));
-    return { ...result, remaining: selectRemaining(unrepaired, request, result.streams) };
-  }
+  const repaired = new Set(result.streams.flatMap(({ name, error }) => (error === undefined ? name : [])));
+  const unrepaired = result.plan.filter((each) => !repaired.has(each.name) || hasOtherLoss(each));
+  result.remaining = selectRemaining(unrepaired, request, result.streams);
+  if (result.streams.some(({ outcome }) => outcome === 'cancelled')) return result;
   try {
     await followUp(result, request, ctx);
   } catch (error) {
@@ -232,7 +231,7 @@ function selectRemaining(
   return plan.filter(
     ({ name, loss, reason, action }) =>
       loss !== undefined ||
-      ['unresponsive', 'unconfirmed', 'mqtt'].includes(reason) ||
+      ['unresponsive', 'unconfirmed', 'mqtt', 'mismatch'].includes(reason) ||
       (reason !== 'intact' && (action !== 'none' || named.includes(name)) && !repaired.has(name)),
   );
 }

@@ -5,7 +5,7 @@ import type { StreamHistory } from '../../catalog/judgement/streamHistory';
 import { expectsResets, type LiveAccount } from '../../catalog/liveState';
 import { isSalvaged } from '../../catalog/restorePoint';
 import { hasLimitsRetention, toLiveSample } from '../../catalog/streamSample';
-import type { OpenLoss, StreamRepair } from '../../results/recoveryResults';
+import type { OpenLoss, StreamMismatch, StreamRepair } from '../../results/recoveryResults';
 import { dayMs } from '../../util/dayMs';
 import type { StreamSelection } from '../../util/streamSelection';
 import { countOf, joinFirstNames } from '../../util/text/format';
@@ -44,6 +44,8 @@ export interface RepairInput extends RepairOptions {
   live: LiveAccount | undefined;
   /** Time of the account's latest loss, in milliseconds since 1970. */
   latestLoss: number;
+  /** The streams that do not seem to be the ones that were backed up, by name. */
+  mismatches: ReadonlyMap<string, StreamMismatch>;
   /** The durable consumers that each recreated stream lacks, by its name. Default: none are known. */
   lostConsumers?: ReadonlyMap<string, readonly string[]> | undefined;
 }
@@ -65,6 +67,14 @@ export interface Decision {
 
 /** Decides which backup and which action one stream needs. */
 export function decideRepair(name: string, history: StreamHistory, input: RepairInput): Decision {
+  const decision = decideByLoss(name, history, input);
+  const mismatch = input.mismatches.get(name);
+  if (mismatch === undefined || decision.remedy === intact || decision.presence.kind === 'unresponsive')
+    return decision;
+  return { ...decision, restraint: { reason: 'mismatch', why: mismatch.text } };
+}
+
+function decideByLoss(name: string, history: StreamHistory, input: RepairInput): Decision {
   const { catalog, live, latestLoss, existing, canConfirm } = input;
   const presence = live === undefined ? findRecordedPresence(history) : findLivePresence(name, live);
   const isAvailable = presence.kind === 'used' || presence.kind === 'unused';

@@ -1,5 +1,10 @@
 import type { Catalog } from '../../catalog/catalog';
-import { findRewind, hasMessageOf, type TimedState } from '../../catalog/judgement/compareStates';
+import {
+  findRewind,
+  hasSameCreationTime,
+  startsBeforeEndOf,
+  type TimedState,
+} from '../../catalog/judgement/compareStates';
 import { mayBeSameDeployment } from '../../catalog/judgement/deployment';
 import type { StreamObservation } from '../../catalog/judgement/records';
 import { listRegularPoints, type StreamHistory } from '../../catalog/judgement/streamHistory';
@@ -21,7 +26,7 @@ export interface Recreation {
 
 /** Returns whether a stream has started again without the messages of an earlier state. A restore keeps their times. */
 export function hasStartedEmpty(older: StreamSample, newer: StreamSample): boolean {
-  if (hasMessageOf(older, newer)) return false;
+  if (startsBeforeEndOf(older, newer)) return false;
   const created = Date.parse(newer.created ?? '');
   const isNew = created > Date.parse(older.lastTime ?? older.created ?? '') && newer.created !== older.created;
   const hasOlderMessage = Date.parse(newer.firstTime ?? newer.lastTime ?? '') < created;
@@ -46,6 +51,12 @@ export function findRecreation(catalog: Catalog, stream: string, live: LiveAccou
     if (!catalog.isGood(point)) continue;
     if (point.sample.created !== next.sample.created) {
       if (!hasStartedEmpty(point.sample, next.sample)) return undefined;
+      // If an earlier backup has the current stream, it is this restore point that came from another one.
+      const current = next.sample;
+      if (
+        history.points.some(({ time, sample }) => time < point.time && sample && hasSameCreationTime(sample, current))
+      )
+        return undefined;
       const decisions = listDecisions(catalog, stream, live);
       const settledAt = findLastDecisionTime(history, decisions);
       const created = Date.parse(next.sample.created ?? '');

@@ -1,8 +1,14 @@
 import type { Catalog } from '../../catalog/catalog';
 import { listRegularPoints, type StreamHistory } from '../../catalog/judgement/streamHistory';
 import { addLiveFindings, type LiveAccount } from '../../catalog/liveState';
-import { describeForeignSet, describeServerChange } from '../../catalog/queries/describeServerChange';
+import {
+  describeForeignSet,
+  describeNameChange,
+  describeServerChange,
+} from '../../catalog/queries/describeServerChange';
+import { findMismatches } from '../../catalog/queries/findMismatches';
 import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from '../../catalog/restorePoint';
+import { toLiveSample } from '../../catalog/streamSample';
 import { mirrorAndSourcesOf, originStreamNamesOf } from '../../config/names/origins';
 import { compareNames } from '../../nats/api/jetstreamApi';
 import type { RepairAction, RepairCaution, StreamRepair } from '../../results/recoveryResults';
@@ -29,7 +35,12 @@ export async function planRepair(
 ): Promise<StreamRepair[]> {
   const catalog = live === undefined ? recorded : await addLiveFindings(recorded, live);
   const latestLoss = catalog.findLatestResetTime(catalog.histories.keys()) ?? Infinity;
-  const input = { ...options, catalog, live, latestLoss };
+  const liveStateOf = (name: string) => {
+    const info = live?.streams.get(name);
+    return info && toLiveSample(info);
+  };
+  const mismatches = await findMismatches(catalog, live && liveStateOf);
+  const input = { ...options, catalog, live, latestLoss, mismatches };
   const named = new Set(options.streams);
   const histories = [...catalog.histories];
   const hasMqtt = histories.some(([name]) => isMqttStream(name) && isStreamSelected(name, options));
@@ -61,8 +72,10 @@ export async function planRepair(
     const isFilled = origins.some((origin) => refilled.has(origin));
     return isFilled && options.existing !== 'replace' ? { ...repair, ...filledFirst } : repair;
   });
-  const used = plan.flatMap(({ name, isRecreated, actionIfNamed, backup, loss }) =>
-    loss && backup && isRecreated && actionIfNamed === 'none' ? (live?.streams.get(name)?.config ?? []) : [],
+  const used = plan.flatMap(({ name, isRecreated, actionIfNamed, backup, loss, mismatch }) =>
+    loss && !mismatch && backup && isRecreated && actionIfNamed === 'none'
+      ? (live?.streams.get(name)?.config ?? [])
+      : [],
   );
   return markUsedFollowers(revised, used, input);
 }
@@ -70,10 +83,11 @@ export async function planRepair(
 function toStreamRepair(
   decision: Decision,
   isNamed: boolean,
-  { catalog, live, canConfirm }: RepairInput,
+  { catalog, live, canConfirm, mismatches }: RepairInput,
 ): StreamRepair {
   const { name, history, presence, choice, remedy, restraint, loss, isRecreated } = decision;
   const info = live?.streams.get(name);
+  const mismatch = restraint?.reason === 'mismatch' ? mismatches.get(name) : undefined;
   const foreignSet = describeForeignSet(choice.base?.set, live?.deployment);
   const isHeldBack = restraint !== undefined && !isNamed;
   const advice = isHeldBack && remedy.action !== 'none' ? 'It is repaired only if you select it by name.' : remedy.why;
@@ -89,8 +103,11 @@ function toStreamRepair(
   const offers = listOffers(catalog, history, choice, info).filter(
     ({ backup }) => !isCovered(Date.parse(backup.takenAt)),
   );
+  const doubts = [isNamed && mismatch?.text, choice.base && describeNameChange(choice.base.set, live?.deployment)];
   const cautions =
-    remedy.reason === 'intact' ? [] : listCautions(catalog, history, choice, { action: remedy.action, foreignSet });
+    remedy.reason === 'intact'
+      ? []
+      : listCautions(catalog, history, choice, { action: remedy.action, foreignSet, doubts });
   const hasOnlyConfiguration = presence.kind === 'missing' && !history.points.some(isDataRestorePoint);
   const configuration =
     hasOnlyConfiguration && history.points.findLast((point) => catalog.isGood(point))?.set.directory;
@@ -100,7 +117,8 @@ function toStreamRepair(
     actionIfNamed: remedy.action,
     reason: isHeldBack ? restraint.reason : remedy.reason,
     why: [
-      restraint?.why ?? decision.evidence,
+      // For a named stream, a mismatch is a caution, which no front end shortens.
+      !(mismatch && isNamed) && (restraint?.why ?? decision.evidence),
       isHeldBack && foreignSet,
       configuration ? 'Only its configuration was backed up.' : advice,
     ]
@@ -109,6 +127,7 @@ function toStreamRepair(
     ...(choice.point && { backup: toVerifiedBackup(choice.point) }),
     ...(configuration && { configuration }),
     ...(loss && { loss }),
+    ...(mismatch && { mismatch }),
     ...(presence.kind === 'unresponsive' && presence.offlineReason !== undefined && { isKeptOffline: true }),
     ...(info && findMergeObstacle(info.config) !== undefined && { isUnmergeable: true }),
     ...(isRecreated && { isRecreated }),
@@ -141,7 +160,11 @@ function listCautions(
   catalog: Catalog,
   history: StreamHistory,
   { point, base }: RepairChoice,
-  { action, foreignSet }: { action: RepairAction; foreignSet: string | undefined },
+  {
+    action,
+    foreignSet,
+    doubts,
+  }: { action: RepairAction; foreignSet: string | undefined; doubts: (string | false | undefined)[] },
 ): RepairCaution[] {
   if (point === undefined || base === undefined) return [];
   const createsStream = action !== 'merge' && action !== 'none';
@@ -150,7 +173,7 @@ function listCautions(
     .findLast((text) => text !== undefined);
   const texts: [RepairCaution['kind'], string | false | undefined][] = [
     ['copyStore', action === 'restore' && !point.sample.isInMemory && copyStoreAdvice],
-    ['otherServer', serverChange ?? foreignSet],
+    ['otherServer', [serverChange ?? foreignSet, ...doubts].filter(Boolean).join(' ')],
     ['olderBackup', describeUnusableBackup(catalog, history, base, point)],
     ['noConsumers', createsStream && point.consumers === undefined && 'The backup was taken without consumers.'],
   ];

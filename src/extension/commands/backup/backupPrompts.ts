@@ -198,9 +198,13 @@ export class BackupPrompts {
     );
     if (loss === undefined) return this.notifier.report(summary, ...remedies, ...openActions);
     const headline = buildLossHeadline(result, loss.context, loss.resets ?? []);
-    this.notifier.report({ ...summary, headline }, ...createDataLossActions(loss.context), ...remedies);
+    this.notifier.report(
+      { ...summary, headline },
+      ...createDataLossActions(loss.context, loss.resets ?? []),
+      ...remedies,
+    );
     for (const { context: other, resets = [] } of otherLosses)
-      this.notifier.warn(describeFoundLoss(other, resets), ...createDataLossActions(other));
+      this.notifier.warn(describeFoundLoss(other, resets), ...createDataLossActions(other, resets));
   }
 
   /** Checks the manifests of the new sets that have archives, because the recipients can change during a run. */

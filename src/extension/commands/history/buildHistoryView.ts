@@ -1,12 +1,12 @@
 import type { BackupHistory, HistoryEvent, StreamTimeline } from '../../../engine';
 import type { FactView, HistoryView, Mark } from '../../../webview/protocol/backupHistory';
 import type { Note } from '../../../webview/protocol/note';
+import { formatLosses } from '../../ui/dataLoss';
 import {
   countOf,
   describeAge,
   describeTime,
   formatFirstNames,
-  formatLostCount,
   formatStreamNameOrCount,
   joinWithDots,
 } from '../../ui/format';
@@ -41,7 +41,7 @@ export function buildHistoryView(context: string, state: HistoryState, reading: 
     title: sanitizeLine(t('Backup history of {0}', context)),
     status: { text: statusText, isBusy: phase !== 'done' },
     refreshLabel: t('Refresh'),
-    ...(lost.length > 0 && { loss: describeLoss(lost.map(({ name }) => name)) }),
+    ...(lost.length > 0 && { loss: describeLoss(lost) }),
     ...(history === undefined
       ? { facts: [], notes: errors.map((error) => createNote('error', error)) }
       : summarizeHistory(history, state, errors, now)),
@@ -49,9 +49,10 @@ export function buildHistoryView(context: string, state: HistoryState, reading: 
   };
 }
 
-function describeLoss(streams: readonly string[]): NonNullable<HistoryView['loss']> {
+function describeLoss(lost: HistoryState['lost']): NonNullable<HistoryView['loss']> {
+  const streams = lost.map(({ name }) => name);
   return {
-    title: formatLostCount(streams.length),
+    title: formatLosses(lost),
     streams: sanitizeLine(formatFirstNames(streams, maxLostNames)),
     button: t('Restore Lost Streams…'),
   };

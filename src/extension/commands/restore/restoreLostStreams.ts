@@ -75,11 +75,12 @@ async function reviewRepair(
     const showHistory = createCommandAction(t('Show Backup History'), 'showBackupHistory', { context });
     return notifier.error('restoreLostStreams', new BackupError('archiveDamaged', unrestorable.join(' ')), showHistory);
   }
+  const mismatches = new Set(listed.flatMap(({ reason, why }) => (reason === 'mismatch' ? why : [])));
   let reviewed = comparison;
   const result = await restores.restoreInto(context, sources, {
     repair: { plan, planAgain: async () => (reviewed = await compare(true)).plan },
     gaps,
-    warnings: [...[...unfinished, ...absences].map(({ text }) => text), ...unrestorable],
+    warnings: [...mismatches, ...[...unfinished, ...absences].map(({ text }) => text), ...unrestorable],
     catalog,
     config,
   });

@@ -171,8 +171,8 @@ export class DataLosses implements Disposable {
     const isNew = lost.some(({ name, loss }) => !loss?.isOld && !tracked.lost.has(name));
     this.publish(context, tracked, lost, startedAt);
     if (!isNew || tracked.isHidden || !hasTrigger('listing') || hasTrigger('backup')) return;
-    const backups = lost.map(({ backup }) => backup ?? { messages: 0, isDamaged: true });
-    notifier.warn(describeDataLoss(context, backups), ...createAlarmActions(context, notifier));
+    const backups = lost.map(({ backup, mismatch }) => ({ ...(backup ?? { messages: 0, isDamaged: true }), mismatch }));
+    notifier.warn(describeDataLoss(context, backups), ...createAlarmActions(context, lost, notifier));
   }
 
   private async readIfAllowed(context: string): Promise<LiveAccount | undefined> {
@@ -248,6 +248,6 @@ function keepNewerState(tracked: TrackedContext, live: LiveAccount | undefined):
 
 /** Returns a text that changes with everything that a view shows about a loss. */
 function keyOf(stream: StreamRepair | undefined): string {
-  const { backup, loss } = stream ?? {};
-  return [backup?.directory, loss?.count, loss?.isOld].join();
+  const { backup, loss, mismatch } = stream ?? {};
+  return [backup?.directory, loss?.count, loss?.isOld, mismatch?.text].join();
 }

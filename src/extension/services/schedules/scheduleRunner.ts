@@ -129,7 +129,7 @@ export class ScheduleRunner implements Disposable {
     if (isDisposableContext(context)) return result;
     const showHistory = createCommandAction(t('Show Backup History'), 'showBackupHistory', { context });
     if (result.resets?.length)
-      notifier.warn(describeFoundLoss(context, result.resets), ...createAlarmActions(context, notifier));
+      notifier.warn(describeFoundLoss(context, result.resets), ...createAlarmActions(context, result.resets, notifier));
     const partialLosses = result.partialLosses?.map(({ stream }) => stream) ?? [];
     if (partialLosses.length > 0)
       notifier.warn(

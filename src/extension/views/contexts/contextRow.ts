@@ -13,7 +13,8 @@ import { commandId } from '../../ids';
 import type { Connections } from '../../services/contexts/connections';
 import type { Protection } from '../../services/contexts/contextGuard';
 import type { ConnectionState } from '../../services/contexts/sharedConnection';
-import { formatLostCount, joinWithDots } from '../../ui/format';
+import { formatLosses } from '../../ui/dataLoss';
+import { joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import {
   describeScheduleActivity,
@@ -81,7 +82,7 @@ export class ContextRow extends Row {
     const problemIcon = lostCount > 0 ? dataLossIcon : hasWarning || outage || unfinished ? warningIcon : undefined;
     const lockIcon = problemIcon && this.protection !== 'none' ? new ThemeIcon('lock', problemIcon.color) : undefined;
     item.iconPath = lockIcon ?? problemIcon ?? rowAppearance.icon;
-    const loss = lostCount > 0 ? formatLostCount(lostCount) : undefined;
+    const loss = lostCount > 0 ? formatLosses(this.loss.listLost()) : undefined;
     const activity = file && schedule && describeScheduleActivity(schedule);
     item.description = loss ?? outage ?? (state || unfinished || activity || this.describeSetup());
     const flags = [

@@ -1,5 +1,6 @@
 import type { ViewBadge } from 'vscode';
-import { countOf, formatLostCount, joinNames } from '../../ui/format';
+import { describeContextLosses, type LostStream } from '../../ui/dataLoss';
+import { countOf, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { sanitizeLine } from '../../ui/sanitize';
 
@@ -9,16 +10,16 @@ import { sanitizeLine } from '../../ui/sanitize';
  *
  * @param contextsWithWarnings contexts whose scheduled backup failed or is overdue
  * @param driftCounts number of drifted configurations by context
- * @param lostCounts number of streams with a data loss by context
+ * @param lost streams with a data loss by context
  */
 export function createContextsBadge(
   contextsWithWarnings: readonly string[],
   driftCounts: ReadonlyMap<string, number>,
-  lostCounts: ReadonlyMap<string, number> = new Map(),
+  lost: ReadonlyMap<string, readonly LostStream[]> = new Map(),
 ): ViewBadge | undefined {
-  if (lostCounts.size > 0) {
-    const sentences = [...lostCounts].map(([context, count]) => t('{0} in {1}.', formatLostCount(count), context));
-    const value = [...lostCounts.values()].reduce((sum, count) => sum + count);
+  if (lost.size > 0) {
+    const sentences = [...lost].map(([context, streams]) => describeContextLosses(context, streams));
+    const value = [...lost.values()].flat().length;
     return { value, tooltip: sanitizeLine(sentences.join(' ')) };
   }
   const drift = createDriftBadge(driftCounts);

@@ -168,9 +168,9 @@ export function createContextsView(
     }),
   );
   const updateBadge = () => {
-    const lostCounts = new Map(losses?.listContexts().map((context) => [context, losses.of(context).size]));
+    const lost = new Map(losses?.listContexts().map((context) => [context, [...losses.of(context).values()]]));
     const warnings = schedules?.listContextsWithWarnings() ?? [];
-    view.badge = createContextsBadge(warnings, drift.countDriftByContext(), lostCounts);
+    view.badge = createContextsBadge(warnings, drift.countDriftByContext(), lost);
   };
   if (losses) owned.add(losses.onDidChange(updateBadge));
   owned.add(drift.onDidChange(updateBadge));

@@ -15,6 +15,8 @@ export interface RowMark {
   kind: ReplicaProblemKind | DriftMarkKind | 'reset';
   /** One-sentence explanation for the tooltip. */
   text: string;
+  /** Description of the row. Default: the label of the kind. */
+  label?: string;
 }
 
 const badges: Readonly<Record<RowMark['kind'], { badge: string; label: string; color: string }>> = {
@@ -30,8 +32,8 @@ const badges: Readonly<Record<RowMark['kind'], { badge: string; label: string; c
 };
 
 /** Returns the description of a decorated row. It explains the badge, and is short enough to leave room for it. */
-export function labelOfMark({ kind }: RowMark): string {
-  return badges[kind].label;
+export function labelOfMark({ kind, label }: RowMark): string {
+  return label ?? badges[kind].label;
 }
 
 /**

@@ -266,7 +266,7 @@ function summarizeDrift(
   const differing = states.filter(({ kind }) => kind === 'differs').length;
   const without = findNamesWithoutFile(report).length;
   const onlyInFiles = findFileOnlyConfigurations(report);
-  const lostCount = onlyInFiles.filter(({ stream }) => lost.has(stream)).length;
+  const lostCount = onlyInFiles.filter(({ stream }) => lost.has(stream) && !lost.get(stream)?.mismatch).length;
   const onlyInFilesCount = onlyInFiles.length - lostCount;
   const unusable = report.problems.length;
   const differs = differing === 1 ? t('1 differs') : t('{0} differ', groupDigits(differing));

@@ -48,8 +48,9 @@ export function createResetMark(backup: VerifiedBackup | undefined): RowMark | u
 }
 
 /** Returns the mark of a stream whose repair plan has an open loss. */
-export function createLossMark({ loss, backup }: Partial<StreamRepair> = {}): RowMark | undefined {
+export function createLossMark({ loss, backup, mismatch }: Partial<StreamRepair> = {}): RowMark | undefined {
   if (loss === undefined) return undefined;
+  if (mismatch !== undefined) return { kind: 'reset', text: mismatch.text, label: t('backup mismatch') };
   const remedy =
     backup === undefined
       ? t('The backups from before the loss are damaged or unverified.')

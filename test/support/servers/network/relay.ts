@@ -43,13 +43,15 @@ export interface Relay {
   sendToClients(text: string): void;
   /** Closes all connections immediately. New connections are still accepted. */
   dropConnections(): void;
+  /** Sends new connections to another `host:port`. */
+  redirect(target: string): void;
   /** Closes all connections immediately and refuses new ones. */
   cut(): Promise<void>;
 }
 
 /** Starts a relay on 127.0.0.1. Call `cut` to stop it. */
 export async function startRelay({ target, ...throttleOptions }: RelayOptions): Promise<Relay> {
-  const [host = '', port = ''] = target.split(':');
+  let address = target;
   const sockets = new Set<Socket>();
   const upstreams = new Set<Socket>();
   const clients = new Set<Socket>();
@@ -61,6 +63,7 @@ export async function startRelay({ target, ...throttleOptions }: RelayOptions): 
     for (const each of trafficWaiters) if (sent + received >= each.bytes) each.resolve();
   };
   const server = createServer({ noDelay: true }, (client) => {
+    const [host = '', port = ''] = address.split(':');
     const upstream = connect({ port: Number(port), host, noDelay: true });
     upstreams.add(upstream);
     clients.add(client);
@@ -107,6 +110,7 @@ export async function startRelay({ target, ...throttleOptions }: RelayOptions): 
     dropConnections: () => {
       for (const socket of sockets) socket.destroy();
     },
+    redirect: (other) => void (address = other),
     cut: async () => {
       for (const socket of sockets) socket.destroy();
       if (!server.listening) return;

@@ -130,7 +130,7 @@ function assessReset(stream: SeenStream, streamsByName: ReadonlyMap<string, Seen
   const { name, lastVerifiedBackup: backup, repair } = stream;
   if (backup?.reset === undefined) return undefined;
   const why = describeReset(backup, repair) + describeSalvage(stream) + describeMirrorAhead(stream, streamsByName);
-  if (repair?.backup === undefined) return { verdict: 'behindBackup', why };
+  if (repair?.backup === undefined || repair.mismatch) return { verdict: 'behindBackup', why };
   // A replace needs the user's confirmation, and is the only repair in place of a stream that cannot be merged.
   const { actionIfNamed: action } = repair;
   const existing = action === 'merge' ? action : action === 'replaceEmpty' ? 'replace-empty' : 'replace';

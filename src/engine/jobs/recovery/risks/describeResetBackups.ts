@@ -6,6 +6,7 @@ const maxListedBackups = 3;
 
 /** Returns the sentences about a stream that was reset: the evidence, its backups and what the user can do. */
 export function describeReset(backup: VerifiedBackup, repair?: StreamRepair): string {
+  if (repair?.mismatch) return repair.why;
   if (repair?.backup !== undefined && !backup.isDamaged)
     return `${repair.why} The backup to use is from ${describeBackup(repair.backup)}.${describeOpenLosses(backup, repair.backup)}`;
   const advice = backup.isDamaged

@@ -53,7 +53,7 @@ export function groupRisks(report: RecoveryReport): RiskGroups {
   const explained = new Set(notes.map(({ stream }) => stream));
   return {
     losses: lost.map((stream) => toLossFigures(stream, !streamsByName.has(stream.name))),
-    cautions: groupCautions(lost),
+    cautions: groupCautions(lost.filter(({ repair }) => !repair?.mismatch)),
     offline: streams
       .filter((each) => each.isOffline)
       .map((each) => ({ stream: each.name, backup: replacementBackupOf(each) })),
@@ -100,6 +100,8 @@ function explainStream(
 
 /** Returns whether a stream has a loss that a default repair leaves out, or for which a salvaged set exists. */
 function hasUnusualLoss({ repair, lastVerifiedBackup: backup }: StreamRecovery | SavedStream): boolean {
+  // A mismatch is stated once, with the figures of the losses.
+  if (repair?.mismatch) return false;
   return backup?.reset !== undefined && ((repair?.action ?? 'none') === 'none' || backup.salvaged !== undefined);
 }
 
@@ -111,7 +113,14 @@ function toLossFigures({ name, lastVerifiedBackup: before, repair }: SavedStream
   const { reason = '', count = 1 } = before.reset ?? {};
   // The plan for an unresponsive stream can use a backup from after the loss.
   const planned = repair?.reason === 'unresponsive' ? undefined : repair?.backup;
-  return { stream: name, isMissing, reason, count, backup: planned ?? (before.isDamaged ? undefined : before) };
+  return {
+    stream: name,
+    isMissing,
+    mismatch: repair?.mismatch,
+    reason,
+    count,
+    backup: planned ?? (before.isDamaged ? undefined : before),
+  };
 }
 
 function groupCautions(lost: readonly SavedStream[]): RiskGroups['cautions'] {

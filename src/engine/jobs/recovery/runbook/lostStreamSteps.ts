@@ -9,6 +9,7 @@ import {
   buildRepairCommands,
   describeAvailable,
   describeBackupTimes,
+  describeMismatchStep,
   describeResetCaveats,
   describeSalvagedSets,
   formatNamesOrCount,
@@ -37,10 +38,14 @@ export const replaceResetStreamsRule: StepRule = {
   describe: (names, runbookState) => {
     const found = lookUpStreams(names, runbookState.streams);
     const restorable = namesOf(found.filter(({ repair }) => repair?.backup !== undefined));
-    const leftOut = found.flatMap(({ repair }) => (repair?.backup && repair.actionIfNamed === 'none' ? repair : []));
+    const leftOut = found.flatMap(({ repair }) =>
+      repair?.backup && !repair.mismatch && repair.actionIfNamed === 'none' ? repair : [],
+    );
     const unmergeable = leftOut.flatMap(({ name: stream, backup }) =>
       backup ? { stream, source: backup.directory } : [],
     );
+    const mismatchStep = describeMismatchStep(found);
+    if (mismatchStep !== undefined) return mismatchStep;
     return {
       text:
         restorable.length === 0

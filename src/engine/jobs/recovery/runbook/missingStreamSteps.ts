@@ -4,6 +4,7 @@ import {
   buildRepairCommands,
   describeAvailable,
   describeBackupTimes,
+  describeMismatchStep,
   describeResetCaveats,
   describeSalvagedSets,
   formatNamesOrCount,
@@ -24,6 +25,8 @@ export const restoreMissingStreamsRule: StepRule = {
   getSettledState: settleWhenHealthy,
   describe: (names, runbookState) => {
     const lost = selectMissing(runbookState, isLost);
+    const mismatchStep = describeMismatchStep(lost);
+    if (mismatchStep !== undefined) return mismatchStep;
     const backups = lost.flatMap(({ repair }) => repair?.backup ?? []);
     const cautions = new Set(
       lost.flatMap(({ repair }) => repair?.cautions ?? []).map(({ text }) => ` ${withFinalPeriod(text)}`),

@@ -178,7 +178,7 @@ export function hasRestorableBackup(stream: StreamRecovery | undefined): boolean
 /** Returns one command for the streams that the repair plan covers by default, and one for those that must be named. */
 export function buildRepairCommands(streams: readonly Pick<SeenStream, 'repair'>[]): RunbookCommand[] {
   const repairs = streams.flatMap(({ repair }) =>
-    repair === undefined || repair.actionIfNamed === 'none' ? [] : repair,
+    repair === undefined || repair.actionIfNamed === 'none' || repair.mismatch ? [] : repair,
   );
   return [repairs.filter(({ action }) => action !== 'none'), repairs.filter(({ action }) => action === 'none')]
     .filter((group) => group.length > 0)
@@ -187,6 +187,16 @@ export function buildRepairCommands(streams: readonly Pick<SeenStream, 'repair'>
       isRepair: true,
       targets: group.map(({ name: stream, backup }) => ({ stream, ...(backup && { source: backup.directory }) })),
     }));
+}
+
+/** Returns the step for streams of which none seems to be the one that was backed up, or undefined for other streams. */
+export function describeMismatchStep(
+  streams: readonly Pick<SeenStream, 'name' | 'repair'>[],
+): ReturnType<StepRule['describe']> | undefined {
+  const [first] = streams;
+  if (first?.repair === undefined || !streams.every(({ repair }) => repair?.mismatch)) return undefined;
+  const names = formatNamesOrCount(streams.map(({ name }) => name));
+  return { text: `Check that the backups of ${names} belong to this server.`, why: first.repair.why, commands: [] };
 }
 
 /** Returns the sentences about the streams that one restore cannot repair completely, each with a leading space. */

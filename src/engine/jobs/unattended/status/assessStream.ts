@@ -8,6 +8,7 @@ import { selectPartialLoss, supersededReason } from '../../../catalog/judgement/
 import { selectReset, type Reset, type StreamHistory } from '../../../catalog/judgement/streamHistory';
 import { describeServerChange } from '../../../catalog/queries/describeServerChange';
 import type { RestorePoint } from '../../../catalog/restorePoint';
+import type { StreamMismatch } from '../../../results/recoveryResults';
 import { countOf, formatAge } from '../../../util/text/format';
 import type { ProblemKind, StreamBackupState, StreamFindings, StreamStatus } from './backupStatus';
 
@@ -32,6 +33,7 @@ const stateByProblem: Readonly<Record<ProblemKind, StreamBackupState>> = {
 export function assessStream(
   catalog: Catalog,
   name: string,
+  mismatch: StreamMismatch | undefined,
   maxAgeMs = Infinity,
   jobWithLostSet?: JobRecord,
   archivedManifests: readonly string[] = [],
@@ -58,6 +60,7 @@ export function assessStream(
     ...(latest && { directory: latest.set.directory, takenAt: latest.takenAt }),
     ...(latest?.sample && { messages: latest.sample.messages }),
     hasOpenReset: resets.length > 0,
+    ...(mismatch && { mismatch }),
     ...(partialLoss && { hasPartialLoss: true as const }),
     ...(partialLoss?.reason === supersededReason && { isMerged: true as const }),
   };
@@ -65,7 +68,8 @@ export function assessStream(
   const isNewerThanLatest = (time: number) => time > (latest?.time ?? 0);
   const damaged = regularPoints.findLast((point) => isNewerThanLatest(point.time) && catalog.isDamaged(point));
   if (damaged !== undefined) findings.push(['damaged', describeDamage(catalog, damaged)]);
-  for (const reset of resets) findings.push(['reset', describeReset(reset)]);
+  for (const reset of resets)
+    findings.push(['reset', describeReset(reset, reset === resets.at(-1) ? mismatch : undefined)]);
   const newer = resets.length === 0 ? undefined : findPointWithNewerMessages(salvaged, resets.at(-1)?.before);
   if (newer !== undefined) findings.push(['salvaged', `A salvaged set has newer messages: ${newer.set.directory}`]);
   // Only the job's record shows which streams a set with an archived manifest has.
@@ -100,7 +104,7 @@ export function assessStream(
       text: `${name}: ${text}`,
       ...(takenAt && { takenAt }),
     })),
-    losses: listLossFigures(catalog.histories.get(name)),
+    losses: listLossFigures(catalog.histories.get(name)).map((figures) => ({ ...figures, mismatch })),
   };
 }
 
@@ -139,13 +143,13 @@ function describeLostSet({ scope, lastSet }: JobRecord): string {
   return `The job "${job}" saved it at ${time}, but that set is missing or unreadable. Run the job again.`;
 }
 
-function describeReset({ reason, before, after, seenAt }: Reset): string {
+function describeReset({ reason, before, after, seenAt }: Reset, mismatch: StreamMismatch | undefined): string {
   const backup =
     before === undefined
       ? 'It has no good backup from before the loss.'
-      : `Its last good backup before the loss has ${countOf(before.sample.messages, 'message')}: ${before.set.directory}`;
+      : `Its last good backup before ${mismatch ? 'that' : 'the loss'} has ${countOf(before.sample.messages, 'message')}: ${before.set.directory}`;
   const serverChange = describeServerChange(before?.set, after?.set.verdict?.deployment);
-  return [`It lost data: ${reason} (as of ${new Date(seenAt).toISOString()}).`, serverChange, backup]
+  return [mismatch?.text ?? `It lost data: ${reason} (as of ${new Date(seenAt).toISOString()}).`, serverChange, backup]
     .filter(Boolean)
     .join(' ');
 }

@@ -2,7 +2,7 @@ import type { JobRecord } from '../../../catalog/jobs/jobLog';
 import type { QuietLossNote } from '../../../catalog/queries/describeQuietLosses';
 import type { UnreadableSet } from '../../../catalog/readLocation';
 import type { DrillRecord } from '../../../results/drillResults';
-import type { LossFigures, FollowerRepair } from '../../../results/recoveryResults';
+import type { LossFigures, FollowerRepair, StreamMismatch } from '../../../results/recoveryResults';
 
 /** State of a stream's backups. If several apply, the first in this order is reported. */
 export type StreamBackupState = 'damaged' | 'reset' | 'overdue' | 'failed' | 'archived' | 'missing' | 'ok';
@@ -17,6 +17,8 @@ export interface StreamStatus {
   /** Number of messages in that restore point. Absent if it has only the configuration. */
   messages?: number;
   hasOpenReset: boolean;
+  /** Present if the open loss looks like a backup of another server or stream. */
+  mismatch?: StreamMismatch;
   /** Present if the stream has a recent loss that raises no alarm. */
   hasPartialLoss?: true;
   /** Present if that loss consists of the values that a merge has left out in favor of newer ones. */

@@ -10,6 +10,7 @@ import { readJobs, type JobRecord } from '../../../catalog/jobs/jobLog';
 import { mayBeCleanup } from '../../../catalog/judgement/compareStates';
 import { readDrillRecords } from '../../../catalog/logs/drillLog';
 import { describeQuietLosses } from '../../../catalog/queries/describeQuietLosses';
+import { findMismatches } from '../../../catalog/queries/findMismatches';
 import { hasNoSoundSet, readLocation, type ContextBackups } from '../../../catalog/readLocation';
 import type { CatalogSet } from '../../../catalog/restorePoint';
 import { applyRetention, type KeepReason } from '../../../catalog/retention/applyRetention';
@@ -81,7 +82,7 @@ export async function readStatus(request: StatusRequest, signal?: AbortSignal): 
   const drills = await readDrillRecords(backups.contextFolder, context);
   const status = await assessLocation({ ...backups, jobs, scheduledFailure, drills }, request);
   const heldSets = await findHeldSets(backups.catalog, request);
-  const lost = status.streams.flatMap(({ name, hasOpenReset }) => (hasOpenReset ? name : []));
+  const lost = status.streams.flatMap(({ name, hasOpenReset, mismatch }) => (hasOpenReset && !mismatch ? name : []));
   const usedFollowers = await readUsedFollowers(backups.catalog, lost, signal);
   if (hasNoSoundSet(backups)) notes.push(...adviseOnEarlierVersions(location));
   return {
@@ -108,7 +109,10 @@ export async function assessLocation(
   const lost = findLostBackups(catalog, allJobs);
   const names = selectStreams([...listBackedUpStreams(catalog), ...lost.keys()], request).sort();
   const archived = backups.unreadableSets.flatMap(({ directory, isArchived }) => (isArchived ? directory : []));
-  const assessed = await mapYielding(names, (name) => assessStream(catalog, name, maxAgeMs, lost.get(name), archived));
+  const mismatches = await findMismatches(catalog);
+  const assessed = await mapYielding(names, (name) =>
+    assessStream(catalog, name, mismatches.get(name), maxAgeMs, lost.get(name), archived),
+  );
   const streams = assessed.map(({ status }) => status);
   const { jobs, failedRuns } = findOpenJobs(catalog, allJobs, scheduledFailure, request);
   const oldestNeeded = findOldestNeededName(streams, catalog, allJobs.length > 0);
@@ -125,7 +129,12 @@ export async function assessLocation(
   for (const { directory } of catalog.input.sets.filter((set) => catalog.isFuture(set)))
     notes.push(`${directory} is ignored because its date is in the future. Check the clocks.`);
   notes.push(...describeUndecryptedBackups(catalog, streams));
-  if (streams.some(({ name, hasOpenReset }) => hasOpenReset && catalog.histories.get(name)?.missingSince !== undefined))
+  if (
+    streams.some(
+      ({ name, hasOpenReset, mismatch }) =>
+        hasOpenReset && !mismatch && catalog.histories.get(name)?.missingSince !== undefined,
+    )
+  )
     notes.push(copyStoreAdvice);
   notes.push(...suggestExpectedResets(names.filter((name) => hasOnlyCleanups(catalog, name))));
   const quietLosses = describeQuietLosses(catalog, (name) => isStreamSelected(name, request));

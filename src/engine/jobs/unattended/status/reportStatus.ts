@@ -40,6 +40,7 @@ export function reportStatus(status: BackupStatus, selection: StreamSelection = 
   ];
   const describeCount = (count: number, noun: string, condition: string) =>
     count === 0 ? undefined : `${countOf(count, noun)} ${condition}`;
+  const mismatchCount = streams.filter(({ state, mismatch }) => state === 'reset' && mismatch).length;
   const oversizedCount = unreadableSets.filter(({ exceedsLimit }) => exceedsLimit).length;
   const candidates: [RunReport['status'], string | undefined][] = [
     ['damaged', describeCount(countIn('damaged'), 'stream', 'with a damaged backup')],
@@ -51,7 +52,8 @@ export function reportStatus(status: BackupStatus, selection: StreamSelection = 
         'without a readable manifest',
       ),
     ],
-    ['reset', describeCount(countIn('reset'), 'stream', 'with data loss')],
+    ['reset', describeCount(countIn('reset') - mismatchCount, 'stream', 'with data loss')],
+    ['reset', describeCount(mismatchCount, 'stream', 'with backups that do not match')],
     ['overdue', current.length + archivedCount === 0 ? 'no backup of an existing stream' : undefined],
     ['overdue', describeCount(countIn('overdue'), 'stream', 'overdue')],
     ['incomplete', describeCount(countIn('failed'), 'stream', 'with a failed backup')],
@@ -66,7 +68,11 @@ export function reportStatus(status: BackupStatus, selection: StreamSelection = 
   const partlyLost = streams.flatMap(({ name, hasPartialLoss, hasOpenReset, isMerged }) =>
     hasPartialLoss && !hasOpenReset && !isMerged ? name : [],
   );
-  const steps = [...listLossSteps(status, selection), ...listPartialLossSteps(partlyLost)];
+  const steps = [
+    ...listMismatchSteps(status),
+    ...listLossSteps(status, selection),
+    ...listPartialLossSteps(partlyLost),
+  ];
   const [worst] = findings;
   if (worst !== undefined) {
     const summary = `The backups need attention (${findings.map(([, text]) => text).join(', ')}): ${directory}`;
@@ -82,9 +88,21 @@ export function reportStatus(status: BackupStatus, selection: StreamSelection = 
   return { status: 'ok', details, steps, summary: `The backups are good (${facts.join(', ')}): ${directory}` };
 }
 
+function listMismatchSteps({ streams }: BackupStatus): NextStep[] {
+  const names = streams.flatMap(({ name, mismatch }) => (mismatch ? name : []));
+  if (names.length === 0) return [];
+  const acceptance: NextStep = {
+    kind: 'acceptLoss',
+    streams: names,
+    goal: 'accept the change, which lets prune delete the earlier backups',
+  };
+  if (!streams.some(({ mismatch }) => mismatch?.kind === 'otherServer')) return [acceptance];
+  return [{ kind: 'backUp', goal: 'back up the right server, once the connection leads to it again' }, acceptance];
+}
+
 /** A status has no live state, so it leaves the choice of backups and actions to the repair. */
 function listLossSteps({ streams, usedFollowers = [] }: BackupStatus, selection: StreamSelection): NextStep[] {
-  const lost = streams.flatMap(({ name, hasOpenReset }) => (hasOpenReset ? name : []));
+  const lost = streams.flatMap(({ name, hasOpenReset, mismatch }) => (hasOpenReset && !mismatch ? name : []));
   if (lost.length === 0) return [];
   const repairable = lost.filter((stream) => !usedFollowers.some(({ name }) => name === stream));
   // A repair would also bring back a named stream that was deleted on purpose.

@@ -1,0 +1,108 @@
+/**
+ * Distinguishes another stream of the same name from a data loss. An address does not identify a server, and neither does a
+ * name, so the messages decide. The result is never stored, because it holds only while that stream is the current one.
+ */
+import type { StreamMismatch } from '../../results/recoveryResults';
+import { mapYielding } from '../../util/async/eventLoopYielder';
+import { joinFirstNames } from '../../util/text/format';
+import type { Catalog } from '../catalog';
+import { existedSideBySide, hasMessageOf, hasSameCreationTime, hasSurvived } from '../judgement/compareStates';
+import { wouldContainStream } from '../judgement/evidence';
+import type { StreamObservation } from '../judgement/records';
+import { listRegularPoints } from '../judgement/streamHistory';
+import { isDataRestorePoint, type DataRestorePoint } from '../restorePoint';
+import { decodeSample, type StreamSample } from '../streamSample';
+
+const maxNames = 3;
+
+/** Returns the current state of a stream, or undefined if it is missing or unknown. */
+type StateLookup = (stream: string) => StreamSample | undefined;
+
+/**
+ * Returns the streams that do not seem to be the ones that were backed up, by name. On another server, that is every stream.
+ *
+ * @param catalog Must include the findings about the current states.
+ * @param liveStateOf Default: the states that the latest backups found.
+ */
+export async function findMismatches(
+  catalog: Catalog,
+  liveStateOf?: StateLookup,
+): Promise<Map<string, StreamMismatch>> {
+  const { histories } = catalog;
+  const stateOf = liveStateOf ?? ((stream: string) => recordedStateOf(catalog, stream));
+  const contradicted = (
+    await mapYielding(histories.keys(), (name) => findContradictedPoint(catalog, name, stateOf) ?? [])
+  ).flat();
+  if (contradicted.length === 0) return new Map();
+  const names = contradicted.map(({ stream }) => stream).sort();
+  const latest = contradicted.reduce((a, b) => (b.time > a.time ? b : a));
+  const proofs = await mapYielding(histories.keys(), (name) => continuesBackup(catalog, name, stateOf(name), latest));
+  if (proofs.includes(true)) {
+    const opening =
+      names.length === 1
+        ? 'This looks like another stream of the same name'
+        : 'These look like other streams of the same names';
+    const mismatch: StreamMismatch = { kind: 'otherStream', text: `${opening}: ${describeEvidence(names)}` };
+    return new Map(names.map((name) => [name, mismatch]));
+  }
+  const opening = liveStateOf ? 'This looks like another server' : 'The latest backup seems to be from another server';
+  const mismatch: StreamMismatch = { kind: 'otherServer', text: `${opening}: ${describeEvidence(names)}` };
+  // The backup of another server does not explain a loss that was already open.
+  const affected = [...histories].filter(
+    ([name, { resets }]) =>
+      liveStateOf !== undefined || names.includes(name) || (resets[0]?.seenAt ?? 0) > latest.set.finished,
+  );
+  return new Map(affected.map(([name]) => [name, mismatch]));
+}
+
+function describeEvidence(names: readonly string[]): string {
+  return `${joinFirstNames(names, maxNames)} already had different messages when an earlier backup was taken.`;
+}
+
+function recordedStateOf({ histories }: Catalog, stream: string): StreamSample | undefined {
+  const { missingSince, baseline, latest } = histories.get(stream) ?? {};
+  return missingSince === undefined ? (baseline ?? latest?.sample) : undefined;
+}
+
+/** Returns the restore point before an open reset, if the current stream already existed elsewhere at that time. */
+function findContradictedPoint(catalog: Catalog, stream: string, stateOf: StateLookup): DataRestorePoint | undefined {
+  return catalog.histories.get(stream)?.resets.findLast(({ before, after }) => {
+    const current = stateOf(stream);
+    if (before === undefined || current === undefined) return false;
+    // The messages that were evidence may have expired since a backup saw them.
+    const states = after?.sample && hasSameCreationTime(after.sample, current) ? [current, after.sample] : [current];
+    return states.some((state) => existedSideBySide(before, state) && !mayBeRestored(catalog, before, state));
+  })?.before;
+}
+
+/** Returns whether a stream starts with a message from a recorded restore or merge, or from a backup older than `point`. */
+function mayBeRestored(catalog: Catalog, point: DataRestorePoint, state: StreamSample): boolean {
+  const older = (catalog.histories.get(point.stream)?.points ?? [])
+    .filter(isDataRestorePoint)
+    .filter((each) => each.time < point.time && !existedSideBySide(each, point.sample));
+  const results = listRestores(catalog, point.stream).map(({ sample = {} }) => decodeSample(sample));
+  return [...older.map(({ sample }) => sample), ...results].some(
+    (known) => hasMessageOf(known, state) && BigInt(known.firstSeq) <= BigInt(state.firstSeq),
+  );
+}
+
+/** Returns whether a stream proves that its server is the one from which a restore point was taken. */
+function continuesBackup(
+  catalog: Catalog,
+  stream: string,
+  state: StreamSample | undefined,
+  { set }: DataRestorePoint,
+): boolean {
+  const history = catalog.histories.get(stream);
+  const point = history && listRegularPoints(history).findLast(({ time }) => time <= set.finished);
+  if (point === undefined || state === undefined || state.isMirror) return false;
+  const wasMissing = point.set !== set && wouldContainStream(set, stream);
+  if (wasMissing || listRestores(catalog, stream).some(({ time }) => time > point.time)) return false;
+  // Another server's stream can have older messages too, so only an identical time is proof.
+  const hasSameFirstMessage = state.firstTime !== undefined && state.firstTime === point.sample.firstTime;
+  return (hasSameFirstMessage || hasSameCreationTime(point.sample, state)) && hasSurvived(point, state);
+}
+
+function listRestores({ evidence }: Catalog, stream: string): StreamObservation[] {
+  return (evidence.observations.get(stream) ?? []).filter(({ isRestored, merge }) => isRestored ?? merge);
+}

@@ -1,0 +1,143 @@
+import assert from 'node:assert/strict';
+import type { BackupResult } from '../../../src/engine';
+import { useCleanUp } from '../../support/disk/cleanUp';
+import { ToolSite } from '../../support/history/toolSite';
+import { startRelay } from '../../support/servers/network/relay';
+import { natsServerVersions } from '../../support/servers/tools';
+import { writeContextFiles } from '../../support/vscode/contextFiles';
+
+const repairAll = ['repair', '--yes', '--confirm', '*'];
+const lossOrRepair = /lost data|jetstream-backup repair/;
+
+describe('a context that leads to another server', () => {
+  const cleanUp = useCleanUp();
+  const startSite = async (name?: string, version?: string) =>
+    cleanUp(await ToolSite.start(version, name && `server_name: ${name}`), (site) => site.stop());
+
+  /** Starts two servers. The tool runs in the folder of `own`, and `connectTo` selects the server that it reaches. */
+  async function startSites(names: readonly string[] = [], sharesPort = true, version?: string) {
+    const own = await startSite(names[0], version);
+    const other = await startSite(names[1], version);
+    const addressOf = ({ server }: ToolSite) => `${server.host}:${server.port}`;
+    const relay = cleanUp(await startRelay({ target: addressOf(own) }), (each) => each.cut());
+    const connectTo = (site: ToolSite) => {
+      relay.redirect(addressOf(site));
+      writeContextFiles(own.folder, { prod: { url: sharesPort ? relay.url : site.server.url } });
+    };
+    connectTo(own);
+    return { own, other, connectTo };
+  }
+
+  for (const [names, sharesPort, older] of [
+    [[], true, 'other'],
+    [['nats', 'nats'], true, 'own'],
+    [['nats', 'nats'], false, 'other'],
+    [['local', 'prod'], true, 'other'],
+    [['local', 'prod'], false, 'own'],
+  ] as const) {
+    const setup = `${names.join(' and ') || 'no names'}, ${sharesPort ? 'one port' : 'two ports'}, ${older} stream older`;
+    it(`raises an alarm without a repair until the right server is backed up (${setup})`, async () => {
+      const { own, other, connectTo } = await startSites(names, sharesPort);
+      for (const site of older === 'own' ? [own, other] : [other, own]) await site.create('ORDERS', 10);
+      await own.publish('ORDERS', 20);
+      await own.create('OWN', 5);
+      await own.create('IDLE');
+      await other.publish('ORDERS', 190);
+      await other.create('OTHER', 7);
+      await other.create('IDLE', 3);
+      const first = await own.backUp();
+
+      connectTo(other);
+      const outputs = [await own.run(3, ...repairAll), (await own.startTool('assess').ended).output];
+      outputs.push(await own.run(0, 'backup'), await own.run(7, 'status'), await own.run(3, ...repairAll));
+      for (const output of outputs) {
+        assert.match(output, /another server: ORDERS already had different messages/);
+        assert.doesNotMatch(output, lossOrRepair);
+      }
+      assert.deepEqual(await other.countMessages(), { IDLE: 3, ORDERS: 200, OTHER: 7 });
+      const stray = own.listSets().at(-1);
+      await own.run(0, 'prune', '--keep-last', '1', '--yes');
+      assert.deepEqual(own.listSets(), [first, stray]);
+
+      connectTo(own);
+      await own.publish('ORDERS', 1);
+      await own.run(0, ...repairAll);
+      const last = await own.backUp();
+      assert.doesNotMatch(await own.run(0, 'status'), /repair.*ORDERS/);
+      await own.run(0, ...repairAll);
+      assert.deepEqual(await own.countMessages(), { IDLE: 0, ORDERS: 31, OWN: 5 });
+      await own.run(0, 'prune', '--keep-last', '1', '--yes');
+      assert.deepEqual(own.listSets(), [stray, last]);
+    });
+  }
+
+  it('repairs only the streams that are named', async () => {
+    const { own, other, connectTo } = await startSites([], true, natsServerVersions[0]);
+    await other.create('ORDERS', 200);
+    for (const name of ['ORDERS', 'A', 'B']) await own.create(name, 30);
+    await own.backUp();
+    connectTo(other);
+    await own.run(3, ...repairAll, '--exclude', 'ORDERS');
+    assert.match(await own.run(0, ...repairAll, '--stream', 'A'), /looks like another server/);
+    await own.run(3, ...repairAll);
+    await own.run(0, ...repairAll, '--stream', 'ORDERS');
+    assert.deepEqual(await other.countMessages(), { A: 30, ORDERS: 230 });
+  });
+
+  it('lists its streams as resets, which can be accepted', async () => {
+    const { own, other, connectTo } = await startSites();
+    for (const site of [other, own]) await site.create('ORDERS', 30);
+    await own.backUp();
+    connectTo(other);
+    const { resets = [] } = await own.runForResult<BackupResult>(0, 'backup');
+    assert.deepEqual(
+      resets.map(({ stream, mismatch }) => [stream, mismatch?.kind]),
+      [['ORDERS', 'otherServer']],
+    );
+    await own.run(0, 'status', '--accept-reset', 'ORDERS');
+    await own.run(0, ...repairAll);
+  });
+
+  it('is repaired like a wipe if its messages are newer, with both names in the plan', async () => {
+    const { own, other, connectTo } = await startSites(['local', 'prod']);
+    await own.create('ORDERS', 30);
+    await own.backUp();
+    await other.create('ORDERS', 5);
+    connectTo(other);
+    assert.match(
+      await own.run(0, 'repair', '--dry-run'),
+      /cluster local, but the target is the server or cluster prod/,
+    );
+    await own.run(0, ...repairAll);
+    assert.deepEqual(await other.countMessages(), { ORDERS: 35 });
+  });
+
+  for (const version of [natsServerVersions[0], natsServerVersions.at(-1)]) {
+    it(`is not suspected after a merge that another location recorded, on ${version}`, async () => {
+      const site = await startSite(undefined, version);
+      await site.create('ORDERS', 30);
+      await site.backUp();
+      await site.wipe();
+      await site.create('ORDERS', 5);
+      await site.backUp('--directory', 'second');
+      await site.run(0, ...repairAll);
+      assert.doesNotMatch(await site.run(0, 'backup', '--directory', 'second'), /looks like another/);
+    });
+
+    it(`is not suspected after an unrecorded restore of an older backup, on ${version}`, async () => {
+      const site = await startSite(undefined, version);
+      await site.create('ORDERS', 30);
+      site.copyFolder(await site.backUp(), 'second');
+      await site.publish('ORDERS', 10);
+      await site.backUp();
+      await site.wipe();
+      await site.create('ORDERS', 5);
+      await site.backUp();
+      await site.run(0, 'status', '--accept-reset', 'ORDERS');
+      await site.wipe();
+      await site.run(0, 'restore', '--directory', 'second', '--yes');
+      await site.run(0, ...repairAll);
+      assert.deepEqual(await site.countMessages(), { ORDERS: 35 });
+    });
+  }
+});
