@@ -2,6 +2,7 @@ import type { JsonObject, StreamConfig } from '../../model';
 import type { ConfigurationKind, FieldChange } from '../../results/configurationResults';
 import { diffConfigurations } from '../fields/differences';
 import { splitUnknownFields } from '../fields/serverFields';
+import { withLiveInbox } from '../fields/withLiveInbox';
 import { evaluateConsumerUpdate, evaluateStreamUpdate, type RuleContext } from './evaluateConfiguration';
 import { AccountStreams } from './server/accountStreams';
 
@@ -24,6 +25,16 @@ interface ServerComparison {
  * marks, exports and the checks of the server's replies all use this comparison, so that they agree.
  */
 export function compareWithServer(
+  kind: ConfigurationKind,
+  live: JsonObject,
+  desired: JsonObject,
+  server: ComparedServer,
+): ServerComparison {
+  return compareAllFields(kind, live, withLiveInbox(desired, live), server);
+}
+
+/** Works like {@link compareWithServer}, but also compares generated inboxes, which a restore would replace. */
+export function compareAllFields(
   kind: ConfigurationKind,
   live: JsonObject,
   desired: JsonObject,

@@ -2,7 +2,7 @@ import type { ConfigurationKind, FieldChange } from '../../results/configuration
 import type { ConsumerConfig, JsonObject, JsonValue, StreamConfig } from '../../model';
 import { parseJson } from '../../util/json/losslessJson';
 import { diffConfigurations } from '../fields/differences';
-import { compareWithServer } from './compareWithServer';
+import { compareAllFields, compareWithServer } from './compareWithServer';
 import { formatConfiguration, toUserConfiguration } from '../text/canonicalJson';
 import { consumerConfigOrder, streamConfigOrder, withoutStreamFields } from '../fields/fieldOrder';
 import { findMisspelling } from '../fields/fieldSpelling';
@@ -61,7 +61,7 @@ export function findEffectiveChanges(
   other: JsonObject,
   server: ServerDefaults,
 ): FieldChange[] {
-  const { drift, overridden } = compareWithServer(kind, current, other, server);
+  const { drift, overridden } = compareAllFields(kind, current, other, server);
   return [...drift, ...overridden];
 }
 

@@ -1,6 +1,8 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
+import { withLiveInbox } from '../../../config/fields/withLiveInbox';
 import { entityKey } from '../../../config/names/entityKey';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { findLiveConfig } from '../read/liveAccount';
 import { annotateMessagesAtRisk } from './messagesAtRisk';
 import { differsFromLive, type ConfigurationPlan, type ConfigurationRequest, type PlannedConfiguration } from './plan';
 import { Planner, type PlannedServer } from './planner';
@@ -29,10 +31,13 @@ export async function planWithAndWithoutUpdates(
   api: JetStreamApi,
   live: PlanAccount,
   createServer: () => Promise<PlannedServer>,
-  sources: readonly SourceConfiguration[],
+  configurations: readonly SourceConfiguration[],
   { updateStreams, askServer = true, invalidFile, checkRecreation }: PlanOptions,
   signal: AbortSignal,
 ): Promise<EvaluatedPlan> {
+  const sources = configurations.map((each) =>
+    each.kind === 'consumer' ? { ...each, config: withLiveInbox(each.config, findLiveConfig(live, each)) } : each,
+  );
   const draft = await new Planner(live, await createServer()).planAll(sources, updateStreams, signal);
   const withoutValidation = { answers: new Map(), asked: { questions: 0, unasked: [] } };
   const { answers, asked } = askServer ? await validatePlanOnServer(api, draft, signal) : withoutValidation;
