@@ -1,3 +1,4 @@
+import { annotationPattern } from '../../src/engine/config/fields/annotations';
 import type { ConfigurationKind } from '../../src/engine/results/configurationResults';
 import { stringifyJson } from '../../src/engine/util/json/losslessJson';
 import type { Field, FieldType } from '../../src/engine/config/fields/fieldTypes';
@@ -105,7 +106,7 @@ function buildStructSchema(struct: string): object {
     type: 'object',
     ...(required.length === 0 ? {} : { required }),
     properties: Object.fromEntries(fields.map(({ name, field, text }) => [name, buildFieldSchema(field, text)])),
-    ...(struct === 'ConsumerConfig' && { patternProperties: streamFieldPatterns }),
+    patternProperties: { [annotationPattern.source]: {}, ...(struct === 'ConsumerConfig' && streamFieldPatterns) },
     additionalProperties: { $ref: '#/definitions/unknownField' },
   };
 }

@@ -28,14 +28,14 @@ const maxNumberLength = 400;
  * @throws ConfigurationError `notABackup`, `limitExceeded`
  */
 export function parseJsonText(text: string, file: string): ParsedJsonText {
-  if (text.trim() === '') throw new ConfigurationError('notABackup', file, 'is empty. Remove it, or export it again.');
+  if (text.trim() === '') throw new ConfigurationError('notABackup', file, 'is empty. Fill it in, or delete it.');
   const lineAt = (offset: number) => text.slice(0, offset).split(/\r\n?|\n/).length;
   const nulOffset = text.indexOf('\0');
   if (nulOffset >= 0) {
     throw new ConfigurationError(
       'notABackup',
       file,
-      'contains a NUL byte, so it is not a text file. Export it again.',
+      'contains a NUL byte, so it is not a text file. Delete it and export again.',
       lineAt(nulOffset),
     );
   }
@@ -43,8 +43,12 @@ export function parseJsonText(text: string, file: string): ParsedJsonText {
   const errors: ParseError[] = [];
   const root = parseJsonTree(text, errors, { disallowComments: true, allowTrailingComma: false });
   if (errors.length > 0 || root === undefined) {
-    const { reason, line } = explainSyntaxError(text);
-    const problem = `is not valid JSON: ${reason}. Fix it, or export it again.`;
+    const { reason, line, isComment } = explainSyntaxError(text);
+    // An export never overwrites a file that it cannot read.
+    const remedy = isComment
+      ? 'Write the comment as a field, such as "//": "text".'
+      : 'Fix it, or delete it and export again.';
+    const problem = `is not valid JSON: ${reason}. ${remedy}`;
     throw new ConfigurationError('notABackup', file, problem, line);
   }
   checkNumbers(root, text, file, lineAt);

@@ -1,3 +1,4 @@
+import { annotationPattern } from '../fields/annotations';
 import { consumerConfigOrder, streamConfigOrder } from '../fields/fieldOrder';
 
 /** Fields that are also common in unrelated JSON. */
@@ -57,7 +58,7 @@ export function looksLikeConfiguration(text: string): boolean {
 }
 
 function hasConfigurationFields(names: ReadonlySet<string>): boolean {
-  const all = [...names];
+  const all = [...names].filter((name) => !annotationPattern.test(name));
   if (all.some((name) => telltaleFieldPattern.test(name))) return true;
   if (names.has('name') && names.has('subjects')) return true;
   if (['type', 'configuration', 'checksum'].every((envelopeField) => names.has(envelopeField))) return true;

@@ -1,6 +1,7 @@
 import type { JSONPath } from 'jsonc-parser';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
 import { foldName } from '../../util/json/repeatedName';
+import { withoutAnnotations } from '../fields/annotations';
 import { ConfigurationError } from './configurationError';
 import { findEntityNameProblem } from '../names/entityName';
 import { isEnvelope, openEnvelope } from './envelope';
@@ -136,7 +137,7 @@ function readStreamField({ value, lineOf }: ParsedJsonText, file: string): { str
 }
 
 function hasOnlyCommonFields(config: JsonObject): boolean {
-  return Object.keys(config).every((field) => commonFields.has(foldName(field)));
+  return Object.keys(withoutAnnotations(config)).every((field) => commonFields.has(foldName(field)));
 }
 
 /**
@@ -178,7 +179,7 @@ function validateStream(config: JsonObject, file: string, lineOf: LineLookup = n
   }
   assertValidName('stream', name, file, line);
   checkTypes('stream', config, file, lineOf);
-  const normalizedConfig = { ...withoutNullFields(config), name };
+  const normalizedConfig = { ...withoutNullFields(withoutAnnotations(config)), name };
   return { kind: 'stream' as const, name, config: normalizedConfig, ...(line === undefined ? {} : { line }) };
 }
 
@@ -201,7 +202,7 @@ function validateConsumer(config: JsonObject, file: string, lineOf: LineLookup =
   return {
     kind: 'consumer' as const,
     name,
-    config: withoutNullFields(config),
+    config: withoutNullFields(withoutAnnotations(config)),
     ...(line === undefined ? {} : { line }),
   };
 }

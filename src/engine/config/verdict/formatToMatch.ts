@@ -1,6 +1,7 @@
 import type { ConfigurationKind, FieldChange } from '../../results/configurationResults';
 import type { ConsumerConfig, JsonObject, JsonValue, StreamConfig } from '../../model';
 import { parseJson } from '../../util/json/losslessJson';
+import { annotationsOf, withoutAnnotations } from '../fields/annotations';
 import { diffConfigurations } from '../fields/differences';
 import { compareAllFields, compareWithServer } from './compareWithServer';
 import { formatConfiguration, toUserConfiguration } from '../text/canonicalJson';
@@ -18,7 +19,8 @@ const maxPasses = 4;
 /**
  * Formats a configuration to match an existing text, so that a diff of the two shows only real differences. If the two
  * are equivalent after defaults are applied, returns that text byte for byte. Otherwise replaces, adds or removes only
- * the differing values, and preserves field order, whitespace, line endings, single-line arrays and omitted defaults.
+ * the differing values, and preserves field order, whitespace, line endings, single-line arrays, annotations and
+ * omitted defaults.
  *
  * @param text Contents of a configuration file. If it is not a valid configuration, the canonical text is returned.
  * @param server The server whose defaults apply.
@@ -35,14 +37,14 @@ export function formatToMatch(
   const order = kind === 'stream' ? streamConfigOrder : consumerConfigOrder;
   let formatted = text;
   for (let pass = 0; pass < maxPasses; pass += 1) {
-    const file = tryParseConfiguration(kind, formatted);
+    const file = withoutAnnotations(tryParseConfiguration(kind, formatted));
     if (file === undefined) break;
     const changes = findChanges(kind, config, file, server);
     if (changes.length === 0) return formatted;
     for (const path of changes.flatMap(({ field }) => findPathsToEdit(field, userConfig, file)))
       formatted = copyMemberIntoText(formatted, path, userConfig, order);
   }
-  return formatConfiguration(kind, config);
+  return formatConfiguration(kind, { ...config, ...annotationsOf(tryParseConfiguration(kind, text)) });
 }
 
 /** The server properties that determine default values. */

@@ -1,5 +1,7 @@
 import { printParseErrorCode, visit } from 'jsonc-parser';
 
+const commentReason = 'comments are not allowed';
+
 const parseErrorReasons: Readonly<Record<string, string>> = {
   InvalidSymbol: 'invalid token',
   InvalidNumberFormat: 'invalid number',
@@ -10,7 +12,7 @@ const parseErrorReasons: Readonly<Record<string, string>> = {
   CloseBraceExpected: 'the closing brace is missing',
   CloseBracketExpected: 'the closing bracket is missing',
   EndOfFileExpected: 'unexpected text after the end of the object',
-  InvalidCommentToken: 'comments are not allowed',
+  InvalidCommentToken: commentReason,
   UnexpectedEndOfString: 'unterminated string',
   UnexpectedEndOfNumber: 'incomplete number',
   InvalidUnicode: 'invalid Unicode escape sequence',
@@ -24,7 +26,7 @@ const invalidTokenReasons: readonly [RegExp, string][] = [
   [/^['\u2018\u2019\u201c\u201d\u201e]/, 'strings must be in straight double quotes'],
   [/^```/, 'it contains a Markdown code fence'],
   [/^(NaN|Infinity)/, 'NaN and Infinity are not JSON numbers'],
-  [/^#/, 'comments are not allowed'],
+  [/^#/, commentReason],
   [/^[\p{Z}\p{Cf}]/u, 'it contains an invisible character, such as a no-break space'],
   [/^(true|false|null)\b/i, 'true, false and null must be in lowercase'],
 ];
@@ -33,6 +35,7 @@ const invalidTokenReasons: readonly [RegExp, string][] = [
 interface SyntaxErrorExplanation {
   reason: string;
   line: number;
+  isComment?: true;
 }
 
 /** Explains the first error in a text that is not valid JSON. Never quotes the text, which may contain secrets. */
@@ -44,7 +47,8 @@ export function explainSyntaxError(text: string): SyntaxErrorExplanation {
   if (before.endsWith(',') && /^[}\]]/.test(after))
     return { reason: 'a trailing comma is not allowed', line: lineAt(before.length) };
   const tokenReason = code === 'InvalidSymbol' ? invalidTokenReasons.find(([start]) => start.test(after)) : undefined;
-  return { reason: tokenReason?.[1] ?? parseErrorReasons[code] ?? 'syntax error', line: lineAt(offset) };
+  const reason = tokenReason?.[1] ?? parseErrorReasons[code] ?? 'syntax error';
+  return { reason, line: lineAt(offset), ...(reason === commentReason && { isComment: true }) };
 }
 
 function findFirstError(text: string): { code: string; offset: number } {
