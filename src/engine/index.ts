@@ -50,6 +50,7 @@ export { describeThawing, type SetHealth } from './catalog/setHealth';
 export { SetReader, type AssessedBackup } from './catalog/setReader';
 export { firstUnacknowledgedSequence, isAheadOfStream } from './config/fields/consumerSettings';
 export { describeChange, describeValue } from './config/fields/describeField';
+export { listSourceEdits } from './config/fields/listSourceEdits';
 export type { RestoreOverrides } from './config/fields/overrides';
 export { parseDuration, parseSize } from './config/fields/parseFieldQuantity';
 export { findEntityNameProblem } from './config/names/entityName';

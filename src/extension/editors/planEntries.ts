@@ -1,6 +1,7 @@
 import {
   describeChange,
   describeValue,
+  listSourceEdits,
   type AppliedChange,
   type ConfigurationKind,
   type FieldChange,
@@ -175,6 +176,11 @@ const maxLineWidth = 48;
  * @param name The field name, padded.
  */
 function renderFieldChange(name: string, kind: ConfigurationKind, change: FieldChange): PageLine[] {
+  const edits = listSourceEdits(change).map(({ action, text }) => {
+    const labels = { removed: t('removed {0}', text), added: t('added {0}', text), changed: t('changed {0}', text) };
+    return `      ${name}  ${labels[action]}`;
+  });
+  if (edits.length > 0) return edits;
   const line = `      ${name}  ${formatValueChange(change)}`;
   const meaning = describeChange(kind, change);
   if (meaning === undefined) return [line];

@@ -4,6 +4,7 @@ import { isSecretFieldName } from '../../redact';
 import { formatBytes, formatDuration, groupDigits } from '../../util/text/format';
 import type { FieldUnit } from './fieldTypes';
 import { fieldAt } from './knownFields';
+import { listSourceEdits } from './listSourceEdits';
 
 /** The unit and special values of an integer field. */
 interface IntegerMeaning {
@@ -43,6 +44,8 @@ export function describeChange(kind: ConfigurationKind, { field, from, to }: Com
 /** Formats the old and new value of a field. Hides the values of a secret field. */
 export function formatChangedValues(kind: ConfigurationKind, change: ComparedField): string {
   if (isSecretFieldName(change.field)) return '…';
+  const edits = listSourceEdits(change);
+  if (edits.length > 0) return edits.map(({ action, text }) => `${action} ${text}`).join(', ');
   const values = [change.from, change.to].map((value) => (value === null ? 'not set' : JSON.stringify(value)));
   return describeChange(kind, change) ?? values.join(' → ');
 }

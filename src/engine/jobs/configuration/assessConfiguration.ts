@@ -29,7 +29,7 @@ type NamedItem = Pick<PlannedChange, 'stream' | 'consumer'>;
 const maxListedNames = 20;
 /** Number of rows of 80 columns beyond which the heading of a plan scrolls away before its prompt. */
 const maxOutlineRows = 14;
-const maxRepeatedCautions = 3;
+const maxSummaryWarnings = 3;
 
 const streamChoiceNotes: Readonly<Record<StreamChoice, string>> = {
   fileName: 'Its file is named after this stream.',
@@ -80,13 +80,15 @@ function outlineChanges({ items, context, server }: ConfigurationPlan): string[]
   const sent = items.filter(isSent).map(({ change }) => change);
   const losing = sent.filter(({ deletes }) => deletes);
   const deleted = losing.reduce((sum, { deletes }) => sum + (deletes?.messages ?? 0), 0);
-  const warnings = groupCautions(sent, (change) => change.warnings);
-  const omitted = warnings.length - maxRepeatedCautions;
+  const warnings = [...new Set(sent.flatMap((change) => change.warnings))];
+  const inSummary = warnings.slice(0, maxSummaryWarnings);
+  const omitted = warnings.length - inSummary.length;
   return [
-    ...lines,
+    ...rows,
+    ...groupCautions(changes, (change) => listCautions(change).filter((text) => !inSummary.includes(text))),
     '',
     `In total, for ${context} (${describeKnownServer(server)}): ${byVerb.map(([verb, { length }]) => `${verb} ${length}`).join(', ')}.`,
-    ...warnings.slice(0, maxRepeatedCautions),
+    ...groupCautions(changes, (change) => change.warnings.filter((text) => inSummary.includes(text))),
     ...(omitted > 0 ? [`The plan above has ${countOf(omitted, 'more warning')}.`] : []),
     ...(deleted > 0 ? [`The plan deletes up to ${countOf(deleted, 'message')} of ${nameAll(losing)}.`] : []),
   ];
