@@ -158,11 +158,11 @@ eachServerTiered('applyConfiguration', (server, version) => {
     const preview = await plan();
     await withManager((manager) => manager.streams.update('ORDERS', { description: 'meanwhile' }));
     const applyResult = await apply(preview);
-    assert.deepEqual(failuresOf(applyResult), [['ORDERS', 'changedMeanwhile']]);
-    assert.deepEqual(
-      applyResult.applied.map(({ consumer }) => consumer),
-      ['NEW'],
-    );
+    assert.deepEqual(failuresOf(applyResult), [
+      ['ORDERS', 'changedMeanwhile'],
+      ['NEW', 'changedMeanwhile'],
+    ]);
+    assert.deepEqual([applyResult.applied, applyResult.saved], [[], undefined]);
     const { config } = await withManager((manager) => manager.streams.info('ORDERS'));
     assert.deepEqual([config.description, config.max_msgs], ['meanwhile', -1]);
   });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
@@ -76,6 +76,20 @@ eachServerTiered('changes between planning and applying', (server, version) => {
       assert.equal((await jsm.streams.info('ORDERS')).state.messages, 3);
     });
     assert.equal((await apply(plan, settings(), ['ORDERS'])).applied.length, 1);
+  });
+
+  it('prevent all changes if a file that the plan found unchanged was edited', async () => {
+    const folder = await exportAll();
+    const write = (name: string, description: string) =>
+      writeFileSync(join(folder, `stream_${name}.json`), JSON.stringify({ name, description }));
+    for (const name of ['A', 'B']) write(name, 'old');
+    await apply(await planFrom(folder));
+    write('A', 'new');
+    const plan = await planFrom(folder);
+    write('B', 'new');
+    const { applied, failed } = await apply(plan);
+    assert.deepEqual([applied, failed.map(({ stream }) => stream)], [[], ['B', 'A']]);
+    assert.equal(existsSync(temp('undo')), false);
   });
 
   it('prevent a file from being applied if it was edited after planning', async () => {

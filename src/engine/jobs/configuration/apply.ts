@@ -24,7 +24,7 @@ import { ServerWatch } from '../server/serverWatch';
 import { applyRecreations, type RunRecreation } from './applyRecreations';
 import { toDryRunResult } from './assessConfiguration';
 import { buildUndoFields } from './describeUndo';
-import { assertStillAsPlanned, formatItemLabel } from './plan/assertStillAsPlanned';
+import { assertStillAsPlanned, findStaleItems, formatItemLabel } from './plan/assertStillAsPlanned';
 import { describeFewerReplicas } from './plan/consequences';
 import { withNeededStarts } from './plan/obsoleteStarts';
 import {
@@ -40,7 +40,8 @@ import { indexReceivers } from './plan/subjectHandover';
 
 /**
  * Applies a plan's creations and updates. A failure does not stop the remaining changes, no stream or consumer is
- * deleted except for its recreation, and the current configuration of everything to be updated is saved first.
+ * deleted except for its recreation, and the current configuration of everything to be updated is saved first. If a
+ * file or a configuration has changed since the plan was created, nothing is sent or saved.
  *
  * @throws BackupError if the run cannot start (for example `readOnlyContext`, or `changedMeanwhile` if the settings
  * point to a different server than the plan), or if a safety backup or the current configuration cannot be saved.
@@ -55,9 +56,8 @@ export async function applyConfiguration(
   const applied = new Map<PlannedConfiguration, AppliedChange>();
   const failed: FailedChange[] = [];
   const toApply = plan.items.filter(isSent);
-  const fail = ({ change }: PlannedConfiguration, error: BackupError) => {
-    const { kind, stream, consumer, action } = change;
-    failed.push({ kind, stream, ...(consumer === undefined ? {} : { consumer }), action, error: toPlainError(error) });
+  const fail = (item: PlannedConfiguration, error: BackupError) => {
+    failed.push(toFailedChange(item, error));
     ctx.emit({ kind: 'message', level: 'error', text: error.message });
   };
   for (const item of plan.items) {
@@ -70,6 +70,8 @@ export async function applyConfiguration(
     try {
       const api = await JetStreamApi.open(watch.connection);
       await assertSameServer(plan, api);
+      const stale = await findStaleItems(api, plan.items, ctx.signal);
+      if (stale.size > 0) return toStaleResult(plan, stale);
       const backups = await backUpLosingStreams(request, plan, ctx);
       // Messages that arrived since the plan was created must not be deleted without the requested backup.
       const confirmed = request.backUpFirst ? [...backups.keys()] : request.confirmed;
@@ -128,6 +130,31 @@ export async function applyConfiguration(
     ...(recreated.length > 0 && { recreated }),
     ...(savedFolder === undefined ? {} : { saved: savedFolder }),
   };
+}
+
+function toFailedChange({ change }: PlannedConfiguration, error: BackupError): FailedChange {
+  const { kind, stream, consumer, action } = change;
+  return { kind, stream, ...(consumer === undefined ? {} : { consumer }), action, error: toPlainError(error) };
+}
+
+/** Reports the stale items as failed, followed by all other changes, because none of them was sent. */
+function toStaleResult(
+  plan: ConfigurationPlan,
+  stale: ReadonlyMap<PlannedConfiguration, BackupError>,
+): RestoreConfigurationResult {
+  const withheld = new BackupError(
+    'changedMeanwhile',
+    'No configuration was sent, because a part of the plan is out of date.',
+  );
+  const others = plan.items.filter((item) => !stale.has(item));
+  const failed = [
+    ...[...stale].map(([item, error]) => toFailedChange(item, error)),
+    ...others.filter(isSent).map((item) => toFailedChange(item, withheld)),
+    ...others
+      .filter(({ change }) => change.action === 'refused')
+      .map((item) => toFailedChange(item, rejectionError(item))),
+  ];
+  return { ...toDryRunResult(plan), failed };
 }
 
 /** Takes the requested safety backups, and returns their folders by stream. */

@@ -1,11 +1,12 @@
 import { readConfigurationFile } from '../../../backupSet/configuration/readConfigurationFile';
 import { toUserConfiguration } from '../../../config/text/canonicalJson';
 import { diffConfigurations } from '../../../config/fields/differences';
-import { BackupError } from '../../../errors';
+import { BackupError, isBackupError } from '../../../errors';
 import type { JsonObject } from '../../../model';
-import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { traitsOf } from '../../../storage/address';
-import type { ApplyRequest, PlannedConfiguration } from './plan';
+import { inParallel } from '../../../util/async/inParallel';
+import { isSent, type ApplyRequest, type PlannedConfiguration } from './plan';
 import { countConsumerMessagesAtRisk, countMessagesAtRisk } from './messagesAtRisk';
 
 /**
@@ -36,6 +37,42 @@ export async function assertStillAsPlanned(
   if (current === undefined || kind !== 'stream' || action !== 'update' || isConfirmed) return;
   const removed = await countMessagesAtRisk(api, current, item.wanted);
   if (removed !== undefined) throw confirmationRequiredError(item, removed.reason);
+}
+
+/**
+ * Returns the errors of the items whose file has changed since the plan was created, or which the plan would send
+ * although they have changed on the server. A failed lookup is left to {@link assertStillAsPlanned}.
+ */
+export async function findStaleItems(
+  api: JetStreamApi,
+  items: readonly PlannedConfiguration[],
+  signal: AbortSignal,
+): Promise<Map<PlannedConfiguration, BackupError>> {
+  const stale = await inParallel(items, maxConcurrentApiRequests, async (item) => {
+    if (signal.aborted) return [];
+    try {
+      await assertFileUnchanged(item);
+      if (isSent(item)) assertLiveConfigUnchanged(item, await readLiveConfig(api, item));
+      return [];
+    } catch (error) {
+      return isBackupError(error) && error.code === 'changedMeanwhile' ? [[item, error] as const] : [];
+    }
+  });
+  return new Map(stale.flat());
+}
+
+async function readLiveConfig(
+  api: JetStreamApi,
+  { change: { stream, consumer }, liveStream }: PlannedConfiguration,
+): Promise<JsonObject | undefined> {
+  if (consumer === undefined) return (await api.findStream(stream))?.config;
+  if (liveStream === undefined) return undefined;
+  try {
+    return (await api.findConsumer(stream, consumer))?.config;
+  } catch (error) {
+    if (isBackupError(error) && error.code === 'streamNotFound') return undefined;
+    throw error;
+  }
 }
 
 /** Returns the label of a planned stream or consumer for use in messages. */
