@@ -18,6 +18,8 @@ jobs:
     runs-on: ubuntu-latest
     env:
       NATS_URL: ${{ vars.NATS_URL }}
+      # Name the consumers that your applications create, as in '--exclude-consumer=pod-* --exclude-consumer=audit'.
+      EXCLUSIONS: ''
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
@@ -29,14 +31,14 @@ jobs:
         env:
           CREDS: ${{ github.event_name == 'push' && secrets.NATS_DEPLOYER_CREDS || secrets.NATS_READER_CREDS }}
         run: printenv CREDS > "$RUNNER_TEMP/nats.creds"
+      # An edit that deletes messages fails this step and the next. A runner's disk would not keep the safety backup,
+      # so run the command from the plan on a machine that does, and then run this check again.
       - name: Show the plan
         if: github.event_name == 'pull_request'
-        run: jetstream-backup apply nats --update-streams --dry-run --creds "$RUNNER_TEMP/nats.creds"
-      # Without --confirm, an edit that deletes messages fails this step, and nothing is applied. A runner's disk
-      # would not keep the safety backup, so run the command from the plan on a machine that does.
+        run: jetstream-backup apply nats --update-streams --dry-run --check $EXCLUSIONS --creds "$RUNNER_TEMP/nats.creds"
       - name: Apply the files
         if: github.event_name == 'push'
-        run: jetstream-backup apply nats --update-streams --yes --creds "$RUNNER_TEMP/nats.creds"
+        run: jetstream-backup apply nats --update-streams --yes $EXCLUSIONS --creds "$RUNNER_TEMP/nats.creds"
       - name: Check for drift
         if: github.event_name == 'schedule'
-        run: jetstream-backup drift nats --creds "$RUNNER_TEMP/nats.creds"
+        run: jetstream-backup drift nats $EXCLUSIONS --creds "$RUNNER_TEMP/nats.creds"

@@ -38,6 +38,7 @@ export interface CommandSpec {
 }
 
 const selection = ['stream', 'exclude'] as const;
+export const fileSelection = [...selection, 'exclude-consumer'] as const;
 const approval = ['dry-run', 'yes'] as const;
 export const recipients = ['recipient', 'recipients-file'] as const;
 export const placement = ['replicas', 'cluster', 'tag', 'config'] as const;
@@ -267,7 +268,7 @@ export const commandTable = {
     description: 'Writes one JSON file for each stream and consumer. The default folder is <directory>/<name>/config.',
     connects: true,
     isLocal: true,
-    flags: selection,
+    flags: fileSelection,
     examples: ['export nats/config --context prod'],
   },
   drift: {
@@ -276,7 +277,7 @@ export const commandTable = {
     description:
       'Compares configuration files or a backup with the server. The default source is <directory>/<name>/config.',
     connects: true,
-    flags: [...selection, ...placement, 'identity'],
+    flags: [...fileSelection, ...placement, 'identity'],
     examples: ['drift nats/config --context prod', 'drift nats/config --context prod --replicas 3'],
   },
   apply: {
@@ -286,16 +287,18 @@ export const commandTable = {
       'Applies configuration files, or the configuration in a backup. Restores no messages. The default source is <directory>/<name>/config. Configurations are saved before they change.',
     connects: true,
     flags: [
-      ...selection,
+      ...fileSelection,
       'update-streams',
       'recreate',
       ...placement,
       ...approval,
+      'check',
       'confirm',
       'backup-first',
       ...safety,
       'identity',
     ],
+    flagHelp: { check: 'With --dry-run, exit with 2 if the plan needs a missing --confirm' },
     examples: [
       'apply nats/config --context prod --update-streams --dry-run',
       'apply nats/config --context staging --yes',

@@ -79,6 +79,7 @@ export const flags = {
   version: toggle('Print the version'),
   stream: list('pattern', 'Only this stream; * matches any text'),
   exclude: list('pattern', 'Omit this stream; * matches any text'),
+  'exclude-consumer': list('pattern', 'Leave this consumer to its application; * matches any text'),
   consumer: list('pattern', 'Restore consumer positions on the live stream'),
   key: list('pattern', 'Restore keys or objects into the live bucket'),
   'start-sequence': toggle('Give a consumer that cannot be reset a start sequence, which changes its configuration'),
@@ -165,5 +166,6 @@ export const flagsByOption = new Map(
 )
   .set('streams', '--stream')
   .set('consumers', '--consumer')
+  .set('excludeConsumers', '--exclude-consumer')
   .set('keys', '--key')
   .set('subjects', '--subject');

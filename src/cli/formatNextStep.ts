@@ -9,7 +9,7 @@ import {
   type RestoreStep,
 } from '../engine';
 import { asOfTimeOf, countOf, joinNames } from '../engine/helpers';
-import { commandTable, placement, recipients, type CommandSpec } from './commandTable';
+import { commandTable, fileSelection, placement, recipients, type CommandSpec } from './commandTable';
 import { findContext } from './findContext';
 import { connectionFlags, storageFlags } from './flags';
 import { formatFlag, hasConnectionFlags, hideSecrets, namesOf, quote, repeatFlags } from './formatFlags';
@@ -264,7 +264,12 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
     case 'saveConfiguration':
       return {
         goal: "save the server's configuration",
-        words: ['export', step.directory ?? '<FOLDER>', ...formatFlag('stream', step.streams)],
+        words: [
+          'export',
+          step.directory ?? '<FOLDER>',
+          ...formatFlag('stream', step.streams),
+          ...repeatFlags(invocation.flags, ['exclude-consumer']),
+        ],
         isLocal: true,
       };
     case 'applyPlan':
@@ -273,7 +278,7 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
         words: [
           'apply',
           step.source,
-          ...repeatFlags(invocation.flags, ['stream', 'exclude', 'recreate', ...placement]),
+          ...repeatFlags(invocation.flags, [...fileSelection, 'recreate', ...placement]),
           '--update-streams',
           ...formatFlag('exclude', step.exclude),
           ...formatFlag('backup-first', !step.withoutBackup),
@@ -289,7 +294,7 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
         words: [
           'apply',
           step.source,
-          ...repeatFlags(invocation.flags, ['stream', 'exclude', ...placement]),
+          ...repeatFlags(invocation.flags, [...fileSelection, ...placement]),
           '--update-streams',
           '--recreate',
         ],

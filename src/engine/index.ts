@@ -53,6 +53,7 @@ export { describeChange, describeValue } from './config/fields/describeField';
 export { listSourceEdits } from './config/fields/listSourceEdits';
 export type { RestoreOverrides } from './config/fields/overrides';
 export { parseDuration, parseSize } from './config/fields/parseFieldQuantity';
+export { isExcludedConsumer, type ConsumerExclusion } from './config/names/consumerExclusion';
 export { findEntityNameProblem } from './config/names/entityName';
 export { originStreamNamesOf, relatedStreamName, selectNextBatch } from './config/names/origins';
 export { isServerOwnedConsumer, isUsersDurableConsumer } from './config/names/serverOwned';
@@ -105,7 +106,7 @@ export {
   toDryRunResult,
 } from './jobs/configuration/assessConfiguration';
 export { canUndo } from './jobs/configuration/describeUndo';
-export { assessDrift, toDriftResult } from './jobs/configuration/assessDrift';
+export { assessDrift, listUnsavedConsumers, toDriftResult } from './jobs/configuration/assessDrift';
 export type { BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
 export type { BackupComparison, CompareBackupsRequest } from './jobs/configuration/compare/compareBackups';
 export type { CompareConfigurationRequest, LiveComparison } from './jobs/configuration/compare/compareLive';

@@ -20,7 +20,7 @@ import {
   undoFolderOf,
   type OperationContext,
 } from '../../engine';
-import { countOf, onlyNamedStreamOf } from '../../engine/helpers';
+import { countOf, joinNames, onlyNamedStreamOf } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
 import { describeNextSteps } from '../formatNextStep';
 import { readVersion } from '../installation';
@@ -38,6 +38,7 @@ import { resolveBackupName, resolveWritableSettings, unnamedServer } from '../re
 export async function runApply(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { flags } = invocation;
   if (flags.recreate && !flags['update-streams']) throw usageError('--recreate needs --update-streams.');
+  if (flags.check && !flags['dry-run']) throw usageError('--check needs --dry-run.');
   const overrides = await readOverrides(invocation);
   const settings = await resolveWritableSettings(invocation, ctx.signal, invocation.source && unnamedServer);
   const source = invocation.source ?? findDefaultConfigurationSource(invocation, await resolveBackupName(invocation));
@@ -49,6 +50,7 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
     source,
     ...(streams && { streams }),
     defaultStream: onlyNamedStreamOf(invocation),
+    excludeConsumers: flags['exclude-consumer'],
     overrides,
     updateStreams,
     recreate: flags.recreate === true,
@@ -69,7 +71,8 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
     ...dryRun.details,
     ...describePlan(plan, backsUpFirst, isBrief(invocation)),
   ];
-  if (flags['dry-run']) return { ...dryRun, details: lines, result: toDryRunResult(plan) };
+  if (flags['dry-run'])
+    return { ...dryRun, ...checkConfirmations(invocation, destroyed), details: lines, result: toDryRunResult(plan) };
   if (toApply.some(({ action }) => action === 'update')) {
     const savesMessages = recreated.length > 0 || (backsUpFirst && losing.length > 0);
     await assertUsableSafetyLocation(invocation, { location, context: settings.context }, !savesMessages);
@@ -111,6 +114,19 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
     details: [...remarks, ...details],
     steps: [...(report.steps ?? []), ...offerRecreation(plan, source)],
     result,
+  };
+}
+
+/** Returns the failure of `--check` if the same command without `--dry-run` would stop for a missing confirmation. */
+function checkConfirmations(
+  { flags }: Invocation,
+  streams: readonly string[],
+): Pick<Outcome, 'status' | 'summary'> | undefined {
+  const unconfirmed = streams.filter((name) => !flags.confirm?.includes(name));
+  if (!flags.check || unconfirmed.length === 0) return undefined;
+  return {
+    status: 'invalid',
+    summary: `The check failed, because the plan needs --confirm for ${joinNames(unconfirmed)}. Nothing was changed.`,
   };
 }
 

@@ -19,7 +19,8 @@ export async function runExport(invocation: Invocation, ctx: OperationContext): 
   const directory = invocation.source ?? findDefaultConfigurationFolder(invocation, settings.context);
   const streams = await expandStreamSelection(invocation, { settings }, ctx);
   const request = { settings, directory, ...(streams && { streams }), defaultStream: onlyNamedStreamOf(invocation) };
-  const result = await backupConfiguration(request, ctx);
+  const excludeConsumers = invocation.flags['exclude-consumer'];
+  const result = await backupConfiguration({ ...request, excludeConsumers }, ctx);
   return { ...assessExport(result), result };
 }
 
@@ -29,6 +30,7 @@ export async function runDrift(invocation: Invocation, ctx: OperationContext): P
   const source = invocation.source ?? findDefaultConfigurationSource(invocation, settings.context);
   const streams = await expandStreamSelection(invocation, { settings, source }, ctx);
   const request = { settings, source, ...(streams && { streams }), defaultStream: onlyNamedStreamOf(invocation) };
-  const result = toDriftResult(await compareConfiguration({ ...request, overrides }, ctx));
+  const excludeConsumers = invocation.flags['exclude-consumer'];
+  const result = toDriftResult(await compareConfiguration({ ...request, overrides, excludeConsumers }, ctx));
   return { ...assessDrift(result, streams), result };
 }

@@ -64,7 +64,7 @@ function checkLocations(invocation: Invocation): void {
 
 /** A comma is valid in a name, so a list cannot be split. */
 function warnOfLists(invocation: Invocation): void {
-  for (const flag of ['stream', 'exclude', 'consumer', 'expect-resets'] as const) {
+  for (const flag of ['stream', 'exclude', 'exclude-consumer', 'consumer', 'expect-resets'] as const) {
     for (const value of invocation.flags[flag]?.filter((each) => each.includes(',')) ?? []) {
       const repeated = value.split(',').flatMap((name) => (name === '' ? [] : `--${flag} ${quote(name)}`));
       warnOfResult(invocation, `--${flag} ${value} is one name, not a list. For a list, use ${repeated.join(' ')}`);

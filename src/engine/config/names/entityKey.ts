@@ -16,7 +16,8 @@ export function entityKey({ stream, consumer }: EntityName): string {
   return consumer === undefined ? stream : `${stream}\0${consumer}`;
 }
 
-/** Returns the stream's name in a key from {@link entityKey}. */
-export function streamOfKey(key: string): string {
-  return key.split('\0')[0] ?? key;
+/** Returns the name in a key from {@link entityKey}. */
+export function parseEntityKey(key: string): EntityName {
+  const [stream = '', consumer] = key.split('\0');
+  return { stream, ...(consumer !== undefined && { consumer }) };
 }

@@ -2,6 +2,7 @@ import { describeValue, formatChangedValues } from '../../config/fields/describe
 import { stepsFieldOf } from '../../nextStep';
 import type { ComparedConfiguration, CompareWithLiveResult, LiveState } from '../../results/configurationResults';
 import { countOf } from '../../util/text/format';
+import { optionName } from '../../util/userTerms';
 import { createAssessment, toFindings, type Assessment } from '../run/assessment';
 import type { LiveComparison } from './compare/compareLive';
 
@@ -35,6 +36,7 @@ export function assessDrift(
   const findings = [
     ...toFindings('warning', drifted.flatMap(describeDrift)),
     ...toFindings('note', compared.flatMap(describeIgnoredValues)),
+    ...toFindings('note', suggestExclusion(compared)),
     ...warnings.map((advice) => ({ severity: 'warning' as const, ...advice })),
     ...toFindings('error', gaps, stepsFieldOf(problems)),
   ];
@@ -45,6 +47,21 @@ export function assessDrift(
   if (gaps.length > 0)
     return createAssessment('incomplete', `The drift check is incomplete. ${driftSummary}`, findings);
   return createAssessment(drifted.length === 0 ? 'ok' : 'drifted', driftSummary, findings);
+}
+
+/** Returns the names of the consumers without a file if they are the only drift, and otherwise none. */
+export function listUnsavedConsumers(compared: readonly Compared[]): string[] {
+  const isOnlyDrift = compared.every(
+    ({ kind, state }) => state === 'same' || (kind === 'consumer' && state === 'onlyLive'),
+  );
+  return isOnlyDrift ? compared.flatMap(({ state, consumer = '' }) => (state === 'same' ? [] : consumer)) : [];
+}
+
+function suggestExclusion(compared: readonly Compared[]): string[] {
+  if (listUnsavedConsumers(compared).length === 0) return [];
+  return [
+    `If an application creates these consumers, specify their names in the option ${optionName('excludeConsumers')}. In a name, * matches any text.`,
+  ];
 }
 
 function labelOf({ stream, consumer }: Compared): string {

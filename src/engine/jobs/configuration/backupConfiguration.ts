@@ -11,6 +11,11 @@ import {
 } from '../../backupSet/configuration/orphanedConfigurations';
 import { renameConfigurationFiles } from '../../backupSet/configuration/renameConfigurationFiles';
 import { undoFolderName } from '../../backupSet/layout/layout';
+import {
+  checkConsumerExclusion,
+  isExcludedConsumer,
+  type ConsumerExclusion,
+} from '../../config/names/consumerExclusion';
 import { entityKey, type EntityName } from '../../config/names/entityKey';
 import { relatedStreamName } from '../../config/names/origins';
 import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../config/names/pausedSubject';
@@ -40,7 +45,7 @@ import { toSourceProblem } from './read/readSource';
 import { ReplacedFiles } from './replacedFiles';
 import { reviseFileText } from './reviseFileText';
 
-export interface BackupConfigurationRequest extends ConsumerStreamChoices {
+export interface BackupConfigurationRequest extends ConsumerStreamChoices, ConsumerExclusion {
   settings: ConnectionSettings;
   /** Absolute path of the version-controlled folder. It is created if it does not exist. */
   directory: string;
@@ -85,6 +90,7 @@ export async function backupConfiguration(
   ctx: OperationContext,
 ): Promise<BackupConfigurationResult> {
   checkStreamNames(request.streams);
+  checkConsumerExclusion(request);
   const { directory, undoFolder = defaultUndoFolderOf(directory) } = request;
   const hints = createStreamHints(request, ctx.signal);
   await assertOutsideSets(directory);
@@ -122,6 +128,7 @@ export async function backupConfiguration(
     const omitted = new Set(request.omitted?.filter((each) => !existing.has(each)).map(entityKey));
     const added = request.added && new Set(request.added.map(entityKey));
     const isOmitted = (entity: EntityName) =>
+      isExcludedConsumer(entity, request) ||
       omitted.has(entityKey(entity)) ||
       (!existing.has(entity) && (added ? !added.has(entityKey(entity)) : omitted.has(entity.stream)));
     const run: SaveRun = { files, existing, replaced, server, streams: configs, isOmitted, result };
@@ -188,7 +195,7 @@ async function readOtherConsumerNames(
  * consumer is not treated as deleted, because its name is still in `live`.
  */
 async function handleOrphanedFiles(
-  { directory, streams, removeGone }: BackupConfigurationRequest,
+  { directory, streams, removeGone, excludeConsumers }: BackupConfigurationRequest,
   api: JetStreamApi,
   live: LiveNames,
   replaced: ReplacedFiles,
@@ -196,7 +203,9 @@ async function handleOrphanedFiles(
   signal: AbortSignal,
 ): Promise<void> {
   const selectedStreams = streams === undefined ? undefined : new Set(streams);
-  let orphans = await findOrphanedConfigurations(directory, live, selectedStreams);
+  let orphans = (await findOrphanedConfigurations(directory, live, selectedStreams)).filter(
+    (file) => !isExcludedConsumer(file, { excludeConsumers }),
+  );
   let toRemove = typeof removeGone === 'object' ? removeGone : [];
   if (removeGone === true) {
     const { confirmed, existing, failed } = await confirmOrphans(api, orphans);
@@ -264,7 +273,7 @@ async function writeStreamFiles(
     return;
   }
   if (error !== undefined) result.failed.push({ stream, error: toPlainError(error) });
-  for (const consumer of missing)
+  for (const consumer of missing.filter((name) => !isOmitted({ stream, consumer: name })))
     result.failed.push({ stream, consumer, error: toPlainError(unavailableConsumerError(stream, consumer)) });
   const configs = consumers.map((consumer) => consumer.config);
   const saveOriginal = (name: string, text: string) => replaced.saveOriginal(name, text);

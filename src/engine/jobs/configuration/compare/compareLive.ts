@@ -1,6 +1,7 @@
 import type { ConfigurationSource, SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
-import { entityKey, entityNameOf, streamOfKey } from '../../../config/names/entityKey';
+import { isExcludedConsumer, type ConsumerExclusion } from '../../../config/names/consumerExclusion';
+import { entityKey, entityNameOf, parseEntityKey } from '../../../config/names/entityKey';
 import { relatedStreamName } from '../../../config/names/origins';
 import { compareWithServer } from '../../../config/verdict/compareWithServer';
 import type { ServerDefaults } from '../../../config/verdict/formatToMatch';
@@ -79,7 +80,7 @@ export async function compareConfiguration(
     const listed = names === undefined ? await readAllStreams(api) : await readNamedStreams(api, names, ctx.signal);
     const withConsumers = new Set(left.flatMap((each) => (each.kind === 'consumer' ? [each.stream] : [])));
     const live = await readLiveAccount(api, listed, (stream) => scope.consumers || withConsumers.has(stream), ctx);
-    const serverProblems = listServerProblems(live);
+    const serverProblems = listServerProblems(live, request);
     const unresponsive = new Set(serverProblems.map(({ stream }) => stream));
     const account = await api.accountInfo().catch(() => undefined);
     const server = { ...(await readServerDefaults(api)), ...(account && { account }) };
@@ -88,7 +89,7 @@ export async function compareConfiguration(
       const related = relatedStreams.get(relatedStreamName(file) ?? '');
       return compareFile(file, live, { ...server, ...(related && { related }) });
     });
-    const withoutFile = findOnlyOnServer(live, source)
+    const withoutFile = findOnlyOnServer(live, source, request)
       .filter((each) => isRequested(each) && (each.kind === 'stream' ? scope.streams : scope.consumers))
       .map((right): LivePair => ({ compared: toCompared(right, 'onlyLive'), right, server }));
     const pairs = [...withFile, ...withoutFile]
@@ -118,9 +119,13 @@ function toCompared(entity: NamedConfiguration, state: LiveState): LivePair['com
   return { kind: entity.kind, ...entityNameOf(entity), state, changes: [] };
 }
 
-function listServerProblems({ readErrors: { streams, consumers, consumer } }: LiveAccount): ComparisonProblem[] {
-  return [...streams, ...consumers, ...consumer].map(([key, error]) => ({
-    stream: streamOfKey(key),
+function listServerProblems(
+  { readErrors: { streams, consumers, consumer } }: LiveAccount,
+  exclusion: ConsumerExclusion,
+): ComparisonProblem[] {
+  const compared = [...consumer].filter(([key]) => !isExcludedConsumer(parseEntityKey(key), exclusion));
+  return [...streams, ...consumers, ...compared].map(([key, error]) => ({
+    stream: parseEntityKey(key).stream,
     ...toPlainError(error),
   }));
 }

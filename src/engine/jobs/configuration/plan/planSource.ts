@@ -120,7 +120,7 @@ function isUndoFolder(path: string): boolean {
 
 function listOnlyOnServer(live: LiveAccount, source: ConfigurationSource, request: ConfigurationRequest): EntityName[] {
   const requested = new Set(requestedStreams(request) ?? live.streams.keys());
-  return findOnlyOnServer(live, source)
+  return findOnlyOnServer(live, source, request)
     .filter(({ stream }) => requested.has(stream))
     .map(entityNameOf);
 }

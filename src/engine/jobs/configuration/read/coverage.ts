@@ -7,6 +7,7 @@ import {
   streamFileName,
 } from '../../../backupSet/layout/names';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
+import { isExcludedConsumer, type ConsumerExclusion } from '../../../config/names/consumerExclusion';
 import { entityKey } from '../../../config/names/entityKey';
 import { listLiveConfigurations, type LiveAccount, type NamedConfiguration } from './liveAccount';
 import { toFileProblem } from '../../../storage/storedFiles';
@@ -63,9 +64,15 @@ export function mayAffectStreams({ file, defines }: ConfigurationProblem, stream
   return part !== undefined && streams.some((stream) => isStreamFileName(streamFileName(part), stream));
 }
 
-/** Returns the live streams and consumers that a source lacks, except those that an unusable file may define. */
-export function findOnlyOnServer(live: LiveAccount, source: ConfigurationSource): NamedConfiguration[] {
+/** Returns the live streams and consumers that a source lacks, except excluded ones and those that an unusable file may define. */
+export function findOnlyOnServer(
+  live: LiveAccount,
+  source: ConfigurationSource,
+  exclusion: ConsumerExclusion,
+): NamedConfiguration[] {
   const defined = new Set(source.configurations.map(entityKey));
   const isDamaged = createDamageCheck(source);
-  return [...listLiveConfigurations(live)].filter((each) => !defined.has(entityKey(each)) && !isDamaged(each));
+  return [...listLiveConfigurations(live)].filter(
+    (each) => !defined.has(entityKey(each)) && !isExcludedConsumer(each, exclusion) && !isDamaged(each),
+  );
 }

@@ -8,6 +8,11 @@ import type {
 import { deduplicateConfigurations } from '../../../backupSet/configuration/deduplicateConfigurations';
 import { inferConsumerStreams, type StreamHints } from '../../../backupSet/configuration/inferConsumerStreams';
 import { assertFieldSpelling, withOverrides, type RestoreOverrides } from '../../../config/fields/overrides';
+import {
+  checkConsumerExclusion,
+  isExcludedConsumer,
+  type ConsumerExclusion,
+} from '../../../config/names/consumerExclusion';
 import { isServerOwnedConsumer } from '../../../config/names/serverOwned';
 import { BackupError, toBackupError, toPlainError } from '../../../errors';
 import type { ArchiveSummary } from '../../../model';
@@ -16,6 +21,7 @@ import type { SourceProblem } from '../../../results/configurationResults';
 import { isWithin, parentOf } from '../../../storage/address';
 import { WorkerPool } from '../../../transfer/threads/workerPool';
 import { inParallel } from '../../../util/async/inParallel';
+import { optionName } from '../../../util/userTerms';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
 import { openBackup, type OpenedBackup } from '../../source/openBackup';
@@ -29,7 +35,7 @@ export interface SourceSelection {
   streams?: string[];
 }
 
-export interface ConfigurationSourceRequest extends SourceSelection, StreamHintRequest {
+export interface ConfigurationSourceRequest extends SourceSelection, StreamHintRequest, ConsumerExclusion {
   /**
    * Additional sources, which are read as if all were in one folder. Used for a selection of files or for streams from
    * several backup sets.
@@ -57,6 +63,7 @@ export function requestedStreams(request: ConfigurationSourceRequest): string[] 
  * configuration of a V1 archive that has no accompanying file. Workers read each archive to its last record. With
  * several sources, the result contains only the requested streams of each. If two sources have different configurations
  * for a stream, neither is used. Consumers that the server manages are returned separately, in `serverOwned`.
+ * Excluded consumers are omitted.
  *
  * @throws BackupError `notABackup`, `fileAccess`, `cancelled`
  */
@@ -66,7 +73,8 @@ export async function readConfigurationSource(
 ): Promise<ConfigurationSource & { serverOwned: SourceConfiguration[] }> {
   const { overrides } = request;
   assertFieldSpelling('config', overrides?.config);
-  const source = await readAllSources(request, ctx);
+  checkConsumerExclusion(request);
+  const source = withoutExcludedConsumers(await readAllSources(request, ctx), request);
   const isOwned = ({ kind, config }: SourceConfiguration) => kind === 'consumer' && isServerOwnedConsumer(config);
   const configurations = source.configurations
     .filter((each) => !isOwned(each))
@@ -74,6 +82,22 @@ export async function readConfigurationSource(
       overrides && each.kind === 'stream' ? { ...each, config: withOverrides(each.config, overrides) } : each,
     );
   return { ...source, configurations, serverOwned: source.configurations.filter(isOwned) };
+}
+
+/** @throws BackupError `invalidOption` if the user has named only files of excluded consumers. */
+function withoutExcludedConsumers(source: ConfigurationSource, exclusion: ConsumerExclusion): ConfigurationSource {
+  const configurations = source.configurations.filter((each) => !isExcludedConsumer(each, exclusion));
+  // The stream of an excluded consumer's file does not have to be known.
+  const problems = source.problems.filter(
+    ({ unassigned, defines = {} }) => !unassigned || !isExcludedConsumer(defines, exclusion),
+  );
+  const first = source.configurations[0] ?? source.problems[0];
+  if (source.kind === 'file' && first !== undefined && configurations.length + problems.length === 0) {
+    const option = 'excludeConsumers';
+    const text = `The consumer in ${first.file} is excluded. To use the file, remove the matching pattern from ${optionName(option)}.`;
+    throw new BackupError('invalidOption', text, { option });
+  }
+  return { ...source, configurations, problems };
 }
 
 async function readAllSources(
