@@ -53,7 +53,7 @@ export { describeChange, describeValue } from './config/fields/describeField';
 export { listSourceEdits } from './config/fields/listSourceEdits';
 export type { RestoreOverrides } from './config/fields/overrides';
 export { parseDuration, parseSize } from './config/fields/parseFieldQuantity';
-export { isExcludedConsumer, type ConsumerExclusion } from './config/names/consumerExclusion';
+export { isExcludedConsumer, isExcludedProblem, type ConsumerExclusion } from './config/names/consumerExclusion';
 export { findEntityNameProblem } from './config/names/entityName';
 export { originStreamNamesOf, relatedStreamName, selectNextBatch } from './config/names/origins';
 export { isServerOwnedConsumer, isUsersDurableConsumer } from './config/names/serverOwned';

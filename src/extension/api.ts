@@ -51,7 +51,7 @@ import type { RestoreConsumersOptions, RestoreConsumersResult } from './api/cons
 import type { DrillResult, RunDrillOptions } from './api/drillTypes';
 import type { RepairOptions, RepairResult } from './api/repairTypes';
 import type { ExtractToStoreOptions, ExtractToStoreResult, SalvageResult, SalvageStoreOptions } from './api/storeTypes';
-import type { Cancellable, Writing } from './api/sharedOptions';
+import type { Cancellable, ExcludingConsumers, Writing } from './api/sharedOptions';
 
 export type * from './api/consumerTypes';
 export type * from './api/drillTypes';
@@ -355,7 +355,7 @@ export interface PromoteMirrorOptions extends Cancellable, Writing {
  * Options of `jetstream.backupConfiguration`, which writes only configuration files and updates them in place, for a
  * folder that is tracked in Git.
  */
-export interface BackupConfigurationOptions extends Cancellable {
+export interface BackupConfigurationOptions extends Cancellable, ExcludingConsumers {
   context: string;
   /**
    * Target folder, absolute or relative to the first workspace folder. Default: the context's entry in
@@ -377,7 +377,7 @@ export interface BackupConfigurationOptions extends Cancellable {
  * Options of `jetstream.restoreConfiguration`, which creates missing streams and consumers and, with `updateStreams`,
  * updates those that differ.
  */
-export interface RestoreConfigurationOptions extends Cancellable, Writing {
+export interface RestoreConfigurationOptions extends Cancellable, ExcludingConsumers, Writing {
   context: string;
   /** Path of any configuration source: a folder of configuration files, one such file, or a backup set. */
   source: string;
@@ -558,7 +558,7 @@ export interface ExportTgzOptions extends Cancellable {
  * Options of `jetstream.compareWithLive`, which opens a diff for each difference, with the backup on the left and the
  * server on the right. Nothing opens if there are no differences.
  */
-export interface CompareWithLiveOptions extends Cancellable {
+export interface CompareWithLiveOptions extends Cancellable, ExcludingConsumers {
   /** Name of the context. */
   context: string;
   /**

@@ -131,6 +131,7 @@ const specs = {
   matchContext: { group: 'other', effect: 'local' },
   chooseConfigurationFolder: { group: 'other', effect: 'local' },
   connectContext: { group: 'other', effect: 'reads', selection: 'required' },
+  excludeConsumer: { group: 'other', effect: 'local', selection: 'required' },
   planChange: { group: 'other', effect: 'destroys', selection: 'required' },
   resolveOperation: { group: 'other', effect: 'destroys' },
   restoreLostStreams: { group: 'other', effect: 'destroys' },

@@ -14,3 +14,12 @@ export interface Writing {
    */
   confirmContext?: string | string[];
 }
+
+/** Options shared by the commands that save, compare or apply configuration files. */
+export interface ExcludingConsumers {
+  /**
+   * Names of the consumers that an application manages, in which `*` matches any text. They are not saved, compared or
+   * applied. Default: none, regardless of the `jetstream.excludeConsumers` setting.
+   */
+  excludeConsumers?: string | string[];
+}

@@ -15,6 +15,7 @@ import { createBucketCommands } from './buckets/bucketCommands';
 import { createCompareBackupsCommand, createCompareWithLiveCommand } from './compare/compareCommands';
 import { ComparisonPrompts } from './compare/comparisonPrompts';
 import { ContextMatchPrompts } from './configurationFiles/contextMatchPrompts';
+import { excludeConsumer } from './configurationFiles/excludeConsumer';
 import { FolderPrompts } from './configurationFiles/folderPrompts';
 import { TargetPrompts } from './configurationFiles/targetPrompts';
 import { createRestoreConsumersCommand } from './consumers/restoreConsumers';
@@ -203,6 +204,7 @@ export function createCommands(
       await configurationPrompts.review(selection, 'promote');
     },
     matchContext: () => matchPrompts.change(),
+    excludeConsumer: (selection) => excludeConsumer(services, selection),
     chooseConfigurationFolder: (selection) => folderPrompts.changeFolder(selection),
     backupAccountConfiguration: createBackupAccountConfigurationCommand(backupPrompts),
     planChange: createPlanChangeCommand(drafts, createStreamChangePlanner(configurationPrompts)),

@@ -171,8 +171,8 @@ export function matchesAny(patterns: readonly string[], context: string): boolea
 }
 
 /** Returns the trimmed strings of a list setting. Ignores entries that are empty or not strings. */
-export function readStringList(setting: string): string[] {
-  const value = getConfigurationSection().get<unknown>(setting);
+export function readStringList(setting: string, scope?: ConfigurationScope): string[] {
+  const value = getConfigurationSection(scope).get<unknown>(setting);
   const list: unknown[] = Array.isArray(value) ? value : [];
   return list.filter((each) => typeof each === 'string' && each.trim() !== '').map((each) => String(each).trim());
 }

@@ -16,6 +16,7 @@ import {
 import { joinPath, resolvePath, traitsOf } from '../../engine/helpers';
 import type { JetStreamVerbs } from '../api';
 import { readConsumerReadOptions, readExpectResets, readStreamsOption } from '../commands/options/backupOptions';
+import { readConsumerExclusion } from '../commands/options/configurationOptions';
 import { resolveBackupPath } from '../commands/options/pathOptions';
 import {
   invalidOptionError,
@@ -102,7 +103,14 @@ async function checkDrift(definition: RawOptions, run: TaskRun): Promise<RunRepo
   const source = resolveSourcePath(definition, run) ?? resolveConfigurationFolder(definition, context, run);
   await confirmConnection(context, run);
   run.print(t('Comparing {0} with {1}…', source, context));
-  const options = { context, source, ...(streams && { streams }), openDiffs: false, token: run.token };
+  const options = {
+    context,
+    source,
+    ...(streams && { streams }),
+    ...readConsumerExclusion(definition),
+    openDiffs: false,
+    token: run.token,
+  };
   return assessDrift(await run.verbs.compareWithLive(options), streams);
 }
 

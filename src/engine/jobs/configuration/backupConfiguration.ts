@@ -14,6 +14,7 @@ import { undoFolderName } from '../../backupSet/layout/layout';
 import {
   checkConsumerExclusion,
   isExcludedConsumer,
+  isExcludedProblem,
   type ConsumerExclusion,
 } from '../../config/names/consumerExclusion';
 import { entityKey, type EntityName } from '../../config/names/entityKey';
@@ -120,7 +121,8 @@ export async function backupConfiguration(
     const listServerConsumers = async () =>
       new Map([...consumers, ...(request.streams ? await readOtherConsumerNames(api, consumers, ctx.signal) : [])]);
     const existing = await ExistingFiles.read(directory, { ...hints, listServerConsumers });
-    if (existing.skipped.length > 0) result.skipped = existing.skipped.map(toSourceProblem);
+    const skipped = existing.skipped.filter((each) => !isExcludedProblem(each, request));
+    if (skipped.length > 0) result.skipped = skipped.map(toSourceProblem);
     const replaced = new ReplacedFiles(directory, undoFolder, existing);
     const account = await api.accountInfo().catch(() => undefined);
     const server = { version: api.rules.version, clustered: api.clustered, ...(account && { account }) };

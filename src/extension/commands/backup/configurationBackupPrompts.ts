@@ -171,7 +171,8 @@ export class ConfigurationBackupPrompts {
     removeGone: readonly GoneFile[],
     token?: CancellationToken,
   ): Promise<void> {
-    const result = await this.services.configurations.backUp({ ...request, removeGone }, token);
+    const excludeConsumers = this.services.configurationFolders.excludedConsumersOf(request.context);
+    const result = await this.services.configurations.backUp({ ...request, excludeConsumers, removeGone }, token);
     const isEmpty = [result.written, result.unchanged, result.failed, result.gone, result.removed].every(
       ({ length }) => length === 0,
     );
@@ -195,7 +196,8 @@ export class ConfigurationBackupPrompts {
     const { comparisons } = this.services;
     if (!existsSync(directory)) return { consumerStreams: {}, pairs: [] };
     await saveEdits([directory]);
-    const scope = { context, source: directory, ...(streams && { streams }) };
+    const excludeConsumers = this.services.configurationFolders.excludedConsumersOf(context);
+    const scope = { context, source: directory, excludeConsumers, ...(streams && { streams }) };
     const compare = (consumerStreams: ConsumerStreams) =>
       comparisons.compareWithLive({ ...scope, consumerStreams }, token, false);
     const answered = await withConsumerStreams(compare).catch(tolerateNoFiles);

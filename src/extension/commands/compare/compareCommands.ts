@@ -3,7 +3,7 @@ import type { Comparisons } from '../../services/configuration/comparisons';
 import type { ContextRequest } from '../../services/runs/runner';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { defaultStreamOf } from '../options/configurationOptions';
+import { defaultStreamOf, readConsumerExclusion } from '../options/configurationOptions';
 import { resolveBackupPath } from '../options/pathOptions';
 import { asRawOptions, checkOptionNames, readBooleanOption, readRequiredString } from '../options/readOptions';
 import type { ComparisonPrompts } from './comparisonPrompts';
@@ -25,13 +25,14 @@ export function createCompareWithLiveCommand(
 }
 
 function readLiveComparison(options: object): ContextRequest<CompareConfigurationRequest> {
-  const raw = checkOptionNames(options, ['context', 'source', 'streams', 'openDiffs']);
+  const raw = checkOptionNames(options, ['context', 'source', 'streams', 'excludeConsumers', 'openDiffs']);
   const streams = readStreamsOption(raw);
   return {
     context: readRequiredString(raw, 'context'),
     source: resolveBackupPath(readRequiredString(raw, 'source')),
     ...(streams === undefined ? {} : { streams }),
     ...defaultStreamOf(raw),
+    ...readConsumerExclusion(raw),
   };
 }
 

@@ -1,10 +1,12 @@
 import { dirname } from 'node:path';
 import {
   identifySource,
+  isExcludedConsumer,
+  listUnsavedConsumers,
   type BackupState,
+  type CompareBackupsRequest,
   type ComparedConfiguration,
   type ComparisonProblem,
-  type CompareBackupsRequest,
 } from '../../../engine';
 import type { Services } from '../../createServices';
 import {
@@ -16,6 +18,7 @@ import {
 import type { ConfigurationFolders } from '../../services/configuration/configurationFolders';
 import { countOf, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { createCommandAction } from '../../ui/notify';
 import { chooseBackup } from '../backup/chooseBackup';
 import { offerToRecordStreams, withConsumerStreams } from '../configurationFiles/withConsumerStreams';
 import type { SelectedSource, Selection } from '../options/selection';
@@ -38,6 +41,10 @@ export class ComparisonPrompts {
     const files = await this.requests.resolve(selection, 'diff');
     if (files === undefined) return;
     const request = { ...files, ...(selection.consumer !== undefined && { consumer: selection.consumer }) };
+    if (isExcludedConsumer(selection, files))
+      return this.services.notifier.info(
+        t('This consumer is not compared, because the setting "jetstream.excludeConsumers" matches it.'),
+      );
     const answered = await withConsumerStreams((consumerStreams) =>
       this.services.comparisons.compareWithLive({ ...request, consumerStreams }, undefined, false),
     );
@@ -48,6 +55,12 @@ export class ComparisonPrompts {
     const left = await describeComparedFiles(request);
     this.reportResult(compared, comparison.problems, left, t('the server of {0}', request.context));
     for (const { text } of comparison.source.warnings?.slice(0, 1) ?? []) this.services.notifier.warn(text);
+    const [consumer] = listUnsavedConsumers(compared);
+    if (consumer !== undefined && files.excludeConsumers !== undefined)
+      this.services.notifier.info(
+        t('Only consumers without files differ. If an application creates them, you can exclude them.'),
+        createCommandAction(t('Exclude from Files…'), 'excludeConsumer', { context: request.context, consumer }),
+      );
     offerToRecordStreams(consumerStreams, this.services.notifier);
   }
 

@@ -20,7 +20,7 @@ export function readConfigurationBackup(
   options: object,
   configurations: Configurations,
 ): ContextRequest<BackupConfigurationRequest> {
-  const raw = checkOptionNames(options, ['context', 'directory', 'streams', 'removeGone']);
+  const raw = checkOptionNames(options, ['context', 'directory', 'streams', 'excludeConsumers', 'removeGone']);
   const context = readRequiredString(raw, 'context');
   const directory = readOptionalString(raw, 'directory');
   const streams = readStreamsOption(raw);
@@ -28,9 +28,15 @@ export function readConfigurationBackup(
     context,
     directory:
       directory === undefined ? configurations.folderOf(context) : resolveWorkspacePath(directory, 'directory'),
+    ...readConsumerExclusion(raw),
     removeGone: readRemoveGoneOption(raw['removeGone']),
     ...(streams === undefined ? {} : { streams }),
   };
+}
+
+export function readConsumerExclusion(raw: RawOptions): { excludeConsumers?: string[] } {
+  const excludeConsumers = readOptionalStrings(raw, 'excludeConsumers');
+  return excludeConsumers === undefined ? {} : { excludeConsumers };
 }
 
 /**
@@ -69,6 +75,7 @@ export function readConfigurationRequest(options: object): {
     'recreate',
     'dryRun',
     'streams',
+    'excludeConsumers',
     'file',
     ...confirmationOptions,
   ]);
@@ -82,6 +89,7 @@ export function readConfigurationRequest(options: object): {
     confirmed: readOptionalStrings(raw, 'confirm') ?? [],
     ...(streams === undefined ? {} : { streams }),
     ...defaultStreamOf(raw),
+    ...readConsumerExclusion(raw),
     ...(file === undefined ? {} : { file: resolveBackupPath(file, 'file') }),
   };
   return { request, dryRun: readBooleanOption(raw, 'dryRun', false) };

@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import { window } from 'vscode';
 import { ConfigurationReader, type ConfigurationRequest } from '../../../engine';
 import type { Services } from '../../createServices';
+import { parseFolderTimestamp } from '../../services/configuration/comparisons';
 import { resemblesConfiguration } from '../../services/configuration/isConfigurationDocument';
 import type { ContextRequest } from '../../services/runs/runner';
 import { t } from '../../ui/l10n';
@@ -50,7 +51,10 @@ export class FileRequests {
     await saveEdits(scope.file === undefined ? paths : [scope.file]);
     const isForeign = places.some(({ owners }) => owners.length > 0 && !owners.includes(scope.context));
     const isPromotion = purpose === 'promote' && places.some(({ context }) => context !== scope.context);
-    return { ...scope, updateStreams: true, keepsPlacement: isForeign || isPromotion };
+    // An undo must revert every consumer that it has saved.
+    const isUndo = parseFolderTimestamp(scope.source) !== undefined;
+    const excludeConsumers = isUndo ? undefined : this.services.configurationFolders.excludedConsumersOf(scope.context);
+    return { ...scope, updateStreams: true, excludeConsumers, keepsPlacement: isForeign || isPromotion };
   }
 
   private async chooseScope(selection: Selection, purpose: FilePurpose): Promise<FileScope | undefined> {

@@ -14,9 +14,10 @@ import { isInsideFolder, isObject, resolveUserPath } from '../../../engine/helpe
 import { t } from '../../ui/l10n';
 import type { BackupSets } from '../backups/backupSets';
 import { Disposables } from '../disposables';
-import { pathBaseOf } from '../settings';
+import { pathBaseOf, readStringList } from '../settings';
 
 export const folderSettingKey = 'jetstream.configurationFolders';
+const exclusionSettingKey = 'jetstream.excludeConsumers';
 const matchesStateKey = 'jetstream.contextMatches';
 
 /** A folder that the setting assigns to a context. */
@@ -40,7 +41,7 @@ type SettingEntry = MappedFolder | { context: string; problem: BackupError };
 export class ConfigurationFolders implements Disposable {
   private readonly owned = new Disposables();
   private readonly changes = this.owned.add(new EventEmitter<void>());
-  /** Fires when the folders of any context may have changed. */
+  /** Fires when the folders or the excluded consumers of any context may have changed. */
   readonly onDidChange: Event<void> = this.changes.event;
 
   /** @param state The workspace state, which is personal and outside the repository. */
@@ -52,7 +53,11 @@ export class ConfigurationFolders implements Disposable {
     this.owned.add(workspace.onDidGrantWorkspaceTrust(() => this.changes.fire()));
     this.owned.add(
       workspace.onDidChangeConfiguration((event) => {
-        if ([folderSettingKey, 'jetstream.backupFolder'].some((key) => event.affectsConfiguration(key)))
+        if (
+          [folderSettingKey, exclusionSettingKey, 'jetstream.backupFolder'].some((key) =>
+            event.affectsConfiguration(key),
+          )
+        )
           this.changes.fire();
       }),
     );
@@ -197,8 +202,28 @@ export class ConfigurationFolders implements Disposable {
     await writeOwnEntries(root, others.length === 0 ? undefined : Object.fromEntries(others));
   }
 
+  /** Returns the patterns of the excluded consumers, from the workspace folders that have the context's files. */
+  excludedConsumersOf(context: string): string[] {
+    return [...new Set(this.listSettingsRoots(context).flatMap((root) => readStringList('excludeConsumers', root)))];
+  }
+
+  /** Adds a pattern to the settings that the team shares. */
+  async excludeConsumers(context: string, pattern: string): Promise<void> {
+    const [root] = this.listSettingsRoots(context);
+    const patterns = new Set([...readStringList('excludeConsumers', root), pattern]);
+    await workspace
+      .getConfiguration(undefined, root)
+      .update(exclusionSettingKey, [...patterns], ConfigurationTarget.WorkspaceFolder);
+  }
+
   dispose(): void {
     this.owned.dispose();
+  }
+
+  private listSettingsRoots(context: string): (WorkspaceFolder | undefined)[] {
+    const folders = this.of(context);
+    const existing = folders.filter((folder) => existsSync(folder));
+    return folders.length === 0 ? [undefined] : (existing.length > 0 ? existing : folders).map(findSettingsRoot);
   }
 
   /** Prevents the fallback to the default folder, whose files may be outdated. */

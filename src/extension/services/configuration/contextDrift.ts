@@ -4,10 +4,13 @@ import {
   compareNames,
   compareWithServer,
   configurationFileName,
+  isExcludedConsumer,
+  isExcludedProblem,
   isServerOwnedConsumer,
   relatedStreamName,
   type ConfigurationProblem,
   type ConsumerConfig,
+  type ConsumerExclusion,
   type FieldChange,
   type FolderConfigurations,
   type JsonObject,
@@ -82,6 +85,7 @@ export async function compareDrift(
   live: LiveListing,
   folders: readonly FolderConfigurations[],
   cache: ComparisonCache,
+  exclusion: ConsumerExclusion = {},
 ): Promise<DriftReport> {
   const yielder = new EventLoopYielder();
   const files = new Map<string, SourceConfiguration[]>();
@@ -90,6 +94,7 @@ export async function compareDrift(
     await yielder.yieldIfDue();
     // Earlier releases exported the consumers that the server owns.
     if (each.kind === 'consumer' && isServerOwnedConsumer(each.config)) continue;
+    if (isExcludedConsumer(each, exclusion)) continue;
     streamsWithFiles.add(each.stream);
     const known = files.get(driftKeyOf(each));
     if (known === undefined) files.set(driftKeyOf(each), [each]);
@@ -101,6 +106,7 @@ export async function compareDrift(
   ).length;
   const states = new Map<string, DriftState>();
   for (const { name, config } of liveConfigurations(live)) {
+    if (isExcludedConsumer(name, exclusion)) continue;
     states.set(
       driftKeyOf(name),
       computeDriftState(name, config, files.get(driftKeyOf(name)) ?? [], { live, folders, cache }),
@@ -111,7 +117,7 @@ export async function compareDrift(
   const onlyInFiles = firstFilePerKey
     .filter((each) => isOnlyInFile(each, live))
     .sort((a, b) => compareNames(driftKeyOf(a), driftKeyOf(b)));
-  const problems = folders.flatMap((each) => each.problems);
+  const problems = folders.flatMap((each) => each.problems).filter((each) => !isExcludedProblem(each, exclusion));
   return {
     states,
     onlyInFiles,

@@ -218,7 +218,8 @@ export class DriftTracker implements Disposable {
     }
     const { contents, live, cache, report: before } = watched;
     watched.hasNewConsumers = false;
-    const report = contents.length === 0 ? undefined : await compareDrift(live, contents, cache);
+    const excludeConsumers = this.folders.excludedConsumersOf(context);
+    const report = contents.length === 0 ? undefined : await compareDrift(live, contents, cache, { excludeConsumers });
     const names = await findChangedNames(before, report);
     if (this.contexts.get(context) !== watched) return;
     if (report === undefined) delete watched.report;

@@ -121,6 +121,7 @@ class ConsumerRow extends Row {
     item.iconPath = new ThemeIcon(this.isPush ? 'broadcast' : 'inbox');
     const kind = this.info.config.durable_name === undefined ? 'ephemeral' : 'durable';
     item.contextValue = `consumer ${kind}${isClustered(this.info) ? ' clustered' : ''}`;
+    if (this.drift?.kind === 'withoutFile') item.contextValue = `${item.contextValue} withoutFile`;
     if (mark !== undefined) item.resourceUri = createMarkUri(mark, item.id);
     return item;
   }

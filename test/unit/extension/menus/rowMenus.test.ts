@@ -24,7 +24,7 @@ const contextValuesByView = {
   [viewIds.contexts]: [
     ...combine(['stream file'], ...['bucket', 'reset', 'left', 'clustered', 'mirror'].map(optional)),
     ...combine(['context'], ['', 'damaged', 'lost', 'outage'], optional('selected')),
-    ...combine(['consumer durable', 'consumer ephemeral'], optional('clustered')),
+    ...combine(['consumer durable', 'consumer ephemeral'], optional('clustered'), optional('withoutFile')),
     ...[
       'stream unanswered',
       'files',

@@ -11,6 +11,7 @@ import { assertFieldSpelling, withOverrides, type RestoreOverrides } from '../..
 import {
   checkConsumerExclusion,
   isExcludedConsumer,
+  isExcludedProblem,
   type ConsumerExclusion,
 } from '../../../config/names/consumerExclusion';
 import { isServerOwnedConsumer } from '../../../config/names/serverOwned';
@@ -87,10 +88,7 @@ export async function readConfigurationSource(
 /** @throws BackupError `invalidOption` if the user has named only files of excluded consumers. */
 function withoutExcludedConsumers(source: ConfigurationSource, exclusion: ConsumerExclusion): ConfigurationSource {
   const configurations = source.configurations.filter((each) => !isExcludedConsumer(each, exclusion));
-  // The stream of an excluded consumer's file does not have to be known.
-  const problems = source.problems.filter(
-    ({ unassigned, defines = {} }) => !unassigned || !isExcludedConsumer(defines, exclusion),
-  );
+  const problems = source.problems.filter((each) => !isExcludedProblem(each, exclusion));
   const first = source.configurations[0] ?? source.problems[0];
   if (source.kind === 'file' && first !== undefined && configurations.length + problems.length === 0) {
     const option = 'excludeConsumers';
