@@ -1,5 +1,14 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import {
   commands,
@@ -76,6 +85,19 @@ describe('configuration folders', () => {
       assert.deepEqual(readMapping(), {});
     });
 
+    it('prompts for a mapped folder that was renamed, instead of creating it again', async () => {
+      await setMapping({ blue: relative('old') });
+      await save('blue');
+      renameSync(path('old'), path('new'));
+      await blue.updateOrders({ max_msgs: 1000 });
+      const running = prompts.run('backupConfiguration', { context: 'blue' });
+      await prompts.pick('Choose an Existing Folder…');
+      await prompts.chooseFolder(path('new'));
+      await prompts.answerDialog(/^Overwrite 1 file/, 'Overwrite');
+      await running;
+      assert.deepEqual([readdirSync(path()), readMapping()], [['new'], { blue: relative('new') }]);
+    });
+
     it('rejects a folder that would mix the files of several contexts', async () => {
       await setMapping({ green: relative('green') });
       const running = prompts.run('backupConfiguration', { context: 'blue' });
@@ -105,6 +127,7 @@ describe('configuration folders', () => {
       await setMapping({ team: relative('team') });
       const saving = prompts.run('backupConfiguration', { context: 'blue' });
       await prompts.pick('blue');
+      await prompts.pick(relative('team'));
       await saving;
       const file = Uri.file(path('team/stream_ORDERS.json'));
       await findLens('Apply to blue', file);

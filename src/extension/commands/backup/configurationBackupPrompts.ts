@@ -350,6 +350,9 @@ async function openFiles(directory: string, names: readonly string[]): Promise<v
 
 /** Returns whether VS Code's built-in Git extension has a repository open. */
 function hasOpenGitRepository(): boolean {
-  const git = extensions.getExtension<{ getAPI(version: 1): { repositories: unknown[] } }>('vscode.git');
-  return git?.isActive === true && git.exports.getAPI(1).repositories.length > 0;
+  const git = extensions.getExtension<{ enabled: boolean; getAPI(version: 1): { repositories: unknown[] } }>(
+    'vscode.git',
+  );
+  // `getAPI` throws if Git is turned off or not installed.
+  return git?.isActive === true && git.exports.enabled && git.exports.getAPI(1).repositories.length > 0;
 }

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { workspace, type WorkspaceFolder } from 'vscode';
@@ -37,13 +38,16 @@ export class FolderPrompts {
     if (folder !== undefined) await this.assignAndReport(context, folder);
   }
 
-  /** Returns the folder to save a context's configuration in. The first save offers a choice, which is not stored yet. */
+  /**
+   * Returns the folder to save a context's configuration in. Prompts if none exists, because a mapped folder may have been
+   * renamed. The choice is not stored yet.
+   */
   async chooseForSave(context: string): Promise<string | undefined> {
     const folders = this.services.configurationFolders;
     if (!(await this.matches.matchUnmapped(context))) return undefined;
     const existing = folders.listExisting(context);
     if (existing.length > 0) return await this.chooseAmong(context, existing);
-    if (folders.isMapped(context) || !folders.canMap) return await this.chooseAmong(context, folders.of(context));
+    if (!folders.canMap) return await this.chooseAmong(context, folders.of(context));
     const folder = await this.promptForFolder(context);
     return folder !== undefined && (await this.approve(context, folder)) ? folder : undefined;
   }
@@ -89,16 +93,26 @@ export class FolderPrompts {
 
   private async promptForFolder(context: string): Promise<string | undefined> {
     const title = t('Configuration files of {0}', context);
-    const choices: Choice<() => Promise<string | undefined>>[] = [
-      ...this.listKnownFolders(context).map(({ folder, description }) => ({
-        label: workspace.asRelativePath(folder),
-        description,
-        value: () => Promise.resolve(folder),
-      })),
+    const folders = this.services.configurationFolders;
+    const mapped = folders.isMapped(context) ? folders.of(context) : [];
+    const missing = mapped.some((folder) => existsSync(folder)) ? undefined : mapped[0];
+    const known = this.listKnownFolders(context).map(({ folder, description }) => ({
+      label: workspace.asRelativePath(folder),
+      description: folder === missing ? t('create it') : description,
+      value: () => Promise.resolve(folder),
+    }));
+    const others: Choice<() => Promise<string | undefined>>[] = [
       { label: t('Choose an Existing Folder…'), value: () => chooseFolder(title, t('Use This Folder')) },
       { label: t('Enter a Path…'), value: () => this.promptForPath(context, title) },
     ];
-    const choose = await pickOne(title, t('Which folder should hold the files?'), choices);
+    const choose =
+      missing === undefined
+        ? await pickOne(title, t('Which folder should hold the files?'), [...known, ...others])
+        : await pickOne(
+            title,
+            t('{0} does not exist. Which folder has the files?', workspace.asRelativePath(missing)),
+            [...others, ...known],
+          );
     return await choose?.();
   }
 
