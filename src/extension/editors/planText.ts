@@ -211,8 +211,9 @@ function renderSafetyBackups(
   ];
 }
 
-function renderPlanWarning({ state, warning }: PlanPage): PageLine[] {
-  return warning === undefined || (state !== 'open' && state !== 'decided') ? [] : [styled('warning', `⚠ ${warning}`)];
+function renderPlanWarning({ state, warning, refreshError }: PlanPage): PageLine[] {
+  if (state !== 'open' && state !== 'decided') return [];
+  return [refreshError, warning].flatMap((text) => (text === undefined ? [] : styled('warning', `⚠ ${text}`)));
 }
 
 /** Renders the note that the streams that a plan creates have no messages. */

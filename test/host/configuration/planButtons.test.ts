@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { existsSync, renameSync } from 'node:fs';
 import { AckPolicy } from 'nats';
 import { commands, Range, TabInputText, Uri, ViewColumn, window, workspace, WorkspaceEdit } from 'vscode';
 import { uriSchemes } from '../../../src/extension/ids';
@@ -80,6 +81,48 @@ describe('the buttons of a plan', () => {
     await running;
     await waitForText(plan, /Not applied: 1 failed\./);
     assert.doesNotMatch((await workspace.openTextDocument(plan)).getText(), /Undo|Apply/);
+  });
+
+  describe('after a change', () => {
+    const file = () => sample.path('config', 'stream_ORDERS.json');
+    let plan: Uri;
+    beforeEach(async () => {
+      sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 1000');
+      void prompts.run('restoreConfiguration', { context, source: file() });
+      plan = await findDocument(uriSchemes.plan);
+      await waitForDiff(plan);
+    });
+
+    async function assertApplies(maxMessages: number): Promise<void> {
+      assert.equal(existsSync(sample.path('undo')), false);
+      await pressPageButton('Apply (1)', plan);
+      await waitForText(plan, /Applied: 1 updated/);
+      assert.equal((await sample.readOrders()).config.max_msgs, maxMessages);
+    }
+
+    it('apply the corrected file with one click', async () => {
+      sample.editFile('stream_ORDERS.json', '"max_msgs": 1000', '"max_msgs": 2000');
+      await waitForText(plan, /-1 → 2000/);
+      await assertApplies(2000);
+    });
+
+    it('need another click if the server has changed', async () => {
+      await sample.updateOrders({ max_msgs: 3000 });
+      await pressPageButton('Apply (1)', plan);
+      await prompts.notification(/^Nothing was sent/);
+      await waitForText(plan, /3000 → 1000/);
+      await assertApplies(1000);
+    });
+
+    it('send nothing while the file is missing', async () => {
+      renameSync(file(), `${file()}.moved`);
+      await waitForText(plan, /may be out of date/);
+      await pressPageButton('Apply (1)', plan);
+      await prompts.notification(/may be out of date/);
+      renameSync(`${file()}.moved`, file());
+      await waitForText(plan, /^(?![^]*out of date)/);
+      await assertApplies(1000);
+    });
   });
 
   it('are in one row', async () => {

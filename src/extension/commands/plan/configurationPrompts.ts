@@ -24,15 +24,12 @@ import { pickOne } from '../../ui/questions/ask';
 import { chooseFolder } from '../../ui/questions/dialogs';
 import { describeOnlyOnServer } from '../../ui/texts/describeOnlyOnServer';
 import { describeSources } from '../../ui/texts/describeSource';
-import {
-  offerToRecordStreams,
-  withConsumerStreams,
-  type ConsumerStreams,
-} from '../configurationFiles/withConsumerStreams';
+import { offerToRecordStreams, withConsumerStreams } from '../configurationFiles/withConsumerStreams';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { emptySelection, type Selection } from '../options/selection';
 import { confirmMessageLoss } from './confirmMessageLoss';
 import type { FilePurpose, FileRequests, FileScope } from './fileRequests';
+import { PlanRefresher } from './planRefresher';
 
 /** Prompts the user while configuration files are applied to a server, and reports the result. */
 export class ConfigurationPrompts {
@@ -55,32 +52,42 @@ export class ConfigurationPrompts {
   ): Promise<RestoreConfigurationResult | undefined> {
     const request = await this.requests.resolve(start, purpose);
     if (request === undefined) return undefined;
-    const createPlan = (answers: ConsumerStreams, choices: Partial<typeof request> = {}) =>
-      this.services.configurations.plan({
+    const { configurations, configurationFolders, notifier } = this.services;
+    const { context, editablePaths } = request;
+    const createPlan = (choices: Partial<typeof request> = {}) =>
+      configurations.plan({
         ...request,
+        excludeConsumers: request.excludeConsumers && configurationFolders.excludedConsumersOf(context),
         ...choices,
-        consumerStreams: { ...request.consumerStreams, ...answers },
       });
-    const planned = await withConsumerStreams(createPlan);
-    const keepsPlacement = planned && (await confirmKeptPlacement(planned.result));
-    if (planned === undefined || keepsPlacement === undefined) return undefined;
-    const placement = keepsPlacement ? {} : { keepsPlacement };
-    const plan = keepsPlacement ? planned.result : await createPlan(planned.consumerStreams, placement);
-    const planRecreation = async () => {
-      // Saves the edits that the user has made next to the rejected plan.
-      await this.requests.resolve(request, purpose);
-      return await createPlan(planned.consumerStreams, { ...placement, updateStreams: true, recreate: true });
-    };
-    // If nothing of a backup is missing, the user can only have meant its differences.
-    const result = await this.showAndApplyPlan(
-      plan.items.some(isSent) ? plan : withUpdateStreams(plan, true),
-      planRecreation,
+    const refresher = new PlanRefresher(this.services, context, editablePaths, (recreates) =>
+      createPlan(recreates ? { updateStreams: true, recreate: true } : {}),
     );
-    if (result === undefined) return undefined;
-    // A plan cannot be applied after its files have changed, so the offers come last.
-    offerToRecordStreams(planned.consumerStreams, this.services.notifier);
-    if (request.keepsPlacement) this.offerToUpdateFiles(request, result);
-    return result;
+    const isForOtherContext = request.keepsPlacement;
+    try {
+      await refresher.recordFiles();
+      const planned = await withConsumerStreams((answers) =>
+        createPlan({ consumerStreams: { ...request.consumerStreams, ...answers } }),
+      );
+      const keepsPlacement = planned && (await confirmKeptPlacement(planned.result));
+      if (planned === undefined || keepsPlacement === undefined) return undefined;
+      // Every later plan uses the same answers.
+      request.consumerStreams = { ...request.consumerStreams, ...planned.consumerStreams };
+      request.keepsPlacement &&= keepsPlacement;
+      const plan = keepsPlacement ? planned.result : await createPlan();
+      // If nothing of a backup is missing, the user can only have meant its differences.
+      const result = await this.showAndApplyPlan(
+        plan.items.some(isSent) ? plan : withUpdateStreams(plan, true),
+        refresher,
+      );
+      if (result === undefined) return undefined;
+      // The offers edit files, which would change an open plan.
+      offerToRecordStreams(planned.consumerStreams, notifier);
+      if (isForOtherContext) this.offerToUpdateFiles(request, result);
+      return result;
+    } finally {
+      refresher.dispose();
+    }
   }
 
   /** Restores the configuration of the given streams and their consumers from a source that the user chooses. */
@@ -97,8 +104,15 @@ export class ConfigurationPrompts {
     request: ContextRequest<StreamChangeRequest>,
     shouldShow = () => true,
   ): Promise<RestoreConfigurationResult | undefined> {
-    const plan = await this.services.configurations.planChange(request);
-    return shouldShow() ? await this.showAndApplyPlan(plan) : undefined;
+    const createPlan = () => this.services.configurations.planChange(request);
+    const refresher = new PlanRefresher(this.services, request.context, [], createPlan);
+    try {
+      await refresher.recordFiles();
+      const plan = await createPlan();
+      return shouldShow() ? await this.showAndApplyPlan(plan, refresher) : undefined;
+    } finally {
+      refresher.dispose();
+    }
   }
 
   /** Creates a plan that undoes an applied plan. Nothing is sent until the user approves the new plan too. */
@@ -126,7 +140,7 @@ export class ConfigurationPrompts {
 
   private async showAndApplyPlan(
     plan: ConfigurationPlan,
-    planRecreation?: () => Promise<ConfigurationPlan>,
+    refresher: PlanRefresher,
   ): Promise<RestoreConfigurationResult | undefined> {
     const { context } = plan;
     const source = describePlanSource(plan);
@@ -148,24 +162,37 @@ export class ConfigurationPrompts {
     }
     const warning = await this.services.fileContexts.findPlanWarning(plan);
     const { page, decision } = await this.services.plans.open(plan, warning);
+    refresher.follow(page);
     let currentDecision = await decision;
     while (currentDecision !== 'cancel') {
-      if (currentDecision === 'recreate' && planRecreation) await this.replacePlan(page, planRecreation);
-      const approval = currentDecision === 'apply' ? await this.confirmPlan(page.plan, source, warning) : undefined;
-      const result = approval && (await this.apply(approval.permit, approval.request, page.plan, page));
+      if (currentDecision === 'recreate') await refresher.replan(page, { recreates: true });
+      const result = currentDecision === 'apply' ? await this.applyIfCurrent(page, source, refresher) : undefined;
       if (result !== undefined && mayHaveChangedServer(result)) return result;
-      currentDecision = await this.services.plans.decideAgain(page, result);
+      const nextDecision = this.services.plans.decideAgain(page, result);
+      // The files can change during a confirmation that the user then declines.
+      if (page.refreshError === undefined) refresher.scheduleRefresh(page);
+      currentDecision = await nextDecision;
     }
     return undefined;
   }
 
-  private async replacePlan(page: PlanPage, createPlan: () => Promise<ConfigurationPlan>): Promise<void> {
-    try {
-      page.plan = await createPlan();
-      await this.services.plans.showWithDiffs(page);
-    } catch (error) {
-      this.services.notifier.error(t('creating a plan'), error);
+  /** Applies the shown plan. If its files or the server have changed, shows the new plan instead and returns undefined. */
+  private async applyIfCurrent(
+    page: PlanPage,
+    source: string,
+    refresher: PlanRefresher,
+  ): Promise<RestoreConfigurationResult | undefined> {
+    if (await refresher.refresh(page)) {
+      const approval = await this.confirmPlan(page.plan, source, page.warning);
+      const result = approval && (await this.apply(approval.permit, approval.request, page.plan, page));
+      if (result === undefined || !isOutdated(result)) return result;
+      await refresher.replan(page);
     }
+    this.services.notifier.warn(
+      page.refreshError ??
+        t('Nothing was sent, because the files or the server have changed. Review the new plan, and apply it again.'),
+    );
+    return undefined;
   }
 
   /**
@@ -219,7 +246,7 @@ export class ConfigurationPrompts {
       return undefined;
     }
     if (mayHaveChangedServer(result)) this.services.plans.markApplied(page, result);
-    this.reportResult(permit.context, result, page);
+    if (!isOutdated(result)) this.reportResult(permit.context, result, page);
     return result;
   }
 
@@ -236,6 +263,16 @@ export class ConfigurationPrompts {
 /** A failed recreation applies nothing, but may have paused, rolled back or deleted its stream. */
 function mayHaveChangedServer({ applied, recreated }: RestoreConfigurationResult): boolean {
   return applied.length > 0 || recreated !== undefined;
+}
+
+/** Returns whether nothing was changed and the same plan would fail again, for example because it now deletes messages. */
+function isOutdated(result: RestoreConfigurationResult): boolean {
+  return (
+    !mayHaveChangedServer(result) &&
+    result.failed.some(
+      ({ action, error }) => action !== 'refused' && ['changedMeanwhile', 'confirmationRequired'].includes(error.code),
+    )
+  );
 }
 
 /** Prompts if the files have other replicas or placement than the target. Returns whether to keep the target's. */

@@ -18,6 +18,12 @@ export type FilePurpose = 'diff' | 'apply' | 'update' | 'promote';
 /** The files of a diff or a plan, and their target. */
 export type FileScope = Omit<ContextRequest<ConfigurationRequest>, 'updateStreams'>;
 
+/** A request for a diff or a plan. */
+export type FileRequest = ContextRequest<ConfigurationRequest> & {
+  /** The files and folders that the user can edit. Empty for a backup. */
+  editablePaths: string[];
+};
+
 type Source = Pick<FileScope, 'source' | 'streams'>;
 
 /** Turns a click or a command into the request for a diff or a plan, so that every way to start them acts alike. */
@@ -35,10 +41,7 @@ export class FileRequests {
    * @param start The selected items, or the scope of a diff that the user has seen.
    * @throws BackupError `fileAccess` if an edit cannot be saved.
    */
-  async resolve(
-    start: Selection | FileScope,
-    purpose: FilePurpose,
-  ): Promise<ContextRequest<ConfigurationRequest> | undefined> {
+  async resolve(start: Selection | FileScope, purpose: FilePurpose): Promise<FileRequest | undefined> {
     const { comparisons, fileContexts } = this.services;
     const origin = (start === emptySelection && purpose === 'apply' ? comparisons.activeDiff : undefined) ?? start;
     const scope = 'sources' in origin ? await this.chooseScope(origin, purpose) : origin;
@@ -47,14 +50,19 @@ export class FileRequests {
     const places = await Promise.all(paths.map((path) => fileContexts.of(path)));
     // A backup is usually applied to bring back what is missing, unless a diff or an advice has named its differences.
     if (places.some(({ isBackup }) => isBackup))
-      return { ...scope, updateStreams: purpose === 'update' || !('sources' in origin) || origin.step !== undefined };
-    await saveEdits(scope.file === undefined ? paths : [scope.file]);
+      return {
+        ...scope,
+        editablePaths: [],
+        updateStreams: purpose === 'update' || !('sources' in origin) || origin.step !== undefined,
+      };
+    const editablePaths = scope.file === undefined ? paths : [scope.file];
+    await saveEdits(editablePaths);
     const isForeign = places.some(({ owners }) => owners.length > 0 && !owners.includes(scope.context));
     const isPromotion = purpose === 'promote' && places.some(({ context }) => context !== scope.context);
     // An undo must revert every consumer that it has saved.
     const isUndo = parseFolderTimestamp(scope.source) !== undefined;
     const excludeConsumers = isUndo ? undefined : this.services.configurationFolders.excludedConsumersOf(scope.context);
-    return { ...scope, updateStreams: true, excludeConsumers, keepsPlacement: isForeign || isPromotion };
+    return { ...scope, editablePaths, updateStreams: true, excludeConsumers, keepsPlacement: isForeign || isPromotion };
   }
 
   private async chooseScope(selection: Selection, purpose: FilePurpose): Promise<FileScope | undefined> {

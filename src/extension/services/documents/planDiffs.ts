@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { commands, window, type Uri } from 'vscode';
+import { commands, window, type Tab, type Uri } from 'vscode';
 import {
   configurationFileName,
   formatConfiguration,
@@ -25,11 +25,8 @@ export interface ShownPlan {
  * The live configuration is on the left, so that green marks what Apply adds.
  */
 export async function replacePlanDiffs(page: ShownPlan): Promise<void> {
-  const { uri, plan, diffKey } = page;
-  await window.tabGroups.close(
-    window.tabGroups.all.flatMap(({ tabs }) => tabs).filter((tab) => keyOfDiffTab(tab) === diffKey),
-    true,
-  );
+  const { uri, plan } = page;
+  await window.tabGroups.close(diffTabsOf(page), true);
   const diffs = plan.items.filter(isSent).map((item) => buildDiff(item, page));
   if (diffs.length === 0) return;
   const { activeTabGroup, all } = window.tabGroups;
@@ -39,6 +36,17 @@ export async function replacePlanDiffs(page: ShownPlan): Promise<void> {
   );
   const title = diffs.length > 1 ? t('{0}: live ↔ after Apply', uri.path.slice(1)) : undefined;
   page.diffKey = await openDiffs(diffs, { left: t('live in {0}', plan.context), right: t('after Apply') }, title);
+}
+
+export function diffTabsOf({ diffKey }: ShownPlan): Tab[] {
+  return window.tabGroups.all.flatMap(({ tabs }) => tabs).filter((tab) => keyOfDiffTab(tab) === diffKey);
+}
+
+/** Returns whether two plans have diffs of the same documents, whose contents may differ. */
+export function haveSameDiffs(one: ConfigurationPlan, other: ConfigurationPlan): boolean {
+  const keyOf = ({ items }: ConfigurationPlan) =>
+    JSON.stringify(items.filter(isSent).map((item) => [fragmentOf(item), item.change.action]));
+  return keyOf(one) === keyOf(other);
 }
 
 /** Returns whether the plan sends anything. */

@@ -13,7 +13,7 @@ import {
 import { withUpdateStreams, type ConfigurationPlan, type RestoreConfigurationResult } from '../../../engine';
 import { contextKeys, uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
-import { hasChanges, replacePlanDiffs, type ShownPlan } from './planDiffs';
+import { diffTabsOf, hasChanges, haveSameDiffs, replacePlanDiffs, type ShownPlan } from './planDiffs';
 import { tabsOf } from './tabs';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 
@@ -31,6 +31,8 @@ export interface PlanPage extends ShownPlan {
   result?: RestoreConfigurationResult;
   /** A warning about the whole plan, in addition to those of its changes. */
   warning?: string | undefined;
+  /** The reason why the plan could not follow a change. */
+  refreshError?: string;
 }
 
 /** Number of plan documents kept in this window, so that a reopened editor still shows its content. */
@@ -76,6 +78,7 @@ export class PlanPages implements Disposable {
     this.decisionResolvers.get(page.uri.query)?.('cancel');
     page.plan = plan;
     page.warning = warning;
+    delete page.refreshError;
     const decision = this.reopen(page);
     await this.showWithDiffs(page);
     if (plan.items.some(({ change }) => change.action !== 'unchanged')) completeWalkthroughStep('review');
@@ -97,6 +100,31 @@ export class PlanPages implements Disposable {
     const document = await workspace.openTextDocument(page.uri);
     await languages.setTextDocumentLanguage(document, 'jetstream-plan');
     await window.showTextDocument(document, { preview: false, viewColumn });
+  }
+
+  /** Replaces the plan of a page, and returns the focus to the editor in which the user is working. */
+  async revise(page: PlanPage, plan: ConfigurationPlan, warning: string | undefined): Promise<void> {
+    const canKeepDiffs = haveSameDiffs(page.plan, plan);
+    page.plan = plan;
+    page.warning = warning;
+    delete page.result;
+    delete page.refreshError;
+    this.setState(page, page.state);
+    if (canKeepDiffs) return;
+    const editor = window.activeTextEditor;
+    const isPlanActive = editor?.document.uri.toString() === page.uri.toString();
+    // New diffs must not cover another editor.
+    if (!isPlanActive && !diffTabsOf(page).some(({ isActive }) => isActive)) {
+      await window.tabGroups.close(diffTabsOf(page), true);
+      return;
+    }
+    await this.showWithDiffs(page);
+    if (editor?.document.uri.scheme === 'file') await window.showTextDocument(editor.document, editor.viewColumn);
+  }
+
+  markOutdated(page: PlanPage, reason: string): void {
+    page.refreshError = reason;
+    this.setState(page, page.state);
   }
 
   /** Turns updates to existing streams on or off for this plan only. */
