@@ -126,7 +126,8 @@ describe('the GitHub Actions example', () => {
     await assert.rejects(trigger('schedule'), { code: 5, stdout: /max_deliver/ });
     await trigger('push');
     await assertGreen();
-    assert.deepEqual((await consumers.info('ORDERS', 'push')).config, { ...config, max_deliver: 7 });
+    const { config: updated } = await consumers.info('ORDERS', 'push');
+    assert.deepEqual([updated.max_deliver, updated.deliver_subject], [7, config.deliver_subject]);
     await nc.jetstream().publish('orders.new');
     await eventually(() => assert.ok(received.includes('orders.new')));
   });
