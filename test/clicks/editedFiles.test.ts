@@ -67,11 +67,14 @@ describe("a team's own configuration files, with Git turned off", () => {
 
   it('are followed by an open plan and its diff', async () => {
     write('nats/all.json', { ...all, max_msgs: 10 });
+    await vscode.openFile('all.json');
+    await vscode.page.locator('.tab').filter({ hasText: 'all.json' }).dblclick();
     await vscode.runContextMenuEntry('Contexts', /^Configuration files1 differs/, 'Apply Configuration…');
     await locatePageButton(vscode, 'Apply (1)').waitFor();
     write('nats/all.json', { ...all, sources: [{ name: 'US', filter_subject: 'us.new' }, { name: 'ASIA' }] });
     await waitForLine(/removed\sEU/);
     await waitForLine(/ASIA/, '.editor.modified');
+    await waitForLine(/"EU"/, '.line-delete');
     await vscode.screenshot('plan-sources');
     write('nats/all.json', { ...all, max_msgs: 20 });
     write('nats/regions/eu.json', { name: 'EU', subjects: ['eu.*'] });
@@ -81,7 +84,10 @@ describe("a team's own configuration files, with Git turned off", () => {
       .filter({ hasText: /^Plan for local$/ })
       .waitFor();
 
-    await vscode.openFile('all.json');
+    await vscode.page
+      .locator('.tab')
+      .filter({ hasText: /^all\.json$/ })
+      .click();
     await waitForLine(/"max_msgs":20/);
     for (const key of ['End', 'ArrowLeft', '0']) await vscode.page.keyboard.press(key);
     await waitForLine(/"max_msgs":200/);

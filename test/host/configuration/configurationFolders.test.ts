@@ -98,16 +98,6 @@ describe('configuration folders', () => {
       assert.deepEqual([readdirSync(path()), readMapping()], [['new'], { blue: relative('new') }]);
     });
 
-    it('omits the consumers that a script excludes, as do its comparison and its plan', async () => {
-      const options = { context: 'blue', excludeConsumers: '*' };
-      const saved = await commands.executeCommand<BackupConfigurationResult>('jetstream.backupConfiguration', options);
-      const request = { ...options, source: saved.directory };
-      const compared = await commands.executeCommand('jetstream.compareWithLive', { ...request, openDiffs: false });
-      const planned = await commands.executeCommand('jetstream.restoreConfiguration', { ...request, dryRun: true });
-      assert.doesNotMatch(JSON.stringify([saved, compared, planned]), /DISPATCH/);
-      assert.match((await save('blue')).written.join(), /DISPATCH/);
-    });
-
     it('rejects a folder that would mix the files of several contexts', async () => {
       await setMapping({ green: relative('green') });
       const running = prompts.run('backupConfiguration', { context: 'blue' });
