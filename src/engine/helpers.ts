@@ -58,4 +58,5 @@ export {
   withFinalPeriod,
 } from './util/text/format';
 export { escapeInvisible, escapeMarkdown } from './util/text/escape';
-export { withOptionNames } from './util/userTerms';
+export { isLoopbackAddress } from './util/isLoopbackAddress';
+export { setRemoteMachineName, withOptionNames } from './util/userTerms';

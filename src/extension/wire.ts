@@ -1,6 +1,8 @@
+import { hostname } from 'node:os';
 import { configureStorage } from '../engine';
+import { setRemoteMachineName } from '../engine/helpers';
 import './ui/displayLanguage';
-import type { ExtensionContext } from 'vscode';
+import { env, ExtensionKind, type ExtensionContext } from 'vscode';
 import type { JetStreamBackupApi } from './api';
 import { registerTools } from './agents/registerTools';
 import { OperationPrompts } from './commands/interrupted/operationPrompts';
@@ -39,6 +41,8 @@ export interface RunningExtension {
 
 /** Creates and registers all services, commands and views, and adds them to the extension context's subscriptions. */
 export function wire(context: ExtensionContext): RunningExtension {
+  if (env.remoteName !== undefined && context.extension.extensionKind === ExtensionKind.Workspace)
+    setRemoteMachineName(`${hostname()} (${env.remoteName})`);
   const services = createServices(context);
   configureStorage(services.locations);
   const operations = new OperationPrompts(services);

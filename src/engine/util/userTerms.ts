@@ -41,3 +41,15 @@ export function isCommandLine(): boolean {
 export function consumerStreamOptionName(): string | undefined {
   return isCommandLine() ? '--stream' : undefined;
 }
+
+const remoteMachineKey = 'jetstream-backup/remoteMachine';
+
+/** Records that this process serves a remote window, for this thread and every thread that starts afterward. */
+export function setRemoteMachineName(name: string): void {
+  setEnvironmentData(remoteMachineKey, name);
+}
+
+/** Returns the name of this machine if the user works at another one. */
+export function remoteMachineName(): string | undefined {
+  return getEnvironmentData(remoteMachineKey) as string | undefined;
+}

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { hostname } from 'node:os';
+import { env, extensions } from 'vscode';
 import { writeFileSync } from 'node:fs';
 import { workspace } from 'vscode';
 import { useCleanUp } from '../../support/disk/cleanUp';
@@ -48,6 +50,7 @@ describe('Contexts tree rows', () => {
   }
 
   it('explain why a context cannot be used', async () => {
+    await extensions.getExtension('jetstream-backup.jetstream-backup')?.activate();
     const [server, stalled, stopped] = await Promise.all([
       startServer({ config: accounts }),
       startServer(),
@@ -62,12 +65,16 @@ describe('Contexts tree rows', () => {
       stopped: { url: stopped.url },
       'wrong-user': { url: server.url, user: 'shop', password: 'not-the-password' },
     });
+    const remoteNote =
+      env.remoteName === undefined
+        ? ''
+        : `This window is remote, so the address refers to ${hostname()} (${env.remoteName}). `;
     const errors = {
       damaged: 'Invalid context | The file for context "damaged" is not valid JSON: a value is missing (line 1).',
       'no-jetstream':
-        'JetStream is not enabled | Reading the JetStream account: JetStream not enabled for account (10039). Enable JetStream on the server or for this account.',
+        "JetStream is not enabled | Reading the JetStream account: JetStream not enabled for account (10039). Use an application's account that has JetStream enabled, not the system account.",
       stalled: `Timed out | cannot connect to 127.0.0.1:${stalled.port}: the connection timed out. Check the address, the network and whether the server is stalled. If the server expects the TLS handshake first, set "tls_first". If the port is for WebSocket, use ws:// or wss://.`,
-      stopped: `Connection refused | cannot connect to 127.0.0.1:${stopped.port}: connection refused. Start the server or correct the address.`,
+      stopped: `Connection refused | cannot connect to 127.0.0.1:${stopped.port}: connection refused. ${remoteNote}Start the server or its port forward, or correct the address.`,
       'wrong-user': `Not authorized | cannot connect to 127.0.0.1:${server.port}: the server rejected the user name or password ("Authorization Violation"). Check the context's credentials.`,
     };
     await Promise.all(

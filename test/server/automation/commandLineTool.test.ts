@@ -86,6 +86,7 @@ describe('the command-line tool', () => {
     writeContextFiles(folder(), { away: { url: 'nats://joe:s3cret@127.0.0.1:1' } });
     const { out, log } = await runExpectingExit(1, 'backup', '--context', 'away', '--json');
     assert.match(out, /"code":"connectionRefused"/);
+    assert.match(out, /In a container, this address refers to the container itself/);
     assert.doesNotMatch(out + log, /s3cret/);
   });
 

@@ -89,7 +89,7 @@ describe('a failing connection attempt', () => {
       code: 'connectionRefused',
       message:
         `Context "test": cannot connect to 127.0.0.1:${closed.port}: connection refused. ` +
-        'Start the server or correct the address.',
+        'Start the server or its port forward, or correct the address.',
     });
   });
 

@@ -146,15 +146,15 @@ describe("a server's certificate", () => {
   const rejectedCases: [title: string, certificate: Certificate, host: string, message: RegExp][] = [
     [
       'is for a host name but the client connects by IP address',
-      createCertificate('server', { issuer: authority, names: ['localhost'] }),
+      createCertificate('server', { issuer: authority, names: ['localhost', 'nats.test'] }),
       '127.0.0.1',
-      /certificate is for another name or address/,
+      /certificate is for localhost and nats\.test, not for this address\. Connect by a name in the certificate/,
     ],
     [
       'is for an IP address but the client connects by host name',
       createCertificate('server', { issuer: authority, names: ['127.0.0.1'] }),
       'localhost',
-      /certificate is for another name or address/,
+      /certificate is for 127\.0\.0\.1, not for this address/,
     ],
     [
       'has expired',

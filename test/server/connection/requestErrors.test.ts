@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
-import { readReply } from '../../../src/engine/nats/api/apiRequest';
+import { apiRequest, readReply } from '../../../src/engine/nats/api/apiRequest';
 import { toNatsError } from '../../../src/engine/nats/connection/requestErrors';
 import type { ServerConnection, ConnectionStatus } from '../../../src/engine/nats/connection/serverConnection';
 import { parseSubject } from '../../../src/engine/nats/connection/subject';
@@ -73,6 +73,25 @@ eachServer(
     });
   },
   { jetstream: false },
+);
+
+eachServer(
+  'a request of the system account',
+  (server) => {
+    it("advises an application's account", async () => {
+      await withConnection(
+        settingsOf(server(), { credentials: { user: 'admin', password: 'x' } }),
+        async (connection) => {
+          for (const tokens of [['INFO'], ['STREAM', 'LIST']])
+            await assert.rejects(apiRequest(connection, tokens, operation), {
+              code: 'jetStreamNotEnabled',
+              message: /Use an application's account/,
+            });
+        },
+      );
+    });
+  },
+  { config: 'accounts { SYS { users: [{ user: admin, password: x }] } }\nsystem_account: SYS' },
 );
 
 const users = `

@@ -29,7 +29,11 @@ describe('a connection through a SOCKS proxy', () => {
       const file = { ca, tls_first: isFirst, socks_proxy: `socks5://127.0.0.1:${proxy.port}` };
       await (await routes.connect({ ...file, url: `tls://localhost:${port}` })).flush();
       await eventually(() => assert.ok(proxy.log().includes(`connected to 127.0.0.1:${port}`), proxy.log()));
-      await assertFails({ ...file, url: `tls://127.0.0.1:${port}` }, 'tlsFailed', /for another name or address/);
+      await assertFails(
+        { ...file, url: `tls://127.0.0.1:${port}` },
+        'tlsFailed',
+        /certificate is for .*, not for this address/,
+      );
     });
   }
 

@@ -212,10 +212,15 @@ function toServerError(error: JsonObject, operation: string): BackupError {
     case serverCodes.streamNotFound:
       return new BackupError('streamNotFound', `${operation}: the stream does not exist.`, details);
     case serverCodes.notEnabled:
+      return new BackupError(
+        'jetStreamNotEnabled',
+        `${operation}: ${text} (${serverCode}). Enable JetStream on the server.`,
+        details,
+      );
     case serverCodes.notEnabledForAccount:
       return new BackupError(
         'jetStreamNotEnabled',
-        `${operation}: ${text} (${serverCode}). Enable JetStream on the server or for this account.`,
+        `${operation}: ${text} (${serverCode}). Use an application's account that has JetStream enabled, not the system account.`,
         details,
       );
     default:

@@ -1,6 +1,10 @@
+import type { PeerCertificate } from 'node:tls';
 import { ErrorCode as NatsCode, NatsError } from 'nats/lib/nats-base-client/core';
 import { BackupError, ContextError, isBackupError, messageOf, reasonOf, type ErrorCode } from '../../errors';
 import type { ConnectionSettings } from '../../model';
+import { isLoopbackAddress } from '../../util/isLoopbackAddress';
+import { joinFirstNames } from '../../util/text/format';
+import { isCommandLine, remoteMachineName } from '../../util/userTerms';
 import { connectionLimitAdvice, isConnectionLimit } from './accountLimits';
 import { RouteError } from './routeError';
 import { expiryOfJwt } from './userJwt';
@@ -12,6 +16,7 @@ export class NoGreetingError extends Error {
   }
 }
 
+const maxCertificateNames = 10;
 const untrustedCodePattern = /SELF_SIGNED|DEPTH_ZERO|UNABLE_TO_/;
 const untrustedCause = "the server's certificate is not trusted";
 const untrustedAdvice = 'Set "ca" in the context to the certificate authority that signed it.';
@@ -27,7 +32,7 @@ interface Diagnosis {
 /** Creates the error for a failed connection attempt to a server of a context. The message contains no secrets. */
 export function toConnectError(error: unknown, settings: ConnectionSettings, server: string): BackupError {
   if (isBackupError(error)) return error;
-  const { code, cause, advice: diagnosisAdvice, ...details } = diagnose(error, settings);
+  const { code, cause, advice: diagnosisAdvice, ...details } = diagnose(error, settings, server);
   const reason = `cannot connect to ${describeRoute(server, settings)}: ${cause}. ${diagnosisAdvice}`;
   return new ContextError(code, settings.context, reason, { ...details, cause: error, context: settings.context });
 }
@@ -43,7 +48,7 @@ export function toConnectionLostError(error: unknown, settings: ConnectionSettin
     advice: diagnosisAdvice,
   } = error === undefined || error === null
     ? { code: undefined, cause: 'the server closed it or became unreachable', advice: '' }
-    : diagnose(error, settings);
+    : diagnose(error, settings, server);
   const errorCode = code === 'unauthorized' || code === 'timeout' ? code : 'connectionLost';
   const advice = errorCode === 'unauthorized' ? diagnosisAdvice : 'Check the server and the network, then try again.';
   const reason = `the connection to ${describeRoute(server, settings)} was lost: ${cause}. ${advice}`;
@@ -95,10 +100,32 @@ function rank(order: readonly ErrorCode[], code: ErrorCode): number {
   return position < 0 ? order.length : position;
 }
 
-function diagnose(error: unknown, settings: ConnectionSettings): Diagnosis {
+function diagnose(error: unknown, settings: ConnectionSettings, server: string): Diagnosis {
   if (error instanceof RouteError) return { code: error.errorCode, cause: error.message, advice: error.advice };
   const code = codeOf(error);
+  if (code === 'ECONNREFUSED')
+    return { code: 'connectionRefused', cause: 'connection refused', advice: adviseOnRefusal(server) };
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return diagnoseCertificateName(error);
   return natsDiagnoses[code]?.(error, settings) ?? diagnoseSystemError(code, error, settings);
+}
+
+function adviseOnRefusal(server: string): string {
+  if (!isLoopbackAddress(server)) return 'Start the server or correct the address.';
+  const advice = 'Start the server or its port forward, or correct the address.';
+  const machine = remoteMachineName();
+  if (machine !== undefined) return `This window is remote, so the address refers to ${machine}. ${advice}`;
+  return isCommandLine() ? `In a container, this address refers to the container itself. ${advice}` : advice;
+}
+
+function diagnoseCertificateName(error: unknown): Diagnosis {
+  const { cert } = ((error instanceof NatsError && error.chainedError) || error) as { cert?: Partial<PeerCertificate> };
+  const alternatives = cert?.subjectaltname?.match(/(?<=(?:^|, )(?:DNS|IP Address):)[^,]+/g);
+  const names = [alternatives ?? cert?.subject?.CN ?? []].flat();
+  return {
+    code: 'tlsFailed',
+    cause: `the server's certificate is for ${names.length > 0 ? joinFirstNames(names, maxCertificateNames) : 'another name'}, not for this address`,
+    advice: 'Connect by a name in the certificate, or add this address to the certificate.',
+  };
 }
 
 /** Diagnoses for errors from the NATS client or server, by the client's error code. */
@@ -189,13 +216,6 @@ function diagnoseSystemError(code: string, error: unknown, settings: ConnectionS
       mayBeAtConnectionLimit: true,
     };
   }
-  if (code === 'ECONNREFUSED') {
-    return {
-      code: 'connectionRefused',
-      cause: 'connection refused',
-      advice: 'Start the server or correct the address.',
-    };
-  }
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') {
     return {
       code: 'connectionRefused',
@@ -247,7 +267,6 @@ function isTlsCode(code: string): boolean {
 }
 
 function describeTlsError(code: string, text: string): string {
-  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return "the server's certificate is for another name or address";
   if (code === 'CERT_HAS_EXPIRED') return "the server's certificate has expired";
   if (untrustedCodePattern.test(code)) return untrustedCause;
   // OpenSSL prefixes the reason with its source file and line.
