@@ -142,6 +142,10 @@ export const contextKeys = {
   hasDataLoss: 'jetstream.hasDataLoss',
   /** Paths of the workspace's folders that contain a server's store. */
   storeFolders: 'jetstream.storeFolders',
+  /** Whether the Backups view has a backup or a remote location. */
+  hasBackups: 'jetstream.hasBackups',
+  /** Whether the Backups view has an encrypted set or a remote location. */
+  mayNeedPrivateKey: 'jetstream.mayNeedPrivateKey',
   /** Whether this window has connected to a cluster. */
   hasCluster: 'jetstream.hasCluster',
   /** Whether an interrupted operation can be finished or rolled back. */

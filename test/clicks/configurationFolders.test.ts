@@ -113,7 +113,7 @@ describe('the configuration folders of staging and prod', () => {
     await vscode.page.keyboard.press('Escape');
     await vscode.openContextMenu(explorerRow('streams'));
     await vscode.screenshot('folders-explorer');
-    await vscode.chooseMenuEntry('Apply Configuration…');
+    await vscode.chooseMenuEntry('Apply Configuration (Create or Update)…');
     await vscode.page.getByRole('tab', { name: 'Plan for prod' }).waitFor();
 
     await vscode.openContainer('JetStream');
@@ -138,7 +138,7 @@ describe('the configuration folders of staging and prod', () => {
     await vscode.openFile('stream_OTHER.json');
     await lens('Apply to…').waitFor();
     await vscode.openContainer('JetStream');
-    await vscode.runContextMenuEntry('Contexts', /^prod/, 'Save Configuration…');
+    await vscode.runContextMenuEntry('Contexts', /^prod/, 'Export Configuration (Save as Files)…');
     await vscode.waitForNotification(/5 files written.* in jetstream-backups.prod.config/);
 
     await vscode.runCommand('Workspaces: Manage Workspace Trust');
@@ -156,7 +156,7 @@ describe('the configuration folders of staging and prod', () => {
   }
 
   async function saveStaging(path: string, root?: string): Promise<void> {
-    await vscode.runContextMenuEntry('Contexts', /^staging/, 'Save Configuration…');
+    await vscode.runContextMenuEntry('Contexts', /^staging/, 'Export Configuration (Save as Files)…');
     await vscode.quickPickRow('Enter a Path…').waitFor();
     await vscode.screenshot('folders-first-save');
     await vscode.pickQuickPick('Enter a Path…');

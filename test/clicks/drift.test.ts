@@ -44,14 +44,14 @@ describe('configuration drift', () => {
   }
 
   async function backUpConfiguration(): Promise<void> {
-    await vscode.runCommand('NATS JetStream: Save Configuration…');
+    await vscode.runCommand('NATS JetStream: Export Configuration (Save as Files)…');
     await vscode.pickQuickPick('jetstream-backups/local/config');
     await vscode.waitForNotification(/Configuration of local: 5 files written/);
     await vscode.treeRow('Backups', /^Configuration files3 streams/);
     const menu = await vscode.readMenuEntries('Backups', /^Configuration files/);
     for (const entry of [
       'Diff Configuration with Server',
-      'Apply Configuration…',
+      'Apply Configuration (Create or Update)…',
       'Reveal in Explorer View',
       'Copy Path',
     ]) {
@@ -103,11 +103,11 @@ describe('configuration drift', () => {
 
   async function createMissingStream(): Promise<void> {
     assert.deepEqual(await vscode.readMenuEntries('Contexts', /^RETURNSmissing/), [
-      'Apply Configuration…',
+      'Apply Configuration (Create or Update)…',
       'Reveal in Explorer View',
       'Copy Path',
     ]);
-    await vscode.clickRowButton('Contexts', /^RETURNSmissing/, 'Apply Configuration…');
+    await vscode.clickRowButton('Contexts', /^RETURNSmissing/, 'Apply Configuration (Create or Update)…');
     await eventually(async () => assert.match(await vscode.editorText(), /RETURNS\s+will\s+be\s+empty/));
     await locatePageButton(vscode, 'Apply (1)').click();
     await waitForDrift('1 differs · 1 not on the server · 2 without a file');
@@ -120,7 +120,7 @@ describe('configuration drift', () => {
     await waitForDiff();
     // The notification offers "Show Source Control" only after VS Code has opened the repository.
     await vscode.page.locator('.statusbar-item[id^="status.scm"]').first().waitFor();
-    await vscode.runContextMenuEntry('Contexts', /^ORDERS1 field/, 'Save Configuration…');
+    await vscode.runContextMenuEntry('Contexts', /^ORDERS1 field/, 'Export Configuration (Save as Files)…');
     await vscode.waitForDialog('Overwrite 1 file with the configuration of local?');
     await vscode.screenshot('configuration-overwrite');
     await vscode.answerDialog('Overwrite');

@@ -45,7 +45,7 @@ describe('the buttons and colors of text pages', () => {
   }
 
   async function saveConfiguration(): Promise<void> {
-    await vscode.runCommand('NATS JetStream: Save Configuration…');
+    await vscode.runCommand('NATS JetStream: Export Configuration (Save as Files)…');
     await vscode.pickQuickPick('jetstream-backups/shop/config');
     await vscode.waitForNotification(/Configuration of shop/);
   }
@@ -58,7 +58,7 @@ describe('the buttons and colors of text pages', () => {
   async function openPlan(maxMessages: number): Promise<void> {
     await saveConfiguration();
     editFile('stream_ORDERS.json', '"max_msgs": -1', `"max_msgs": ${maxMessages}`);
-    await vscode.runCommand('NATS JetStream: Apply Configuration…');
+    await vscode.runCommand('NATS JetStream: Apply Configuration (Create or Update)…');
     await vscode.pickQuickPick('Configuration files of shop');
     await vscode.page.locator('.monaco-diff-editor').waitFor();
     await expectInEditor(/^Plan for context shop/);
@@ -95,8 +95,11 @@ describe('the buttons and colors of text pages', () => {
     await expectFirstSuggestion('nats', /^NATS JetStream: Add Backup Location/);
     // VS Code generates this command from the title of the side bar.
     await expectFirstSuggestion('JetStream', /^JetStream: Focus on Backups View/);
-    for (const word of ['save', 'diff', 'apply'])
-      await expectFirstSuggestion(`JetStream ${word}`, new RegExp(`^NATS JetStream: ${word} Configuration`, 'i'));
+    for (const word of ['export', 'save', 'diff', 'apply', 'update'])
+      await expectFirstSuggestion(
+        `JetStream ${word}`,
+        new RegExp(`^NATS JetStream: (?=\\w+ Configuration).*${word}`, 'i'),
+      );
     await saveConfiguration();
     await vscode.runCommand('NATS JetStream: Back Up Account');
     await vscode.waitForNotification(/Backed up/);

@@ -50,7 +50,7 @@ describe("a team's configuration in a workspace with two roots", () => {
     await applyAndCompare(stream('ORDERS', { max_msgs: 10 }));
 
     await editWithoutSaving('invoices.json');
-    await vscode.runCommand('NATS JetStream: Apply Configuration…');
+    await vscode.runCommand('NATS JetStream: Apply Configuration (Create or Update)…');
     await applyAndCompare(stream('INVOICES', { max_msgs: 10 }));
 
     const orders = stream('ORDERS', { subjects: ['orders', 'returns'] });
@@ -62,13 +62,13 @@ describe("a team's configuration in a workspace with two roots", () => {
         .filter({ hasText: /^nats$/ })
         .first(),
     );
-    await vscode.chooseMenuEntry('Apply Configuration…');
+    await vscode.chooseMenuEntry('Apply Configuration (Create or Update)…');
     await applyAndCompare(stream('AUDIT', { max_age: 604_800_000 }), orders);
 
     write('shop/nats/mail.json', stream('MAIL'));
     await editWithoutSaving('invoices.json');
     await showFilesRow(/1 not on the server/);
-    await vscode.runContextMenuEntry('Contexts', /^Configuration files/, 'Apply Configuration…');
+    await vscode.runContextMenuEntry('Contexts', /^Configuration files/, 'Apply Configuration (Create or Update)…');
     await applyAndCompare(stream('INVOICES', { max_msgs: 100 }), stream('MAIL'));
 
     write('shop/nats/mail.json', stream('MAIL', { max_msgs: 7 }));
@@ -100,7 +100,7 @@ describe("a team's configuration in a workspace with two roots", () => {
     await openAs('first', { staging });
     commit();
     await showFilesRow(/2 without a file/);
-    await vscode.runContextMenuEntry('Contexts', /^staging/, 'Save Configuration…');
+    await vscode.runContextMenuEntry('Contexts', /^staging/, 'Export Configuration (Save as Files)…');
     await vscode.pickQuickPick('billing/nats');
     await vscode.quickPickRow('JOBS').waitFor();
     await vscode.screenshot('team-save');
@@ -112,7 +112,7 @@ describe("a team's configuration in a workspace with two roots", () => {
     write('shop/nats/orders.json', stream('ORDERS', { max_msgs: 5 }));
     write('shop/nats/audit.json', stream('AUDIT'));
     await vscode.treeRow('Contexts', /^Configuration files1 differs/);
-    await vscode.runContextMenuEntry('Contexts', /^Configuration files/, 'Apply Configuration…');
+    await vscode.runContextMenuEntry('Contexts', /^Configuration files/, 'Apply Configuration (Create or Update)…');
     await locatePageButton(vscode, 'Skip Updates').click();
     await applyAndCompare(stream('AUDIT'));
     await vscode.waitForNotification(/1 created, 1 left different because updates are off/);
@@ -138,7 +138,7 @@ describe("a team's configuration in a workspace with two roots", () => {
     await vscode.answerDialog('Apply');
     await vscode.waitForNotification(/Update the files of prod/);
     await vscode.screenshot('team-promoted');
-    await vscode.clickNotification(/Update the files of prod/, 'Save Configuration…');
+    await vscode.clickNotification(/Update the files of prod/, 'Export Configuration…');
     await vscode.answerDialog('Overwrite');
     await eventually(() =>
       assert.deepEqual(JSON.parse(readFileSync(folder('repo/billing/live/stream.json'), 'utf8')), promoted),

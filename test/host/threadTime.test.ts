@@ -95,8 +95,8 @@ describe('the extension host thread', () => {
       assert.deepEqual([first?.stream, others.length], ['STREAM_0', 255]);
       let rows: Row[] = [];
       tree.onDidChangeTreeData((row) => row === context && tree.getChildren(row).then((rendered) => (rows = rendered)));
-      await eventually(() => assert.equal(rows.length, 1 + names.length));
-      assert.equal(rows[1], first);
+      await eventually(() => assert.equal(rows.length, 2 + names.length));
+      assert.equal(rows[2], first);
       context?.clearChildren();
       assert.equal((await tree.getChildren(context)).length, rows.length, 'rows disappeared during a refresh');
       return { tree, rows };

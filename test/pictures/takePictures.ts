@@ -50,13 +50,14 @@ async function showRestore(vscode: VscodePage): Promise<void> {
   await vscode.runContextMenuEntry('Backups', /^ORDERS/, 'Restore Streams…');
   await restoreOrdersUnderNewName(vscode);
   await vscode.expandTreeRow('Contexts', /^shop/);
-  await vscode.expandTreeRow('Contexts', /^ORDERSbackup/);
+  await vscode.treeRow('Contexts', /^Accountbackup/);
+  await vscode.expandTreeRow('Contexts', /^ORDERS/);
   await vscode.treeRow('Contexts', /^NEW/);
 }
 
 async function showPlan(vscode: VscodePage, workspace: string): Promise<void> {
   await vscode.runCommand('View: Close All Editors');
-  await vscode.runContextMenuEntry('Contexts', /^shop/, 'Save Configuration…');
+  await vscode.runContextMenuEntry('Contexts', /^shop/, 'Export Configuration (Save as Files)…');
   await planOrdersLimitChange(vscode, workspace);
   await hideSideBar(vscode);
 }

@@ -1,7 +1,9 @@
 import type { FoundReset, StreamMismatch } from '../../engine';
 import { withProblemCount } from './describeFindings';
-import { countOf, formatLostCount } from './format';
+import { countOf, formatFirstNames, formatLostCount } from './format';
 import { t } from './l10n';
+
+const maxNames = 6;
 
 /** The rest of the result of the backup that found a loss. */
 interface BackupOutcome {
@@ -45,7 +47,7 @@ export function describeContextLosses(context: string, lost: readonly LostStream
  */
 export function describeDataLoss(
   context: string,
-  backups: readonly (LostStream & { messages: number; isDamaged?: boolean })[],
+  backups: readonly (LostStream & { stream: string; messages: number; isDamaged?: boolean })[],
   { conclusion, otherProblems = 0 }: BackupOutcome = {},
 ): string {
   const good = backups.filter(({ isDamaged, mismatch }) => !isDamaged && !mismatch);
@@ -57,12 +59,13 @@ export function describeDataLoss(
     good.length === 0
       ? t('The backups from before the loss are damaged or unverified.')
       : t('The last good backups from before the loss have {0}.', messages);
-  const loss = describeContextLosses(context, backups);
+const names = formatFirstNames(backups.map(({ stream }) => stream), maxNames);
+const loss = findCommonMismatch(backups) ? describeContextLosses(context, backups) : t('{0} in {1}: {2}.', formatLostCount(backups.length), context, names);
   return `${withProblemCount(loss, otherProblems)} ${conclusion ?? findCommonMismatch(backups)?.text ?? remedy}`;
 }
 
 /** Returns the sentences that announce the data loss that a backup of one account has found. */
 export function describeFoundLoss(context: string, resets: readonly FoundReset[], outcome?: BackupOutcome): string {
-  const backups = resets.map(({ messages, isVerified, mismatch }) => ({ messages, mismatch, isDamaged: !isVerified }));
+  const backups = resets.map(({ stream, messages, isVerified, mismatch }) => ({ stream, messages, mismatch, isDamaged: !isVerified }));
   return describeDataLoss(context, backups, outcome);
 }

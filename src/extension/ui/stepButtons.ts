@@ -166,7 +166,7 @@ function formatTitle({ id, targets }: StepCommand): string {
     case 'salvageStore':
       return t('Salvage Store Directory…');
     case 'backupConfiguration':
-      return t('Save Configuration…');
+      return t('Export Configuration…');
     case 'addBackupLocation':
       return t('Add Backup Location…');
     case 'addPrivateKey':

@@ -21,7 +21,11 @@ import type { VscodePage } from '../../support/vscode/vscodePage';
 import { startSampleSet } from '../../unit/backupSet/sampleSet';
 
 const dataMenu = ['Restore Streams…', 'Verify Backup…', 'Run Restore Drill…'];
-const configurationMenu = ['Diff Configuration with Server', 'Diff Backup Configurations…', 'Apply Configuration…'];
+const configurationMenu = [
+  'Diff Configuration with Server',
+  'Diff Backup Configurations…',
+  'Apply Configuration (Create or Update)…',
+];
 const exportMenu = ['Export as .tgz…', 'Extract to Server Data Directory…'];
 const backupMenu = [...dataMenu, ...configurationMenu, ...exportMenu, 'Open File…'];
 const fileMenu = ['Reveal in Explorer View', 'Copy Path'];

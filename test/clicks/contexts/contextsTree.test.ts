@@ -129,7 +129,11 @@ describe('Contexts view in the workbench', () => {
       'Schedule Backups…',
       'Show Backup History',
       'Assess Recovery…',
-      ...['Save Configuration…', 'Diff Configuration with Server', 'Apply Configuration…'],
+      ...[
+        'Export Configuration (Save as Files)…',
+        'Diff Configuration with Server',
+        'Apply Configuration (Create or Update)…',
+      ],
       ...['Select Context', 'Edit Context…', 'Test Connection', 'Refresh', 'Remove Context…'],
     ];
     assert.deepEqual(await vscode.readMenuEntries('Contexts', /^clicked/), entries);

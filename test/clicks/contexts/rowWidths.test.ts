@@ -86,13 +86,7 @@ describe('tree rows at the default width of the side bar', () => {
       await vscode.screenshotInBothThemes(screenshot);
     };
 
-    await expand(
-      'Contexts',
-      /^staging/,
-      /^production/,
-      /^ORDER_EVENTSbackup \d\dm ago/,
-      /^Configuration files2 unusable/,
-    );
+    await expand('Contexts', /^staging/, /^production/, /^ORDER_EVENTS1/, /^Configuration files2 unusable/);
     await vscode.treeRow('Contexts', /^Restore Lost Streams/);
     await toggleView('Backups');
     await vscode.treeRow('Contexts', /^Invalid context/);

@@ -116,7 +116,7 @@ describe('Restore Lost Streams in the workbench', () => {
 
       await wipe();
       await vscode.treeRow('Contexts', /^shop.*6 streams lost data/);
-      await vscode.waitForNotification(/6 streams lost data in shop\. .* have 357 messages\./);
+      await vscode.waitForNotification(/6 streams lost data in shop: AUDIT, .* have 357 messages\./);
       await screenshot('missing');
       await vscode.clickNotification(headline, 'Restore Lost Streams…');
       await vscode.review.repair('Restore', 'shop');

@@ -42,22 +42,23 @@ describe('the last verified backup in the Contexts tree', () => {
   const setReminderDays = async (days: number | undefined) =>
     await workspace.getConfiguration('jetstream').update('backupReminderDays', days, ConfigurationTarget.Global);
 
-  it('is shown for every stream that has a backup on disk, and is marked overdue after the reminder period', async () => {
+  it('is shown once for the account, and marks each stream as overdue after the reminder period', async () => {
     const { tree, lastBackups } = createContextsTree(disposables);
     const context = (await tree.getChildren()).find((row) => row.context === 'reminded');
     const streams = async () => (await tree.getChildren(context)).filter(({ stream }) => stream !== undefined);
     /**
-     * Returns each stream's name with its backup status, such as `ORDERS backup 3h ago`, or only the name if it has no
+     * Returns each stream's name with its backup status, such as `ORDERS backup overdue`, or only the name if it has no
      * status.
      */
     const readStatuses = async () =>
       (await streams()).map((row) => {
         const status = /backup .+/.exec(String(row.item().description));
-        // On a busy machine, a minute can pass before the row is read.
-        return `${row.stream} ${status?.[0] ?? ''}`.trim().replace(/\d+m ago$/, 'just now');
+        return `${row.stream} ${status?.[0] ?? ''}`.trim();
       });
     const expectStatuses = async (...expected: string[]) =>
       await eventually(async () => assert.deepEqual(await readStatuses(), expected));
+    const expectAccount = (text: RegExp) =>
+      eventually(async () => assert.match(String((await tree.getChildren(context))[0]?.item().description), text));
     const rendered: unknown[] = [];
     disposables.add(tree.onDidChangeTreeData((row) => void rendered.push(row?.stream)));
 
@@ -66,7 +67,8 @@ describe('the last verified backup in the Contexts tree', () => {
       context: 'reminded',
       data: true,
     });
-    await expectStatuses('CACHE', 'COPY backup just now', 'KV_settings backup just now', 'ORDERS backup just now');
+    await expectAccount(/^backup (just now|\dm ago)$/);
+    assert.equal((await streams()).at(-1)?.item().description, '0 messages');
     assert.deepEqual(
       rendered.filter(Boolean).sort(),
       ['COPY', 'KV_settings', 'ORDERS'],
@@ -80,7 +82,7 @@ describe('the last verified backup in the Contexts tree', () => {
       .replace(/"started": ".*?"/, '"started": "2020-06-01T12:00:05.000Z"')
       .replaceAll(/"takenAt": ".*?"/g, '"takenAt": "2020-06-01T12:00:07.000Z"');
     writeFileSync(manifest, old);
-    await eventually(async () => assert.match((await readStatuses()).at(-1) ?? '', /^ORDERS backup \d{4}d ago$/));
+    await expectAccount(/^backup \d{4}d ago$/);
     assert.deepEqual([...(lastBackups.allOverdue().get('reminded') ?? [])], []);
     // The backup has the time of its set, as in the Backups view, and not that of the stream's snapshot.
     assert.match(tooltipOf((await streams()).at(-1)!), /Last verified backup: 2020-\S+ \d\d:\d\d:05,/);

@@ -151,7 +151,7 @@ describe('configuration folders', () => {
       await prompts.pick('green');
       await pressPageButton('Apply (1)');
       await running;
-      await prompts.notification(/^Update the files of green/, 'Save Configuration…');
+      await prompts.notification(/^Update the files of green/, 'Export Configuration…');
       await prompts.notification(/1 file written/);
       assert.deepEqual(readdirSync(path('green')), ['stream_ORDERS_consumer_MAIL.json']);
     });

@@ -94,7 +94,13 @@ describe('configuration drift in the Contexts tree', () => {
   const backUp = () => commands.executeCommand('jetstream.backupConfiguration', { context: 'drifting' });
 
   it('is shown only while the context has a configuration folder', async () => {
-    assert.deepEqual(await tree.readDecoratedLabels(), ['Account', 'EVENTS', 'KV_settings', 'ORDERS']);
+    assert.deepEqual(await tree.readDecoratedLabels(), [
+      'Account',
+      'Configuration files',
+      'EVENTS',
+      'KV_settings',
+      'ORDERS',
+    ]);
     await backUp();
     await eventually(async () => assert.equal(await tree.readFilesSummary(), 'in sync'));
     assert.deepEqual(await tree.readDecoratedLabels(), [
@@ -107,7 +113,13 @@ describe('configuration drift in the Contexts tree', () => {
     assert.deepEqual(await tree.readDecoratedLabels('Configuration files'), ['No differences']);
     rmSync(config, { recursive: true });
     await eventually(async () =>
-      assert.deepEqual(await tree.readDecoratedLabels(), ['Account', 'EVENTS', 'KV_settings', 'ORDERS']),
+      assert.deepEqual(await tree.readDecoratedLabels(), [
+        'Account',
+        'Configuration files',
+        'EVENTS',
+        'KV_settings',
+        'ORDERS',
+      ]),
     );
   });
 

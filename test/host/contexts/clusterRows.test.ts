@@ -44,6 +44,7 @@ describe('Contexts tree rows of a cluster', () => {
     await eventually(async () => {
       assert.deepEqual(await tree.rows(context), [
         'Account | 2 streams · 0 B',
+        'Configuration files | click to export',
         'OTHER | 0 messages',
         'THREE | 0 messages',
       ]);

@@ -118,6 +118,7 @@ describe('Contexts tree rows', () => {
     await eventually(async () =>
       assert.deepEqual(await tree.rows('shop'), [
         'Account | 7 streams · 1.3 MiB',
+        'Configuration files | click to export',
         'CACHE | 1 message',
         'KV_settings | 1 message',
         'OBJ_photos | 4 messages',

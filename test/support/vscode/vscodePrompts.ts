@@ -65,7 +65,7 @@ export class VscodePrompts extends VscodeWindow {
     return labels;
   }
 
-  private async searchPalette(text: string): Promise<void> {
+  async searchPalette(text: string): Promise<void> {
     await this.page.keyboard.press('Escape');
     await this.page.keyboard.press('F1');
     await this.quickInput.locator('input.input').fill(`>${text}`, { timeout: inputTimeoutMs });

@@ -87,7 +87,7 @@ export async function promptForContents(
     },
     {
       label: t('Configuration only'),
-      detail: t('Saves the current stream settings. For files to keep in Git, use "Save Configuration".'),
+      detail: t('Saves the current stream settings. For files to keep in Git, use "Export Configuration".'),
       value: 'configuration',
     },
   ];

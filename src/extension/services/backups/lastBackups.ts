@@ -133,6 +133,13 @@ export class LastBackups implements Disposable {
     return this.contexts.get(context)?.backups?.get(stream);
   }
 
+  /** Returns the time of the latest backup of each listed stream that can have one, or undefined for a stream with none. */
+  listBackupTimes(context: string): (string | undefined)[] {
+    const { listed, backups } = this.contexts.get(context) ?? {};
+    const names = listed?.names.filter((name) => !listed.notBackedUp.has(name)) ?? [];
+    return names.map((name) => latestBackupOf(backups?.get(name))?.takenAt);
+  }
+
   /** Returns whether a good backup has messages of a stream, or a recent one has the position of its consumer. */
   async isSaved(context: string, stream: string, consumer?: string): Promise<boolean> {
     if (consumer === undefined) return (restorableBackupOf(this.of(context, stream))?.messages ?? 0) > 0;

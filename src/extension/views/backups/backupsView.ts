@@ -134,7 +134,7 @@ async function readConfiguredContexts(contexts: Contexts | undefined): Promise<S
 
 /**
  * Calls a listener with the listed backups whenever they may have changed, and updates the context keys for the
- * Explorer menu. Also runs while the view is hidden.
+ * Explorer menu and the Command Palette. Also runs while the view is hidden.
  */
 function watchListedBackups(sets: BackupSets, onListed: (listed: readonly ListedBackup[]) => void): Disposable {
   const reads = new CoalescingRunner();
@@ -143,6 +143,11 @@ function watchListedBackups(sets: BackupSets, onListed: (listed: readonly Listed
     onListed(listed);
     const withData = listed.filter(({ kind }) => !kindsWithoutData.has(kind)).map(({ path }) => path);
     await commands.executeCommand('setContext', contextKeys.backupFolders, withData);
+    // Listing a remote location costs requests, so assume that it has encrypted backups.
+    const hasRemote = readLocations().length > 0;
+    const hasEncrypted = listed.some((backup) => backup.kind === 'set' && backup.summary.encryption !== undefined);
+    await commands.executeCommand('setContext', contextKeys.hasBackups, hasRemote || withData.length > 0);
+    await commands.executeCommand('setContext', contextKeys.mayNeedPrivateKey, hasRemote || hasEncrypted);
     await commands.executeCommand(
       'setContext',
       contextKeys.backupConfigurationFolders,

@@ -10,12 +10,13 @@ import {
   type StreamInfo,
   type StreamListing,
 } from '../../../engine';
-import { formatBytes, isLeaderless, mapYielding } from '../../../engine/helpers';
+import { formatBytes, groupDigits, isLeaderless, mapYielding } from '../../../engine/helpers';
 import type { ListedStreams } from '../../services/backups/lastBackups';
 import { AccountReader, type AccountReading } from '../../services/contexts/accountReader';
 import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { maxUsageRatio } from '../../ui/texts/describeAccount';
+import { formatBackupAge } from '../../ui/texts/formatBackupAge';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
 import { maxIndividualRedraws, type RowServices } from './rowServices';
@@ -123,7 +124,9 @@ export class AccountRows {
     if (row !== undefined && account.status === 'rejected') return [];
     this.account =
       account.status === 'fulfilled'
-        ? new AccountRow(this.parent, account.value, connection.server)
+        ? new AccountRow(this.parent, account.value, connection.server, () =>
+            this.services.lastBackups.listBackupTimes(this.parent.context),
+          )
         : this.createErrorRow(account.reason);
     return [this.parent];
   }
@@ -156,7 +159,7 @@ export class AccountRows {
     this.outage = outage;
     const isSame = rows.length === before.size && rows.every(([name]) => before.has(name));
     if (isSame && this.account !== undefined && this.listingErrorRow === undefined) {
-      // Backup ages become outdated in all rows at the same time, so update only a batch of rows on each refresh.
+      // Many rows can become outdated at the same time, so update only a batch of rows on each refresh.
       return [...changed, ...outdated.slice(0, Math.max(0, maxIndividualRedraws / 2 - changed.length))];
     }
     this.streams = new Map(rows);
@@ -200,19 +203,20 @@ function toListedStreams({ streams, missing }: StreamListing, supportsMemorySnap
   return { names, notBackedUp: new Set(supportsMemorySnapshots ? [] : inMemory) };
 }
 
-/** The account row, which shows usage and limits. */
+/** The account row, which shows the age of the backups, usage and limits. */
 class AccountRow extends Row {
   constructor(
     parent: Row,
     private account: AccountInfo,
     private readonly address: string,
+    private readonly listBackupTimes: () => (string | undefined)[],
   ) {
     super(parent);
   }
 
   /** Updates the account information and returns whether the row must be rendered again. */
   applyInfo(account: AccountInfo): boolean {
-    return this.applyAndCheckChanged(() => (this.account = account));
+    return this.applyAndCheckChanged(() => (this.account = account)) || this.isOutdated;
   }
 
   override item(): TreeItem {
@@ -221,7 +225,7 @@ class AccountRow extends Row {
     const { streams, storage, memory } = this.account;
     item.description = this.isNearlyFull
       ? t('nearly full')
-      : joinWithDots(countOf(streams, 'stream'), formatBytes(storage + memory));
+      : (this.describeBackups() ?? joinWithDots(countOf(streams, 'stream'), formatBytes(storage + memory)));
     item.iconPath = this.isNearlyFull
       ? new ThemeIcon('warning', new ThemeColor('list.warningForeground'))
       : new ThemeIcon('dashboard');
@@ -231,6 +235,16 @@ class AccountRow extends Row {
 
   override tooltip(): MarkdownString {
     return buildAccountTooltip(this.account, this.address);
+  }
+
+  /** Returns the age of the least recently backed-up stream, or how many streams have a backup. Undefined if none has. */
+  private describeBackups(): string | undefined {
+    const all = this.listBackupTimes();
+    const times = all.filter((time) => time !== undefined);
+    if (times.length === 0) return undefined;
+    return times.length < all.length
+      ? t('{0} of {1} backed up', groupDigits(times.length), groupDigits(all.length))
+      : formatBackupAge(times.reduce((oldest, time) => (time < oldest ? time : oldest)));
   }
 
   private get isNearlyFull(): boolean {

@@ -134,7 +134,7 @@ class ConsumerRow extends Row {
     const { drift } = this;
     return buildConsumerTooltip(this.info, {
       changes: formatDriftLines(drift),
-      notes: [this.findReplicaProblem(), driftNoteOf(drift, t('Save Configuration is in the menu of its stream.'))],
+      notes: [this.findReplicaProblem(), driftNoteOf(drift, t('Export Configuration is in the menu of its stream.'))],
     });
   }
 

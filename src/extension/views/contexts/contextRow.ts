@@ -14,7 +14,7 @@ import type { Connections } from '../../services/contexts/connections';
 import type { Protection } from '../../services/contexts/contextGuard';
 import type { ConnectionState } from '../../services/contexts/sharedConnection';
 import { formatLosses } from '../../ui/dataLoss';
-import { joinWithDots } from '../../ui/format';
+import { formatFirstNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import {
   describeScheduleActivity,
@@ -24,7 +24,7 @@ import {
 } from '../../ui/texts/scheduleText';
 import { buildTooltip, type TooltipLine } from '../buildTooltip';
 import { dataLossIcon, DataLossRow } from '../dataLossRow';
-import { ErrorRow } from '../noteRows';
+import { ErrorRow, InfoRow } from '../noteRows';
 import { ResolveOperationRow } from '../resolveOperationRow';
 import { Row } from '../row';
 import { AccountRows } from './accountRows';
@@ -32,6 +32,7 @@ import { ConfigurationFilesRow } from './filesRow';
 import { maxIndividualRedraws, type RowServices } from './rowServices';
 import type { StreamRow } from './streamRow';
 
+const maxMissingNames = 20;
 const warningIcon = new ThemeIcon('warning', new ThemeColor('list.warningForeground'));
 
 /** A context, with its account and streams as children. The same object is reused as long as the context exists. */
@@ -40,7 +41,7 @@ export class ContextRow extends Row {
   selected = false;
   /** Whether the row is empty because the connection failed or a protected context has not been connected yet. */
   lacksConnection = false;
-  /** Row that compares the streams with the configuration files in the workspace, if there are any. */
+  /** Row that compares the streams with the configuration files in the workspace, or offers to export them. */
   readonly files: ConfigurationFilesRow;
   private readonly loss: DataLossRow;
   private readonly connections: Connections;
@@ -128,9 +129,9 @@ export class ContextRow extends Row {
     if (first === undefined) return fallbackRows;
     return [
       ...this.closedStreams.map(([name, text]) => new ResolveOperationRow(this, this.context, { name, text })),
-      ...(this.lostCount > 0 ? [this.loss] : []),
+      ...(this.lostCount > 0 ? [this.loss, ...this.createMissingRow()] : []),
       first,
-      ...(this.files.hasFolder ? [this.files] : []),
+      this.files,
       ...others,
     ];
   }
@@ -143,6 +144,11 @@ export class ContextRow extends Row {
   /** Returns the row of a stream, if the streams have been listed. */
   streamRow(stream: string): StreamRow | undefined {
     return this.account?.streamRow(stream);
+  }
+
+  /** The row of the account, if it has been read. */
+  get accountRow(): Row | undefined {
+    return this.account?.rows[0];
   }
 
   override clearChildren(): void {
@@ -199,6 +205,15 @@ export class ContextRow extends Row {
     if (this.listingError !== error) return;
     this.clearChildren();
     this.services.redraw(this);
+  }
+
+  /** Names the lost streams that no longer exist, and therefore have no row of their own. */
+  private createMissingRow(): Row[] {
+    const missing = [...(this.services.losses?.of(this.context).keys() ?? [])].filter(
+      (name) => this.streamRow(name) === undefined,
+    );
+    const text = t('Missing: {0}', formatFirstNames(missing, maxMissingNames));
+    return missing.length === 0 ? [] : [new InfoRow(this, text, 'circle-slash')];
   }
 
   /** Describes a context that has no problem. */

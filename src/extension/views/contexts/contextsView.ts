@@ -95,6 +95,7 @@ export class ContextsTree extends RowTree {
     const row = this.rows.get(context);
     if (row === undefined || !row.isLoaded) return;
     if (streams.length > maxIndividualRedraws) return this.redraw(row);
+    if (streams.length > 0 && row.accountRow) this.redraw(row.accountRow);
     if (this.services.drift.reportOf(context)?.onlyInFiles.length) this.redraw(row.files);
     for (const stream of streams) {
       const changed = row.streamRow(stream);

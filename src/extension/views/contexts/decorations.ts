@@ -96,8 +96,8 @@ export const onlyInFilesMark: DriftMark = {
 };
 
 const nextSteps: Readonly<Record<DriftMarkKind, string>> = {
-  differs: t('Run Diff Configuration with Server to see the differences, or Save Configuration to update the file.'),
-  withoutFile: t('Run Save Configuration to create the file.'),
+  differs: t('Run Diff Configuration with Server to see the differences, or Export Configuration to update the file.'),
+  withoutFile: t('Run Export Configuration to create the file.'),
   onlyInFiles: t('Run Apply Configuration to create it.'),
   unreadable: t('Fix the file, or delete it and run Save Configuration to recreate it.'),
 };

@@ -43,19 +43,21 @@ export class ConfigurationFilesRow extends Row {
     super(parent);
   }
 
-  /** Whether the workspace has a configuration folder for this context. */
-  get hasFolder(): boolean {
-    return this.report !== undefined;
-  }
-
   override item(): TreeItem {
     const item = new TreeItem(t('Configuration files'), TreeItemCollapsibleState.Collapsed);
     const [folder, ...others] = this.report?.folders ?? [];
     this.otherSources = others;
-    if (folder !== undefined) this.source = this.path = folder;
+    Object.assign(this, { source: folder, path: folder });
     item.id = `${this.context}//files`;
-    item.description =
-      this.report === undefined ? '' : (summarizeDrift(this.report, this.lost)[0]?.brief ?? t('in sync'));
+    if (this.report === undefined) {
+      item.collapsibleState = TreeItemCollapsibleState.None;
+      item.description = t('click to export');
+      item.command = {
+        command: commandId('backupConfiguration'),
+        title: t('Export Configuration…'),
+        arguments: [this],
+      };
+    } else item.description = summarizeDrift(this.report, this.lost)[0]?.brief ?? t('in sync');
     item.iconPath = new ThemeIcon('files');
     item.contextValue = 'files';
     return item;
@@ -63,11 +65,15 @@ export class ConfigurationFilesRow extends Row {
 
   override tooltip(): MarkdownString {
     const { report } = this;
-    const findings = report && summarizeDrift(report, this.lost).map(({ text }) => text);
+    if (report === undefined) {
+      const text = t('Export the streams and consumers as files that you can edit, diff and apply.');
+      return buildTooltip(t('Configuration files'), [], { text, icon: 'info' });
+    }
+    const findings = summarizeDrift(report, this.lost).map(({ text }) => text);
     return buildTooltip(t('Configuration files'), [
-      [t('State'), findings && (joinWithDots(...findings) || t('in sync'))],
-      [t('Without a file'), report && formatNameList(findNamesWithoutFile(report))],
-      [t('Folder'), report?.folders.join(', ')],
+      [t('State'), joinWithDots(...findings) || t('in sync')],
+      [t('Without a file'), formatNameList(findNamesWithoutFile(report))],
+      [t('Folder'), report.folders.join(', ')],
     ]);
   }
 

@@ -9,7 +9,6 @@ import {
   type VerifiedBackup,
 } from '../../../engine';
 import { bucketOf, isLeaderless } from '../../../engine/helpers';
-import { formatBackupAge } from '../../ui/texts/formatBackupAge';
 import { streamKindOf, streamKindNames, type StreamKind } from '../../ui/texts/describeAccount';
 import { abbreviateMessageCount, countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -167,18 +166,18 @@ export class StreamRow extends Row {
     return backup?.reset !== undefined && losses?.isHidden(context) ? withoutReset(backup) : backup;
   }
 
-  /** Returns the stream's worst problem, or else the age of its backup, its drift or its message count. */
+  /** Returns the stream's worst problem, or else its message count. */
   private describe(mark: RowMark | undefined, backup: VerifiedBackup | undefined): string {
     if (mark?.kind === 'reset') return labelOfMark(mark);
     if (this.info === undefined) return t('no reply');
     if (mark !== undefined && findStreamReplicaProblem(this.info) !== undefined) return labelOfMark(mark);
     // Any other mark is drift. Its badge already shows it, and leaves less room.
     if (this.isOverdue) return mark === undefined ? t('backup overdue') : t('backup due');
-    const latest = latestBackupOf(backup);
-    if (latest !== undefined) return formatBackupAge(latest.takenAt, mark !== undefined);
     if (mark !== undefined) return labelOfMark(mark);
     const hasUnreadLocations = this.services.lastBackups.unreadLocationsOf(this.context).length > 0;
-    return hasUnreadLocations ? t('backup unknown') : abbreviateMessageCount(this.info.state.messages);
+    return hasUnreadLocations && latestBackupOf(backup) === undefined
+      ? t('backup unknown')
+      : abbreviateMessageCount(this.info.state.messages);
   }
 
   protected override async load(): Promise<readonly Row[]> {

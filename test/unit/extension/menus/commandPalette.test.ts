@@ -11,7 +11,7 @@ interface Manifest {
   };
 }
 
-const maxPermanentCommands = 25;
+const maxPermanentCommands = 19;
 
 const readJson = <T>(name: string) => JSON.parse(readFileSync(join(repositoryRoot, name), 'utf8')) as T;
 
@@ -63,6 +63,8 @@ describe('the Command Palette', () => {
 
   for (const [word, name] of Object.entries({
     save: 'backupConfiguration',
+    export: 'backupConfiguration',
+    update: 'restoreConfiguration',
     diff: 'compareWithLive',
     apply: 'restoreConfiguration',
   })) {

@@ -85,7 +85,7 @@ describe('the notification after a backup', () => {
     it('does not count the lost streams as other problems', () => {
       assert.equal(
         formatHeadline({ resets: [lostStream, { ...lostStream, stream: 'GONE' }], missingStreams: ['GONE'] }),
-        '2 streams lost data in prod. The last good backups from before the loss have 10 messages.',
+        '2 streams lost data in prod: S0, GONE. The last good backups from before the loss have 10 messages.',
       );
     });
 
@@ -93,13 +93,13 @@ describe('the notification after a backup', () => {
       const streams = [{ ...backedUpStream('S0'), missingConsumers: ['A'] }];
       assert.equal(
         formatHeadline({ streams, isNoLongerEncrypted: true }),
-        '1 stream lost data in prod (and 2 more problems). The last good backups from before the loss have 5 messages.',
+        '1 stream lost data in prod: S0 (and 2 more problems). The last good backups from before the loss have 5 messages.',
       );
     });
 
     it('reports a cancellation without counting the canceled streams', () => {
       const streams = [{ ...createEmptyStreamResult('S1'), outcome: 'cancelled' as const, error: cancelError('S1') }];
-      assert.equal(formatHeadline({ streams }), '1 stream lost data in prod. The backup was canceled.');
+      assert.equal(formatHeadline({ streams }), '1 stream lost data in prod: S0. The backup was canceled.');
     });
   });
 });
