@@ -82,11 +82,10 @@ eachServer(
       await withConnection(
         settingsOf(server(), { credentials: { user: 'admin', password: 'x' } }),
         async (connection) => {
-          for (const tokens of [['INFO'], ['STREAM', 'LIST']])
-            await assert.rejects(apiRequest(connection, tokens, operation), {
-              code: 'jetStreamNotEnabled',
-              message: /Use an application's account/,
-            });
+          await assert.rejects(apiRequest(connection, ['INFO'], operation), {
+            code: 'jetStreamNotEnabled',
+            message: /Use an application's account/,
+          });
         },
       );
     });

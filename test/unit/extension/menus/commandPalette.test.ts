@@ -11,7 +11,7 @@ interface Manifest {
   };
 }
 
-const maxPermanentCommands = 19;
+const maxPermanentCommands = 18;
 
 const readJson = <T>(name: string) => JSON.parse(readFileSync(join(repositoryRoot, name), 'utf8')) as T;
 
