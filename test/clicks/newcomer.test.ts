@@ -54,24 +54,23 @@ describe('a user who has not read the manual', () => {
       assert.match((await vscode.findMatchingCommands('nats prune')).join(), /Prune Backups/),
     );
     await vscode.screenshot('newcomer-tree');
-    await fill('RETURNS', 1);
-    await vscode.treeRow('Contexts', /^Account5 of 6 backed up/);
     await (await vscode.treeRow('Contexts', /^Configuration files/)).click();
     await vscode.quickInput.getByText('Configuration files of shop').waitFor();
     await vscode.page.keyboard.press('Enter');
     await vscode.treeRow('Contexts', /^Configuration filesin sync/);
     await vscode.expandTreeRow('Contexts', /^Configuration files/);
     await vscode.treeRow('Contexts', /^No differences/);
+    await fill('RETURNS', 1);
+    await vscode.treeRow('Contexts', /^Account5 of 6 backed up/);
   });
 
   it('sees the name of a stream that has vanished', async () => {
     await backUp();
-    await deleteStream('EVENTS');
-    await deleteStream('AUDIT');
-    await fill('AUDIT', 1);
+    for (const name of streams) await deleteStream(name);
+    for (const name of streams.filter((each) => each !== 'EVENTS')) await fill(name, 1);
     const vscode = await openContext();
     await vscode.treeRow('Contexts', /^Missing: EVENTS$/);
-    await vscode.waitForNotification(/2 streams lost data in shop: AUDIT, EVENTS\./);
+    await vscode.waitForNotification(/5 streams lost data in shop: AUDIT, EVENTS,/);
     await vscode.screenshot('newcomer-alarm');
   });
 });
