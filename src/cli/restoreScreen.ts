@@ -30,8 +30,6 @@ const maxInlineWarningLength = 400;
 
 /** The short form of a restore or repair on a terminal. Its result does not repeat what its plans have shown. */
 export class RestoreScreen {
-  private readonly shown = new Set<string>(['']);
-
   constructor(private readonly verb: 'Restore' | 'Repair') {}
 
   /**
@@ -42,11 +40,6 @@ export class RestoreScreen {
    */
   formatPlan(plan: RestorePlan, remarks: readonly string[], steps: readonly string[]): string[] {
     const { rows, notes } = outlinePlan(plan);
-    for (const line of remarks) this.shown.add(line);
-    for (const { streams, text } of notes) {
-      this.shown.add(text);
-      for (const name of streams) this.shown.add(`${name}: ${text}`);
-    }
     const warnings = [...formatOwnWarnings(notes.filter(({ kind }) => kind === 'other')), ...remarks];
     const isLong = warnings.join('').length > maxInlineWarningLength;
     return [
@@ -66,10 +59,10 @@ export class RestoreScreen {
   /** Returns the lines before and after the summary of a result. */
   formatResult(findings: readonly Finding[], { streams }: RestoreResult): { details: string[]; nextSteps: string[] } {
     const brief = findings.map((each) => ({ ...each, text: each.brief ?? each.text }));
-    const isNews = ({ severity, text, kind, steps }: Finding) =>
+    const isNews = ({ severity, text, kind, steps, isPlanned }: Finding) =>
       severity === 'urgent' ||
       severity === 'error' ||
-      (!this.shown.has(text) && kind !== 'restart' && (kind !== 'replaced' || steps));
+      (text !== '' && !isPlanned && kind !== 'restart' && (kind !== 'replaced' || steps));
     return {
       details: [
         ...new Set(createAssessment('ok', '', brief.filter(isNews)).details),

@@ -205,6 +205,7 @@ export {
   type GroupedNote,
   type OutlineRow,
 } from './jobs/restore/outlinePlan';
+export { listDeletionBackups } from './catalog/queries/findNewerSafetyBackup';
 export { isShownInFull, noteSummaries, warningsOf, type PlanWarning } from './jobs/run/planNotes';
 export { assessRestorePlan } from './jobs/restore/assessRestorePlan';
 export {
@@ -241,6 +242,7 @@ export {
   type Finding,
   type Judgement,
   type RunReport,
+  afterReview,
   createAssessment,
 } from './jobs/run/assessment';
 export { exitCodes, type RunStatus } from './jobs/run/exitCodes';

@@ -4,6 +4,7 @@ import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
 import { startNatsServer } from '../support/servers/natsServer';
+import { startRelay } from '../support/servers/network/relay';
 import { natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
@@ -62,6 +63,92 @@ describe('a user who has not read the manual', () => {
     await vscode.treeRow('Contexts', /^No differences/);
     await fill('RETURNS', 1);
     await vscode.treeRow('Contexts', /^Account5 of 6 backed up/);
+  });
+
+  it('gets all messages back after deleting a stream', async () => {
+    await backUp();
+    await fill('ORDERS', 70);
+    const vscode = await openContext();
+    const remove = async (command: string) => {
+      await vscode.runContextMenuEntry('Contexts', /^ORDERS100/, command);
+      await vscode.pickQuickPick('Back up first, then delete');
+      await vscode.waitForInputPrompt(/Type ORDERS/);
+      await vscode.typeInput('ORDERS');
+    };
+    await remove('Delete Stream…');
+    await vscode.waitForNotification(/Deleted stream ORDERS/);
+    await vscode.screenshot('newcomer-deleted');
+    await vscode.clickNotification(/Deleted stream ORDERS/, 'Undo…');
+    await vscode.review.waitFor(/ORDERS will be restored: 100 messages/);
+    await vscode.review.close();
+
+    await vscode.runContextMenuEntry('Backups', /\d5 streams/, 'Restore Streams…');
+    await vscode.review.waitFor(/Restore ORDERS into shop.*4 streams will be skipped/s);
+    await vscode.screenshot('newcomer-one-missing');
+    await vscode.review.close();
+
+    await vscode.runCommand('NATS JetStream: Restore Streams…');
+    await vscode.quickInput.locator('.monaco-list-row.focused', { hasText: 'newest messages of ORDERS' }).waitFor();
+    await vscode.screenshot('newcomer-default-backup');
+    await vscode.page.keyboard.press('Enter');
+    await vscode.review.press('Restore');
+    await vscode.waitForNotification(/Restored ORDERS into shop: 100 messages/);
+
+    await remove('Purge Stream…');
+    await vscode.clickNotification(/Deleted 100 messages/, 'Undo…');
+    await vscode.review.waitFor(/100 to bring back/);
+  });
+
+  it('gets one notification without a warning for a complete repair', async () => {
+    const setTheme = (value: string) =>
+      withClient(url, async (nc) => {
+        const bucket = await nc.jetstream().views.kv('settings');
+        await bucket.put(value, 'seen');
+        await bucket.put('theme', value);
+      });
+    await setTheme('dark');
+    await backUp();
+    for (const name of [...streams, 'KV_settings']) await deleteStream(name);
+    for (const name of streams) await fill(name, 5);
+    await setTheme('light');
+    const vscode = await openContext();
+    await vscode.clickNotification(/6 streams lost data/, 'Restore Lost Streams…');
+    await vscode.review.waitFor(/6 streams will be merged/);
+    await vscode.screenshot('newcomer-repair-review');
+    await vscode.review.repair('Merge', 'shop');
+    const result = await vscode.waitForNotification(/Merged 6 streams in shop.*restart the clients/);
+    await vscode.screenshot('newcomer-repaired');
+    assert.equal(await result.locator('.codicon-info').count(), 1);
+    assert.equal(await result.locator('.monaco-button').count(), 2);
+    await eventually(async () => assert.equal((await vscode.notifications()).length, 1));
+    await vscode.clickNotification(/Merged 6 streams/, 'Show Details');
+    await vscode.waitForDialog(/Replace KV_settings…/);
+    await vscode.screenshot('newcomer-repair-details');
+  });
+
+  it('learns that a replace which lost its connection was rolled back', async () => {
+    await backUp();
+    await fill('ORDERS', 70);
+    let shouldDrop = false;
+    const hold = (bytes: Buffer) => {
+      if (!shouldDrop || !bytes.includes('PUB $JS.API.STREAM.RESTORE.ORDERS ')) return undefined;
+      shouldDrop = false;
+      relay.dropConnections();
+      return undefined;
+    };
+    const relay = cleanUp(await startRelay({ target: new URL(url).host, hold }), (each) => each.cut());
+    const vscode = await openContext(relay.url);
+    await vscode.runContextMenuEntry('Backups', /\d5 streams/, 'Restore Streams…');
+    await vscode.review.replace('ORDERS', 'Replace', /Up to 70 messages/);
+    await vscode.waitForInputPrompt(/ORDERS will be deleted/);
+    shouldDrop = true;
+    await vscode.typeInput('ORDERS');
+    const result = await vscode.waitForNotification(/The restore failed/);
+    await vscode.screenshot('newcomer-rolled-back');
+    assert.match(await result.innerText(), /, and ORDERS was rolled back to its previous state\./);
+    assert.doesNotMatch(await result.innerText(), /more problem/);
+    await vscode.clickNotification(/rolled back/, 'Try Again');
+    await vscode.review.row('ORDERS').getByText('100 messages').waitFor();
   });
 
   it('sees the name of a stream that has vanished', async () => {

@@ -313,7 +313,10 @@ export interface StreamRestoreResult {
   /** Actions that the user must still take, such as restarting the server for an MQTT stream. Absent if there are none. */
   nextSteps?: string[];
   /** Caveats of the result, such as the settings that a repair chose, with any steps that change it. */
-  advice?: Advice[];
+  advice?: (Advice & {
+    /** Present if the plan had the same advice. */
+    isPlanned?: true;
+  })[];
   /** The actions among `nextSteps` that a command performs. */
   steps?: NextStep[];
   error?: PlainError;

@@ -22,14 +22,17 @@ export interface NotificationAction {
 /** The text of a notification. A string is its own headline. */
 type Message = string | Pick<Summary, 'text' | 'headline'>;
 
-/** Maximum number of steps in a notification, whose buttons share one line. */
-const maxStepActions = 2;
+/** Maximum number of steps that a notification and its details offer. */
+const maxStepActions = 4;
+/** Limits within which VS Code shows the buttons of a notification without cutting their titles. */
+const maxButtons = 2;
+const maxButtonCharacters = 48;
 
 type ShowMessage = typeof window.showErrorMessage;
 
 /**
- * Shows notifications, each with at most two sentences and no full path. If that leaves anything out, _Show Details_
- * opens the full text, which is also logged. Pass the action for the next step first.
+ * Shows notifications, each with at most two sentences, two buttons and no full path. If that leaves anything out, _Show
+ * Details_ opens the full text with all actions. Pass the action for the next step first.
  */
 export class Notifier {
   constructor(private readonly log: Log) {}
@@ -73,6 +76,12 @@ export class Notifier {
     this.showNotification(window.showWarningMessage, message, actions.length > 0 ? actions : [this.showLogAction()]);
   }
 
+  /** Logs and shows a warning that needs a decision. Every choice gets a button, so their titles must be short. */
+  prompt(message: Message, ...choices: NotificationAction[]): void {
+    this.log.warn(textOf(message));
+    this.showNotification(window.showWarningMessage, message, choices, choices.length);
+  }
+
   info(message: Message, ...actions: NotificationAction[]): void {
     this.log.info(textOf(message));
     this.showNotification(window.showInformationMessage, message, actions);
@@ -88,11 +97,19 @@ export class Notifier {
     return { title: t('Show Log'), run: () => this.log.show() };
   }
 
-  private showNotification(show: ShowMessage, message: Message, actions: readonly NotificationAction[]): void {
+  private showNotification(
+    show: ShowMessage,
+    message: Message,
+    actions: readonly NotificationAction[],
+    primaryCount = 1,
+  ): void {
     const format = (text: string) => sanitizeLine(withLocalTimes(text)).trim();
     const fullText = format(textOf(message));
     const text = shortenNotification(format((typeof message !== 'string' && message.headline) || textOf(message)));
-    if (text === fullText) return this.offer(actions, (titles) => show(text, ...titles));
+    const hasRoom =
+      actions.length <= maxButtons && actions.map(({ title }) => title).join('').length <= maxButtonCharacters;
+    if (text === fullText && (hasRoom || actions.length <= primaryCount))
+      return this.offer(actions, (titles) => show(text, ...titles));
     const showLog = this.showLogAction();
     const steps = actions.filter(({ title }) => title !== showLog.title);
     // Any button closes the notification, so the dialog repeats the other buttons.
@@ -100,7 +117,9 @@ export class Notifier {
       const { title, detail } = arrangeDetails(fullText);
       this.offer([...steps, showLog], (titles) => show(title, { modal: true, detail }, ...titles));
     };
-    this.offer([...steps, { title: t('Show Details'), run: showDetails }], (titles) => show(text, ...titles));
+    this.offer([...steps.slice(0, primaryCount), { title: t('Show Details'), run: showDetails }], (titles) =>
+      show(text, ...titles),
+    );
   }
 
   /** Shows the titles of the actions as buttons, and runs the chosen action. */

@@ -219,7 +219,7 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.review.press('Refresh');
     await vscode.review.waitFor(/6 streams will be restored: 187 messages/);
     await vscode.review.repair('Restore', 'shop');
-    await vscode.waitForNotification(/Another data loss is still open.*200 messages/);
+    await vscode.waitForNotification(/Restored 6 streams.*Another data loss is still open/);
     await vscode.screenshot('lost-remaining');
     await vscode.clickNotification(/Another data loss/, 'Restore Lost Messages of ORDERS…');
     await vscode.review.waitFor(/200 to bring back/);

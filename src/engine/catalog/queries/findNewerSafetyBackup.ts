@@ -1,6 +1,6 @@
 import type { Catalog } from '../catalog';
 import { findPointWithNewerMessages } from '../judgement/findPointWithNewerMessages';
-import type { StreamHistory } from '../judgement/streamHistory';
+import { isDeleted, type StreamHistory } from '../judgement/streamHistory';
 import { isDataRestorePoint, isSalvaged, type DataRestorePoint } from '../restorePoint';
 
 /** Returns the good safety backup with the newest messages between a restore point and the next regular one. */
@@ -13,4 +13,12 @@ export function findNewerSafetyBackup(
   const nextTime = later.find(({ set }) => set.safety === undefined)?.time ?? Infinity;
   const candidates = later.filter((point) => point.time < nextTime && !isSalvaged(point));
   return findPointWithNewerMessages(candidates, chosen);
+}
+
+/** Returns the safety backup of each stream that is missing since its deletion, if it has newer messages than the latest backup. */
+export function listDeletionBackups(catalog: Catalog): DataRestorePoint[] {
+  return [...catalog.histories.values()].filter(isDeleted).flatMap((history) => {
+    const point = history.latest && findNewerSafetyBackup(catalog, history, history.latest);
+    return point?.set.safety === 'delete' ? point : [];
+  });
 }

@@ -63,6 +63,7 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
     ...toFindings(
       'note',
       describeLeftOut(leftOut.filter(({ name, reason }) => reason !== 'intact' || !lacking.has(name))),
+      { isPlanned: true },
     ),
     ...findMismatch(mismatches),
     ...losses
@@ -168,7 +169,7 @@ function withRepairSteps(result: StreamRestoreResult, plan: readonly StreamRepai
 
 function findMergeInPlace({ name: stream, action, cautions }: StreamRepair): Finding[] {
   const caution = action === 'none' ? undefined : cautions.find(({ kind }) => kind === 'inPlace');
-  return toFindings('warning', [caution && `${stream}: ${caution.text}`], { stream });
+  return toFindings('warning', [caution && `${stream}: ${caution.text}`], { stream, isPlanned: true });
 }
 
 /** Reports the buckets to which nothing returned, because every lost entry has a newer value or a marker. */
@@ -207,7 +208,15 @@ function findOffers(repair: StreamRepair): Finding[] {
   const texts = offers.flatMap(({ kind, text }) => (kind === 'regular' ? [] : text));
   if (texts.length === 0 || (action === 'none' && reason !== 'intact' && !usedFollower)) return [];
   const severity = offers.some(({ kind }) => kind === 'kept') ? 'error' : 'warning';
-  return [{ severity, stream, text: `${stream}: ${texts.join(' ')}`, steps: listOfferSteps(repair) }];
+  return [
+    {
+      severity,
+      stream,
+      text: `${stream}: ${texts.join(' ')}`,
+      steps: listOfferSteps(repair),
+      isPlanned: action !== 'none',
+    },
+  ];
 }
 
 /** Explains a loss that remains. */

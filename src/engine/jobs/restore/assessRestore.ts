@@ -8,19 +8,13 @@ import type { RunStatus } from '../run/exitCodes';
 import { clientRestartReminder, describeClientRestart } from '../server/clientRestart';
 import { describeKnownServer } from '../server/knownServer';
 import { keepExpiredAdvice } from './checks/limitRemovals';
-import {
-  countSuperseded,
-  describeMerge,
-  describeMergeOmissions,
-  describeRenumbering,
-} from './plan/merge/describeMerge';
+import { describeMerge, describeMergeOmissions, describeRenumbering } from './plan/merge/describeMerge';
 import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { describeReusedSequences } from './rewrite/nextSequence';
 import { describeMessageFilter } from './rewrite/parseMessageFilter';
 import { describeLeftBehind } from './upload/attempts/cleanUpFailedRestore';
 import { consumerActivity } from './upload/compareConsumers';
 import { describeDifference } from './upload/diffValues';
-import { noteSummaries } from '../run/planNotes';
 
 /** Returns the lines of a restore plan: one for each stream, followed by its warnings. */
 export function describeRestorePlan({ context, server, streams, caution, configuration }: RestorePlan): string[] {
@@ -215,10 +209,8 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
     }),
     ...differences.flatMap((each) => toFindings('error', [`${describeDifference(stream, each)}.`])),
     ...findExpectedDifferences(result),
-    ...toFindings('note', [
-      ...describeExpiredMessages(result),
-      ...(outcome === 'skipped' ? (result.warnings ?? []) : []),
-    ]),
+    ...toFindings('note', describeExpiredMessages(result)),
+    ...toFindings('note', outcome === 'skipped' ? result.warnings : [], { isPlanned: true }),
     ...findMergeEffects(result),
     ...(result.advice ?? []).map((each): Finding => ({
       ...each,
@@ -294,16 +286,12 @@ function findMergeEffects({ restoredAs: stream, outcome, merged, steps }: Stream
           ? `${stream} is unchanged, because the merge had nothing to add.`
           : `Merged ${countOf(returned, unit)} into ${stream}${remainder}.`,
       ],
-      { brief: '' },
+      { kind: 'merged', brief: '' },
     ),
     ...toFindings('note', [merged.savedIn && `The values that were overwritten in ${stream} are in ${merged.savedIn}`]),
+    ...toFindings('warning', withName(describeRenumbering(merged)), { kind: 'merged', isPlanned: true }),
     ...toFindings(
-      'warning',
-      withName(describeRenumbering(merged)),
-      merged.appendedAt === undefined ? { brief: noteSummaries.renumbered } : {},
-    ),
-    ...toFindings(
-      omitted.filtered + countSuperseded(merged) > 0 || merged.gap !== undefined ? 'warning' : 'note',
+      omitted.filtered > 0 || merged.gap !== undefined ? 'warning' : 'note',
       withName(describeMergeOmissions(merged)),
       stepsFieldOf([{ steps }]),
     ),
@@ -330,7 +318,7 @@ export function findOriginal(name: string, replaced: ReplacedStream, formatPath 
     case 'asItWas':
       return { severity: 'note', text: `The existing stream ${name} is unchanged.${copy ?? ''}` };
     case 'putBack':
-      return { severity: 'error', text: `Stream ${name} was rolled back to its previous state.` };
+      return { severity: 'note', text: `Stream ${name} was rolled back to its previous state.` };
     case 'deleted':
       return { severity: 'error', text: `${original}, which had never held a message, was deleted.` };
     case 'replaced':

@@ -8,7 +8,7 @@ import { countOf } from '../../util/text/format';
 import type { OperationContext } from '../run/operationContext';
 import { recordStreamChanges } from '../safety/createSafetyBackup';
 import { mergeBucket } from './mergeBucket';
-import { countSuperseded } from './plan/merge/describeMerge';
+import { countSuperseded, describeRenumbering } from './plan/merge/describeMerge';
 import { planRestore } from './plan/planRestore';
 import {
   createNotRestoredResult,
@@ -33,7 +33,7 @@ export async function runMerge(
   if (planned.upload !== undefined) {
     const result = await mergeStream(request, plan, planned, merge, ctx);
     const offer = result.merged && offerSupersededEntries(planned.name, { ...merge, report: result.merged });
-    return { ...withUnplannedRepeats(result, merge), ...stepsFieldOf([result, offer]) };
+    return { ...withUnplannedEffects(result, merge), ...stepsFieldOf([result, offer]) };
   }
   const bucket = bucketOf(planned.name);
   const offer = offerSupersededEntries(planned.name, merge);
@@ -50,12 +50,15 @@ export async function runMerge(
   };
 }
 
-/** Reports that consumers repeat more deliveries than the plan counted, because the stream was in use after it. */
-function withUnplannedRepeats(result: StreamRestoreResult, { report }: PlannedMerge): StreamRestoreResult {
-  const count = result.merged?.redelivered ?? 0;
-  if (count <= report.redelivered) return result;
-  const text = `Its consumers receive ${countOf(count, 'message')} again, because it was still in use.`;
-  return { ...result, advice: [...(result.advice ?? []), { text }] };
+/** Reports the repeated deliveries and the new sequences that the plan did not show, because the stream was in use after it. */
+function withUnplannedEffects(result: StreamRestoreResult, { report }: PlannedMerge): StreamRestoreResult {
+  const { merged = report, advice = [] } = result;
+  const repeats = `Its consumers receive ${countOf(merged.redelivered, 'message')} again, because it was still in use.`;
+  const texts = [
+    ...(merged.redelivered > report.redelivered ? [repeats] : []),
+    ...(describeRenumbering(report).length === 0 ? describeRenumbering(merged) : []),
+  ];
+  return texts.length === 0 ? result : { ...result, advice: [...advice, ...texts.map((text) => ({ text }))] };
 }
 
 /** Offers the backup's values, because the newer ones may only be the defaults that an application wrote after the loss. */

@@ -16,6 +16,8 @@ export interface Finding {
   text: string;
   /** The text for a short result that follows its plan. Empty if such a result omits the finding. Default: `text`. */
   brief?: string;
+  /** True if the plan has shown this caution. */
+  isPlanned?: boolean;
   /** Present if a front end may group the finding with others, or offer an action for it. */
   kind?:
     | 'loss'
@@ -23,6 +25,7 @@ export interface Finding {
     | 'canceled'
     | 'replaced'
     | 'replacedEmpty'
+    | 'merged'
     | 'clients'
     | 'restart'
     | 'damage'
@@ -68,6 +71,11 @@ export function toFindings(
  */
 export function needsAttention({ status, findings }: Judgement): boolean {
   return (status !== 'ok' && status !== 'drifted') || findings.some(({ severity }) => severity !== 'note');
+}
+
+/** Returns the findings for a user who has approved the plan. A caution that the plan has shown is only a note. */
+export function afterReview(findings: readonly Finding[]): Finding[] {
+  return findings.map((each) => (each.severity === 'warning' && each.isPlanned ? { ...each, severity: 'note' } : each));
 }
 
 export function sortBySeverity(findings: readonly Finding[]): Finding[] {

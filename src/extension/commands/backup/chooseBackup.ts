@@ -5,6 +5,7 @@ import {
   isSetFolderName,
   latestBackupOf,
   listBackupsBeforeResets,
+  listDeletionBackups,
   type VerifiedBackup,
 } from '../../../engine';
 import { formatBytes, groupBy, isWithin } from '../../../engine/helpers';
@@ -78,7 +79,7 @@ export async function chooseBackup(
   const regular = toChoices(backups.filter((backup) => !isSafetyBackup(backup)));
   const safety = toChoices(backups.filter(isSafetyBackup));
   if (regular.length + safety.length + unread.length === 0) return await chooseFolder(question, t('Choose'));
-  // The first item is the default, which must never be a safety backup.
+  // The first item is the default, and a safety backup must not become that by its position alone.
   const onlySafety =
     regular.length === 0 && safety.length > 0 ? { label: t('There are only safety backups.') } : undefined;
   const { run, ...warning }: Warning = recommendation?.warning ?? onlySafety ?? { label: '' };
@@ -151,7 +152,7 @@ function buildBackupChoices(backup: ListedBackup, purpose: BackupPurpose, note =
  *
  * @param context Context whose backups are considered. Default: every context that has backups.
  * @param streams Streams whose backups are considered. Default: all streams.
- * @param isRestore Whether to offer _Restore Lost Streams…_ after a data loss.
+ * @param isRestore Whether to offer _Restore Lost Streams…_ after a data loss, and the safety backup after a deletion.
  */
 export async function recommendSets(
   sets: BackupSets,
@@ -165,11 +166,14 @@ export async function recommendSets(
   );
   const entries: [string, VerifiedBackup][] = [];
   const beforeLosses: { directory: string; started: number }[] = [];
+  const deletions: ReturnType<typeof listDeletionBackups> = [];
   // A context without backups of its own may be the restore target for any other context.
   for (const each of context !== undefined && contextsWithBackups.has(context) ? [context] : contextsWithBackups) {
     const { catalog } = await sets.readCatalog(each);
     const beforeLoss = await findSetBeforeLoss(catalog, streams);
     if (beforeLoss !== undefined) beforeLosses.push(beforeLoss);
+    if (isRestore)
+      deletions.push(...listDeletionBackups(catalog).filter(({ stream }) => streams?.includes(stream) ?? true));
     for (const entry of await catalog.selectRecoveryBackups())
       if (streams?.includes(entry[0]) ?? true) entries.push(entry);
   }
@@ -202,6 +206,7 @@ export async function recommendSets(
     (backup) => backup.isDamaged && backup,
   );
   addNotes((names) => t('before the data loss of {0}', names), listBackupsBeforeResets);
+  for (const { stream, set } of deletions) notes.set(set.directory, t('newest messages of {0}', stream));
   const reset = entries.filter(([, backup]) => backup.reset !== undefined).map(([name]) => name);
   if (reset.length > 0 && isRestore) {
     const targets = (streams ?? [undefined]).map((stream) => createCommandTarget({ context, stream }));
@@ -213,7 +218,13 @@ export async function recommendSets(
   const [newest] = entries
     .flatMap(([, backup]) => latestBackupOf(backup) ?? [])
     .sort((a, b) => b.takenAt.localeCompare(a.takenAt));
-  if (newest !== undefined) return { notes, preselected: newest.directory };
+  const [deletion] = deletions.sort((a, b) => b.time - a.time);
+  if (newest !== undefined) {
+    // A safety backup has only one stream.
+    const followsDeletion =
+      deletion !== undefined && deletion.time > Date.parse(newest.takenAt) && (streams?.length ?? 1) === 1;
+    return { notes, preselected: followsDeletion ? deletion.set.directory : newest.directory };
+  }
   return notes.size === 0
     ? { notes }
     : {

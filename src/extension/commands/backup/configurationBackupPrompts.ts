@@ -252,13 +252,13 @@ export class ConfigurationBackupPrompts {
   private reportResult(context: string, result: BackupConfigurationResult, removeGone: () => unknown): void {
     const { directory, written, gone: staleFiles } = result;
     const actions: NotificationAction[] = [
+      ...(staleFiles.length === 0 ? [] : [{ title: t('Remove Obsolete Files…'), run: removeGone }]),
       written.length === 0
         ? createCommandAction(t('Show Folder'), 'revealBackup', { path: directory })
         : { title: t('Open Changed Files'), run: () => openFiles(directory, written) },
       ...(hasOpenGitRepository() && written.length + result.removed.length > 0
         ? [{ title: t('Show Source Control'), run: () => commands.executeCommand('workbench.view.scm') }]
         : []),
-      ...(staleFiles.length === 0 ? [] : [{ title: t('Remove Obsolete Files…'), run: removeGone }]),
     ];
     this.services.notifier.report(summarizeConfigurationBackup(context, result), ...actions);
   }

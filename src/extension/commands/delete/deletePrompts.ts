@@ -2,6 +2,7 @@ import type { CancellationToken } from 'vscode';
 import {
   planRemoval,
   removeFromStreams,
+  type NextStep,
   type Removal,
   type RemovalPlan,
   type RemoveRequest,
@@ -13,9 +14,16 @@ import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { BackupDestinations } from '../../services/runs/undoFolders';
 import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createCommandAction, createStepActions, type Notifier } from '../../ui/notify';
+import {
+  createCommandAction,
+  createStepActions,
+  runStepButton,
+  type NotificationAction,
+  type Notifier,
+} from '../../ui/notify';
 import { pickOne, runPromptSteps, type TextStep } from '../../ui/questions/ask';
 import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
+import { toStepButtons } from '../../ui/stepButtons';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { listPlanWarnings, titleOfRemoval, describePendingRemoval, summarizeRemoval } from './removalTexts';
 
@@ -66,10 +74,26 @@ export class DeletePrompts {
     this.notifier.report(
       summarizeRemoval(removal, result),
       ...createStepActions(result.streams, context),
+      ...createUndoActions(deletion, result),
       ...showBackup,
     );
     return result.streams.some(({ outcome }) => outcome === 'removed');
   }
+}
+
+/** Returns the button that opens the review of the safety backups, if there are any. */
+function createUndoActions({ context, removal }: RequestedDeletion, { streams }: RemoveResult): NotificationAction[] {
+  const buttons = streams.flatMap(({ name, outcome, savedIn: source }) => {
+    if (outcome !== 'removed' || source === undefined) return [];
+    const step: NextStep =
+      removal.kind === 'consumer'
+        ? { kind: 'restoreConsumer', stream: name, consumer: removal.consumer, source }
+        : { kind: 'restore', streams: [name], source, existing: 'merge' };
+    return toStepButtons([step], context);
+  });
+  const [first] = buttons;
+  const targets = buttons.flatMap((button) => button.targets);
+  return first === undefined ? [] : [{ title: t('Undo…'), run: () => runStepButton({ ...first, targets }) }];
 }
 
 function buildConfirmationSteps(

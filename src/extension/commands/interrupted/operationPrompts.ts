@@ -46,7 +46,7 @@ export class OperationPrompts {
           title: buildResolutionChoice(operation, resolution).label,
           run: () => this.resolve(operation, resolution),
         }));
-        this.notifier.warn(describeOperation(operation), ...actions);
+        this.notifier.prompt(describeOperation(operation), ...actions);
       }
     });
     void this.operations.reload();

@@ -5,6 +5,7 @@ import {
   compareWithBackups,
   isOvertaken,
   listSecondAttempts,
+  messageOf,
   type RepairComparison,
   type RepairRequest,
   type RepairResult,
@@ -20,7 +21,7 @@ import type { RowCommand } from '../options/command';
 import { getSingleContext } from '../options/selection';
 import { groupByBackup } from './groupByBackup';
 import { promptToFinish, type FinishServices } from './promptToFinish';
-import type { RestorePrompts } from './restorePrompts';
+import type { Remainder, RestorePrompts } from './restorePrompts';
 
 const maxNames = 10;
 
@@ -83,29 +84,32 @@ async function reviewRepair(
     warnings: [...mismatches, ...[...unfinished, ...absences].map(({ text }) => text), ...unrestorable],
     catalog,
     config,
+    retry: () => reviewRepair(services, restores, context, { ...options, ...(config && { config }) }),
+    findRemainder: (restored) =>
+      compare(true).then(
+        (afterward) =>
+          findRemainder(context, { ...restored, plan: reviewed.plan, unfinished, absences }, afterward.plan),
+        (error: unknown) => {
+          const text = t('Could not check {0} for remaining data loss. {1}', context, messageOf(error));
+          return { findings: [{ severity: 'warning', text }], steps: [] };
+        },
+      ),
   });
   if (result === undefined) return;
   const overtaken = listSecondAttempts(
     result.streams,
     result.streams.filter(isOvertaken).map(({ name }) => name),
   );
-  reportRemainder(
-    notifier,
-    context,
-    { ...result, plan: reviewed.plan, unfinished, absences },
-    (await compare(true)).plan,
-  );
   if (overtaken.length > 0)
     await reviewRepair(services, restores, context, { ...options, ...(config && { config }), streams: overtaken });
 }
 
-/** Reports what the server still lacks, and returns whether it lacks anything. A restore has already reported its own failures. */
-function reportRemainder(
-  notifier: Notifier,
+/** Returns what the server still lacks, without the findings of the restore itself. */
+function findRemainder(
   context: string,
   result: Omit<RepairResult, 'remaining' | 'gaps'>,
   planAfterward: readonly StreamRepair[],
-): boolean {
+): Remainder {
   const streams = result.streams.filter(({ name, restoredAs, error }) => name === restoredAs && error === undefined);
   const repaired = new Set(streams.map(({ name }) => name));
   // The user has chosen to skip the other streams of the review. Followers can be replaced only now.
@@ -115,36 +119,20 @@ function reportRemainder(
   );
   const reported = new Set(assessRestore(context, { ...result, streams }).findings.map(({ text }) => text));
   const plan = result.plan.filter(({ name, reason }) => repaired.has(name) || reason === 'intact');
-  const {
-    status,
-    findings: all,
-    steps = [],
-  } = assessRepair(context, { ...result, plan, streams, remaining, gaps: [] });
+  const { findings: all, steps = [] } = assessRepair(context, { ...result, plan, streams, remaining, gaps: [] });
   const findings = all.filter(({ severity, text }) => severity !== 'note' && !reported.has(text));
-  if (findings.length > 0)
-    notifier.report(summarizeJudgement({ status, findings }), ...createStepActions(findings, context));
-  const replacement = steps.find(
+  const replacements = steps.filter(
     (step) => step.kind === 'repair' && step.existing && step.streams?.every((name) => repaired.has(name)),
   );
-  if (replacement?.kind === 'repair') {
-    const text = t(
-      'Newer values or deletions in {0} were kept instead of the backed-up values.',
-      formatFirstNames(replacement.streams ?? [], maxNames),
-    );
-    notifier.info(
-      text,
-      ...createStepActions(
-        [{ steps: [...steps.filter(({ kind }) => kind === 'restoreEntries'), replacement] }],
-        context,
-      ),
-    );
-  }
-  return findings.length > 0;
+  return { findings, steps: replacements };
 }
 
 function reportNoRepair(notifier: Notifier, context: string, comparison: RepairComparison): void {
   const { plan, gaps } = comparison;
-  const hasFindings = reportRemainder(notifier, context, { ...comparison, streams: [], seconds: 0 }, plan);
+  const { findings } = findRemainder(context, { ...comparison, streams: [], seconds: 0 }, plan);
+  const hasFindings = findings.length > 0;
+  if (hasFindings)
+    notifier.warn(summarizeJudgement({ status: 'incomplete', findings }), ...createStepActions(findings, context));
   if (gaps.length > 0) {
     const text = t('Could not determine whether {0} has lost data. {1}', context, gaps.join(' '));
     return notifier.warn(text, createCommandAction(t('Try Again'), 'restoreLostStreams', { context }));

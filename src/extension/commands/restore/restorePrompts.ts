@@ -4,7 +4,10 @@ import {
   mayRemoveMessages,
   needsConfirmation,
   openBackup,
+  sortBySeverity,
+  type Finding,
   type JsonObject,
+  type NextStep,
   type PlannedStream,
   type RestorePlan,
   type RestoreResult,
@@ -27,6 +30,19 @@ import { confirmAssumedLost } from './confirmAssumedLost';
 import type { RestoreSource } from './restoreSource';
 import type { ReviewOptions, ReviewScreen } from './review/reviewScreen';
 import { summarizeRestore } from './summarizeRestore';
+
+/** The data that a server still lacks after a repair, and the alternatives to that repair. */
+export interface Remainder {
+  findings: Finding[];
+  steps: NextStep[];
+}
+
+interface RestoreOptions extends ReviewOptions {
+  /** Starts the command again. It is offered after a rollback. */
+  retry?: () => Promise<void>;
+  /** Checks the server before the result is reported. It must not throw. */
+  findRemainder?: (result: RestoreResult) => Promise<Remainder>;
+}
 
 /** Prompts the user before a restore, shows the review screen, and reports the result. */
 export class RestorePrompts {
@@ -62,6 +78,7 @@ export class RestorePrompts {
       action: selection.restoreAction,
       gaps: first.gaps ?? [],
       config,
+      retry: () => this.restore(selection),
     });
   }
 
@@ -73,7 +90,7 @@ export class RestorePrompts {
   async restoreInto(
     context: string,
     sources: readonly RestoreSource[],
-    options: ReviewOptions = {},
+    options: RestoreOptions = {},
   ): Promise<RestoreResult | undefined> {
     this.writes.assertWritable(context);
     return await this.screen.show({
@@ -84,7 +101,7 @@ export class RestorePrompts {
       confirm: async ({ plan }) =>
         plan === undefined ? null : await this.confirm(context, plan, options.repair !== undefined),
       run: async ({ plan, updates, sourceNames }, permit) => {
-        const result = plan && permit ? await this.run(permit, plan, sourceNames, options.gaps) : undefined;
+        const result = plan && permit ? await this.run(permit, plan, sourceNames, options) : undefined;
         for (const [source, rows] of groupBy(updates, ({ from }) => from.source)) {
           const streams = rows.map(({ stream }) => stream);
           await this.configurations.review({ context, source, streams });
@@ -143,7 +160,7 @@ export class RestorePrompts {
     permit: WritePermit,
     plan: RestorePlan,
     sourceNames: readonly string[],
-    gaps: readonly string[] = [],
+    options: RestoreOptions,
   ): Promise<RestoreResult> {
     const { context } = permit;
     const confirmedDeletions = listStreamsToConfirm(plan.streams);
@@ -154,21 +171,30 @@ export class RestorePrompts {
       { ...request, assumeLost: confirmedDeletions, confirmDamaged: confirmDamagedReplacement },
       plan,
     );
-    await this.reportResult(context, joinNames(sourceNames), { ...result, gaps });
+    await this.reportResult(context, joinNames(sourceNames), result, options);
     return result;
   }
 
   private async reportResult(
     context: string,
     from: string,
-    result: RestoreResult & { gaps: readonly string[] },
+    result: RestoreResult,
+    { gaps = [], retry, findRemainder }: RestoreOptions,
   ): Promise<void> {
+    const { findings = [], steps = [] } = (await findRemainder?.(result)) ?? {};
     const restored = result.streams.filter((stream) => stream.outcome === 'restored');
     const page = restored.length === 0 ? undefined : this.services.pages.open(context, from, result);
     const showResultActions =
       page === undefined ? [] : [{ title: t('Show Result'), run: async () => this.services.pages.show(await page) }];
-    const summary = summarizeRestore(context, result, (path) => workspace.asRelativePath(path));
-    this.services.notifier.report(summary, ...createStepActions(result.streams, context), ...showResultActions);
+    const summary = summarizeRestore(context, { ...result, gaps }, (path) => workspace.asRelativePath(path), findings);
+    const failed = result.streams.filter(({ error }) => error !== undefined);
+    const canRetry = retry !== undefined && failed.some(({ replaced }) => replaced?.now === 'putBack');
+    this.services.notifier.report(
+      summary,
+      ...createStepActions([...failed, ...sortBySeverity(findings), ...result.streams, { steps }], context),
+      ...(canRetry ? [{ title: t('Try Again'), run: retry }] : []),
+      ...showResultActions,
+    );
     // The outcome of the restore has already been reported, even if the result document fails to open.
     await page?.catch((error: unknown) => this.services.notifier.error(t('showing the result of a restore'), error));
   }

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { assessRestore, needsAttention, type Finding, type RestoreResult } from '../../../engine';
+import { afterReview, assessRestore, needsAttention, type Finding, type RestoreResult } from '../../../engine';
 import { groupBy } from '../../../engine/helpers';
 import { buildHeadline, countProblems, describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
 import { countMerged, countOf, formatStreamCount, formatStreamNameOrCount, joinWithAnd } from '../../ui/format';
@@ -12,13 +12,16 @@ const groupableKinds: readonly Finding['kind'][] = ['canceled', 'replacedEmpty',
  * Summarizes how much was restored, then gives the findings. Findings that repeat for several streams are only counted.
  *
  * @param formatPath Formats a path for display in this workspace.
+ * @param remainder The findings about what the server still lacks after a repair.
  */
 export function summarizeRestore(
   context: string,
   { gaps = [], ...result }: RestoreResult & { gaps?: readonly string[] },
   formatPath: (path: string) => string,
+  remainder: readonly Finding[] = [],
 ): Summary {
-  const assessment = assessRestore(context, result, { formatPath, gaps });
+  const own = assessRestore(context, result, { formatPath, gaps });
+  const assessment = { ...own, findings: afterReview([...own.findings, ...remainder]) };
   const { conclusion, findings } = assessment;
   const streamsOf = (kind: Finding['kind']) => findings.flatMap((each) => (each.kind === kind && each.stream) || []);
   const groupedKinds = groupableKinds.filter((kind) => streamsOf(kind).length > 1);
@@ -58,16 +61,33 @@ export function summarizeRestore(
   );
   const problems = { ...assessment, findings: findings.filter((each) => each !== appended).map(toCaveat) };
   const originals = safetyBackups ? [safetyBackups] : notesOf('replaced');
-  const details = [...notesOf(), ...originals, match, ...notesOf('clients')];
+  // A merge keeps the existing messages, so their safety backups matter less.
+  const isMerge = !setAside && streamsOf('merged').length > 0;
+  const details = [
+    ...notesOf(),
+    ...(isMerge ? [match, ...notesOf('merged')] : [...originals, match]),
+    ...notesOf('clients'),
+  ];
   // Another finding takes the second sentence, which would otherwise report the messages that were set aside.
   const opening =
     setAside && countProblems(problems) + notesOf().length > 0
       ? t('{0}, and set aside up to {1}.', withoutFinalPeriod(outcome), setAside)
       : outcome;
-  const reported = buildHeadline(problems, conclusion, opening, ...details);
+  const reported = buildHeadline(problems, conclusion && withRollbacks(conclusion, result), opening, ...details);
   const headline =
     appended && conclusion === undefined ? t('{0}; now restart the clients.', withoutFinalPeriod(reported)) : reported;
   return { text, headline, needsAttention: needsAttention(assessment) };
+}
+
+/** Adds the streams that are back in their previous state to the sentence about a failure. */
+function withRollbacks(conclusion: string, { streams }: RestoreResult): string {
+  const names = streams.flatMap(({ restoredAs, replaced }) => (replaced?.now === 'putBack' ? restoredAs : []));
+  if (names.length === 0) return conclusion;
+  const failure = withoutFinalPeriod(conclusion);
+  const label = formatStreamNameOrCount(names);
+  return names.length === 1
+    ? t('{0}, and {1} was rolled back to its previous state.', failure, label)
+    : t('{0}, and {1} were rolled back to their previous state.', failure, label);
 }
 
 function describeRestoreOutcome(context: string, { streams, seconds }: RestoreResult): string[] {

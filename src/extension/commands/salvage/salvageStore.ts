@@ -191,7 +191,8 @@ class SalvagePrompts {
       actions.push({ title: t('Restore…'), run: () => commands.executeCommand(commandId('restoreStream'), target) });
       actions.push(...createStepActions(assessSalvage(result).findings));
     }
-    if (lacksKey(result)) actions.push({ title: t('Choose Key File…'), run: () => this.retryWithKey(options, result) });
+    if (lacksKey(result))
+      actions.unshift({ title: t('Choose Key File…'), run: () => this.retryWithKey(options, result) });
     actions.push({ title: t('Show Report'), run: () => reports.show(t('Salvage'), formatSalvageReport(result)) });
     notifier.report(summarizeSalvage(result), ...actions);
   }

@@ -46,10 +46,17 @@ export function buildReviewView(review: RestoreReview): ReviewView {
     rows.some(({ isExpanded }) => isExpanded) && restorable.some(({ consumersInUse }) => consumersInUse)
       ? clientRestartAdvice
       : undefined;
+  const chosen = review.choices.flatMap(({ action, row }) => (action === 'skip' ? [] : row));
   const stop = adviseStoppingClients(restorable);
   return {
     revision: review.revision,
-    title: toDisplayText(t('Restore {0} into {1}', formatStreamNameOrCount(rows.map(({ stream }) => stream)), context)),
+    title: toDisplayText(
+      t(
+        'Restore {0} into {1}',
+        formatStreamNameOrCount((chosen.length > 0 ? chosen : rows).map(({ stream }) => stream)),
+        context,
+      ),
+    ),
     subtitles: [
       t('From {0}.', joinWithAnd([...new Set(rows.map(({ from }) => from.name))])),
       t('Target: {0}.', server === undefined ? context : describeKnownServer(server)),
