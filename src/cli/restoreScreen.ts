@@ -2,6 +2,7 @@ import { dirname, relative } from 'node:path';
 import {
   adviseStoppingClients,
   createAssessment,
+  isLongRestore,
   isShownInFull,
   mayRemoveMessages,
   outlinePlan,
@@ -51,7 +52,9 @@ export class RestoreScreen {
         ? [`Also read the ${countOf(warnings.length, 'warning')} above this table.`]
         : [...warnings, ...steps]),
       ...notes.flatMap(({ kind, text }) => (kind === 'other' || (isShownInFull(kind) && !isLong) ? [] : text)),
-      ...(plan.caution ? ['Do not create or delete streams until the end, or the server can crash.'] : []),
+      ...(plan.caution && isLongRestore(plan.streams)
+        ? ['Do not create or delete streams until the end, or the server can crash.']
+        : []),
       ...[adviseStoppingClients(plan.streams) ?? []].flat(),
     ];
   }

@@ -199,6 +199,7 @@ export { assertCanRollBack } from './jobs/restore/assertCanRollBack';
 export { assessRestore, describeMissingMessages, findOriginal } from './jobs/restore/assessRestore';
 export {
   adviseStoppingClients,
+  isLongRestore,
   mayRemoveMessages,
   outlinePlan,
   outlineStream,
@@ -206,7 +207,14 @@ export {
   type OutlineRow,
 } from './jobs/restore/outlinePlan';
 export { listDeletionBackups } from './catalog/queries/findNewerSafetyBackup';
-export { isShownInFull, noteSummaries, warningsOf, type PlanWarning } from './jobs/run/planNotes';
+export {
+  hasNote,
+  isShownInFull,
+  needsWarningSign,
+  noteSummaries,
+  warningsOf,
+  type PlanWarning,
+} from './jobs/run/planNotes';
 export { assessRestorePlan } from './jobs/restore/assessRestorePlan';
 export {
   assessConsumerPlan,

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { noteSummaries } from '../../src/engine/jobs/run/planNotes';
 import { createBackup } from '../support/disk/backupSetFixtures';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
@@ -115,6 +116,8 @@ describe('a user who has not read the manual', () => {
     await vscode.clickNotification(/6 streams lost data/, 'Restore Lost Streams…');
     await vscode.review.waitFor(/6 streams will be merged/);
     await vscode.screenshot('newcomer-repair-review');
+    await vscode.review.waitFor('of "theme" is kept.');
+    assert.deepEqual(await vscode.review.frame.locator('li.warning').allInnerTexts(), [noteSummaries.pause]);
     await vscode.review.repair('Merge', 'shop');
     const result = await vscode.waitForNotification(/Merged 6 streams in shop.*restart the clients/);
     await vscode.screenshot('newcomer-repaired');

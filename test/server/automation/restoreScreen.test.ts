@@ -58,7 +58,7 @@ describe('a repair or restore on a terminal of 80 columns', () => {
       const { rows, text } = await answer(0, ['repair'], { 'Type prod': 'prod' });
       assert.ok(rows.length < 24, text);
       assert.match(rows[0] ?? '', /^Repair prod \(127.0.0.1:\d+\) from the backup of \d\d:\d\d UTC \(.* ago\):$/);
-      assert.deepEqual(rows.slice(1, 16), [
+      assert.deepEqual(rows.slice(1, 15), [
         '  STREAM     ACTION  RETURNING  KEPT  TO DELIVER',
         '  OBJ_FILES  merge   1          2',
         '  AUDIT      merge   20         5',
@@ -71,7 +71,6 @@ describe('a repair or restore on a terminal of 80 columns', () => {
         'Kept messages get new sequences, so consumers and mirrors can get them again.',
         'Entries merged in place return without history, even those removed on purpose.',
         'Streams are paused: publishers get errors, and plain NATS messages are dropped.',
-        'Do not create or delete streams until the end, or the server can crash.',
         'First stop the clients of billing on ORDERS.',
         'Type prod to repair 6 streams: prod',
       ]);
@@ -107,6 +106,27 @@ describe('a repair or restore on a terminal of 80 columns', () => {
       const typeLate = () => runApplication('third', 5).then(() => 'prod');
       const { text } = await answer(0, ['repair', '--stream', 'ORDERS'], { 'Type prod': typeLate });
       assert.match(text, /billing 18,[^]*can get them again[^]*ORDERS: Its consumers receive 4 messages again/);
+    });
+
+    it('has one line for a superseded key, and none about readers that do not exist', async () => {
+      await runApplication('first', 5);
+      await withClient(server.url, (nc) => nc.jetstream().publish('$KV.CONFIG.first', 'off'));
+      const { text } = await answer(0, ['repair', '--stream', 'KV_CONFIG', '--dry-run'], {});
+      assert.match(text, /^KV_CONFIG: The newer value or deletion of "first" is kept\.$/m);
+      assert.doesNotMatch(text, /again/);
+    });
+
+    it('warns of new sequences if a stream has a mirror or an ordered consumer', async () => {
+      await runApplication('second', 5);
+      await withClient(server.url, async (_, jsm) => {
+        await jsm.streams.add({ name: 'COPY', mirror: { name: 'AUDIT' } });
+        await jsm.consumers.add('EVENTS', { name: 'watcher', ack_policy: AckPolicy.None, inactive_threshold: 600e9 });
+      });
+      for (const stream of ['AUDIT', 'EVENTS']) {
+        const { text } = await answer(0, ['repair', '--stream', stream, '--dry-run'], {});
+        assert.match(text, /can get them again/);
+        assert.doesNotMatch(text, /watcher/);
+      }
     });
 
     it('fits one screen if the server is empty', async () => {
@@ -157,6 +177,28 @@ describe('a repair or restore on a terminal of 80 columns', () => {
     });
   });
 
+  it('mentions neither temporary readers nor the data directory in a move to another server', async () => {
+    const source = await startNatsServer({ version: '2.15.2' });
+    try {
+      writeContextFiles(tool.folder(), { old: { url: source.url } });
+      await withClient(source.url, async (nc, jsm) => {
+        await jsm.streams.add({ name: 'ORDERS' });
+        await nc.jetstream().publish('ORDERS');
+        await jsm.consumers.add('ORDERS', {
+          name: 'watcher',
+          ack_policy: AckPolicy.None,
+          mem_storage: true,
+          inactive_threshold: 600e9,
+        });
+      });
+      await tool.run(0, 'backup', '--context', 'old');
+    } finally {
+      await source.stop();
+    }
+    const { text } = await answer(0, ['restore', '--name', 'old', '--verbose'], { '[y/N]': 'y' });
+    assert.doesNotMatch(text, /watcher|data directory/);
+  });
+
   it('shows the target, the totals and the cautions of 300 streams next to the prompt', async () => {
     await withClient(server.url, async (nc, jsm) => {
       for (let index = 0; index < 300; index++) {
@@ -167,6 +209,9 @@ describe('a repair or restore on a terminal of 80 columns', () => {
     await backUpAndWipe();
     const { rows, text } = await answer(0, ['repair'], { 'Type prod': 'prod' });
     assert.ok(rows.length < 24, text);
-    assert.match(text, /^Repair prod[^]*294 more\n +Total +300\n[^]*First copy the server's data directory/);
+    assert.match(
+      text,
+      /^Repair prod[^]*294 more\n +Total +300\n[^]*First copy the server's data directory.*\nDo not create or delete streams/,
+    );
   });
 });

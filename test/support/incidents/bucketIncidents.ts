@@ -31,7 +31,7 @@ export const bucketIncidents: Incident[] = [
     exits: 0,
     paste: [],
     contents: { KV_CONFIG: '1-25 99-99' },
-    prints: [/supersede 1 key/, /--key/],
+    prints: [/newer value or deletion of "key1" is kept/, /--key/],
     async check(site) {
       assert.deepEqual(await readRevisions(site), [1, 26]);
       await assertNeedsNoRepair(site);

@@ -14,6 +14,7 @@ import {
 import { mergeRefusedError } from './mergeInput';
 import type { MergeLayout } from './mergeLayout';
 import { competeForJobs, pinPosition } from './redefineConsumers';
+import { isTemporaryReader } from '../../config/names/isTemporaryReader';
 
 /** The consumers of a merged stream. */
 export interface MergedConsumers {
@@ -32,10 +33,11 @@ export interface MergedConsumers {
  */
 export async function mergeConsumers(
   layout: MergeLayout,
-  { name: stream, retention }: StreamConfig,
+  streamConfig: StreamConfig,
   inputs: Record<'backup' | 'live', readonly InputConsumer[]>,
   { restoresMissing, hasOutlivedBackup }: Record<'restoresMissing' | 'hasOutlivedBackup', boolean>,
 ): Promise<MergedConsumers> {
+  const { name: stream, retention } = streamConfig;
   const { returning, shifts } = layout;
   const saved = new Map(inputs.backup.map((each) => [each.name, each]));
   const merged = inputs.live.map((each) => new MergedConsumer(each, saved.get(each.name), layout, hasOutlivedBackup));
@@ -75,7 +77,9 @@ export async function mergeConsumers(
       ...finished.map(({ consumer }) => consumer),
       ...restored.map((each) => endAt(each, layout.backup.lastSeq)),
     ].map((each) => pinPosition(each, [], BigInt(layout.backup.lastSeq))),
-    effects: finished.map(({ effect }) => effect),
+    effects: finished.flatMap(({ consumer, effect }) =>
+      isTemporaryReader(consumer.config, streamConfig) ? [] : effect,
+    ),
     backupOnly: { restored: restored.map(({ name }) => name), absent },
   };
 }

@@ -21,6 +21,7 @@ import { findMergeObstacle } from './findMergeObstacle';
 import { listKeptPoints, listOffers, toKeptOffer } from './listOffers';
 import type { RepairChoice } from './selectRepairPoint';
 import { canFetchAgain, markUsedFollowers } from './usedFollowers';
+import { wasDeletedByUser } from '../../catalog/queries/storedFiles';
 
 /**
  * Decides which backup and which action each stream needs. Lists the selected streams that are lost, deleted,
@@ -172,7 +173,14 @@ function listCautions(
     .map(({ before, after }) => describeServerChange(before?.set, after?.set.verdict?.deployment))
     .findLast((text) => text !== undefined);
   const texts: [RepairCaution['kind'], string | false | undefined][] = [
-    ['copyStore', action === 'restore' && !point.sample.isInMemory && copyStoreAdvice],
+    [
+      'copyStore',
+      action === 'restore' &&
+        !point.sample.isInMemory &&
+        !foreignSet &&
+        !wasDeletedByUser(catalog, point.stream) &&
+        copyStoreAdvice,
+    ],
     ['otherServer', [serverChange ?? foreignSet, ...doubts].filter(Boolean).join(' ')],
     ['olderBackup', describeUnusableBackup(catalog, history, base, point)],
     ['noConsumers', createsStream && point.consumers === undefined && 'The backup was taken without consumers.'],

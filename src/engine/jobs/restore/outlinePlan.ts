@@ -37,6 +37,8 @@ export interface PlanOutline {
 }
 
 const maxNamedConsumers = 3;
+const minLongRestoreBytes = 100 * 2 ** 20;
+const minLongRestoreStreams = 50;
 
 export function outlinePlan({ streams }: Pick<RestorePlan, 'streams'>): PlanOutline {
   const others = streams.flatMap((planned) => listOwnWarnings(planned).map((text) => ({ name: planned.name, text })));
@@ -78,14 +80,21 @@ export function adviseStoppingClients(streams: readonly PlannedStream[]): string
     : `First stop the clients of ${joinFirstNames([...new Set(names)], maxNamedConsumers)}.`;
 }
 
+/** Returns whether a restore lasts long enough for a user to create or delete a stream during it. */
+export function isLongRestore(streams: readonly PlannedStream[]): boolean {
+  const changed = streams.filter(isChanged);
+  const bytes = changed.reduce((sum, { expected }) => sum + expected.bytes, 0);
+  return bytes >= minLongRestoreBytes || changed.length >= minLongRestoreStreams;
+}
+
 function listKinds(planned: PlannedStream): NoteKind[] {
   const kinds = planned.notes?.map(({ kind }) => kind) ?? [];
   return mayOverwriteFiles(planned) ? [...kinds, 'copyStore'] : kinds;
 }
 
 /** Returns whether a plan creates a stream whose files the server may still have. */
-export function mayOverwriteFiles({ action, renamedFrom, upload }: PlannedStream): boolean {
-  return action === 'restore' && renamedFrom === undefined && upload?.config.storage !== 'memory';
+export function mayOverwriteFiles({ action, renamedFrom, upload, hasNoStoredFiles }: PlannedStream): boolean {
+  return !hasNoStoredFiles && action === 'restore' && renamedFrom === undefined && upload?.config.storage !== 'memory';
 }
 
 function listOwnWarnings(planned: PlannedStream): string[] {

@@ -20,6 +20,7 @@ import type { OpenedBackup } from '../source/openBackup';
 import { planRestore } from './plan/planRestore';
 import { planRestoreFromSources } from './plan/planRestoreFromSources';
 import { createRejectedStream, type RestorePlan, type RestoreRequest } from './plan/restorePlan';
+import { wasDeletedByUser } from '../../catalog/queries/storedFiles';
 
 /** The streams to restore, and the backups that they can come from. */
 interface RestoreSelection extends StreamSelection {
@@ -77,8 +78,11 @@ export async function planSelectedStreams(
   const sources = [...points].map(([name, point]) => ({ name, source: point.directory, existing: request.existing }));
   const plan = await planRestoreFromSources({ ...request, sources, manifests }, ctx);
   const rejected = [...unavailable].map(([stream, error]) => createRejectedStream(stream, error));
+  const streams = plan.streams.map((each) =>
+    wasDeletedByUser(catalog, each.name) ? { ...each, hasNoStoredFiles: true as const } : each,
+  );
   return {
-    plan: { ...plan, streams: [...plan.streams, ...rejected] },
+    plan: { ...plan, streams: [...streams, ...rejected] },
     notes,
     steps: alternatives,
     gaps: [

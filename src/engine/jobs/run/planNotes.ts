@@ -10,6 +10,7 @@ export const noteSummaries = {
   consumersDeleted: 'Consumers that are not in the backup will be deleted.',
   skipped: 'Consumers move forward, and skip unacknowledged messages.',
   overwritten: 'Older or damaged bucket entries are saved and then overwritten.',
+  superseded: 'Newer values and deletions in buckets are kept.',
   newerRemoved: 'Messages that are newer than the backup will be deleted from the server.',
   get reused() {
     return `Sequences are used again, so connected clients can silently miss messages, and an outdated compare-and-set can succeed. To prevent that, set ${nextSequenceName()} to auto.`;
@@ -35,7 +36,14 @@ export type NoteKind = keyof typeof noteSummaries;
 
 /** Returns whether the notes of a kind are displayed in full. Their summary is only for a screen on which they do not fit. */
 export function isShownInFull(kind: NoteKind): boolean {
-  return kind === 'consumersDeleted' || kind === 'skipped' || kind === 'overwritten';
+  return kind === 'consumersDeleted' || kind === 'skipped' || kind === 'overwritten' || kind === 'superseded';
+}
+
+/** Returns whether the notes of a kind need an action, or concern messages that are removed, dropped or delivered again. */
+export function needsWarningSign(kind: NoteKind): boolean {
+  return (
+    noteSummaries[kind] !== undefined && kind !== 'superseded' && kind !== 'deletedReturn' && kind !== 'newRevisions'
+  );
 }
 
 export interface PlanNote {
@@ -75,4 +83,8 @@ export function warningsOf({ warnings, notes = [] }: WarningFields): PlanWarning
 /** Returns the consumers that the notes of one kind are about. */
 export function listNotedConsumers({ notes = [] }: WarningFields, kind: NoteKind): NonNullable<PlanNote['consumers']> {
   return notes.flatMap((note) => (note.kind === kind && note.consumers) || []);
+}
+
+export function hasNote({ notes = [] }: WarningFields, kind: NoteKind): boolean {
+  return notes.some((note) => note.kind === kind);
 }

@@ -5,6 +5,7 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { listConsumersInUse } from '../server/clientRestart';
 import { hasOnlyOwnAdvisories } from './ownAdvisories';
+import { isTemporaryReader } from '../../config/names/isTemporaryReader';
 
 /** The parts of a stream that must not change between its safety backup and its deletion. */
 export interface StreamFingerprint {
@@ -31,7 +32,11 @@ export function toFingerprint(info: StreamInfo, { consumers, missing }: Consumer
   const durable = consumers
     .filter(({ config }) => config.durable_name !== undefined)
     .map(({ name, config }) => (isSourcingConsumer(config) ? name : stringifyJson(config)));
-  return { info, consumers: [...durable.sort(), ...missing].join('\n'), consumersInUse: listConsumersInUse(consumers) };
+  return {
+    info,
+    consumers: [...durable.sort(), ...missing].join('\n'),
+    consumersInUse: listConsumersInUse(consumers.filter(({ config }) => !isTemporaryReader(config, info.config))),
+  };
 }
 
 /**

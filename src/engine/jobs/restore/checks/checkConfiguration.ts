@@ -12,6 +12,7 @@ import { countOf } from '../../../util/text/format';
 import { optionName } from '../../../util/userTerms';
 import { findRelaxedLimits, withRelaxedLimits } from './findRelaxedLimits';
 import type { StreamToRestore, TargetServer } from './targetServer';
+import { isTemporaryReader } from '../../../config/names/isTemporaryReader';
 
 /**
  * Validates the configuration of a stream and its consumers against the server's validation reply, the account and the
@@ -38,6 +39,7 @@ export async function checkConfiguration(stream: StreamToRestore, server: Target
     if (rejected !== undefined) throw consumerRejectedError(label, rejected);
     warnings.push(...describeLikelyRejections(label, findings));
     consumers.push(config);
+    if (isTemporaryReader(saved, stream.config)) continue;
     for (const change of describeConsumerChanges(saved, stream.config, version)) {
       if (!namesByChange.has(change)) namesByChange.set(change, []);
       namesByChange.get(change)?.push(name);

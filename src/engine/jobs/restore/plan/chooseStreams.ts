@@ -1,3 +1,4 @@
+import type { Manifest } from '../../../backupSet/manifest/manifest';
 import type { SourceStream } from '../../../backupSet/read/source';
 import { sortOriginsFirst } from '../../../config/names/origins';
 import { BackupError } from '../../../errors';
@@ -14,8 +15,7 @@ export interface ChosenStreams {
   warnings: string[];
   /** The entries of `warnings` that the result must repeat, because the user has to check something afterward. */
   nextSteps: string[];
-  /** The context that the backup was created from. Undefined without a manifest. */
-  context: string | undefined;
+  manifest: Manifest | undefined;
 }
 
 /**
@@ -31,14 +31,14 @@ export async function chooseStreams(
   const source = await backup.inspect(names, signal);
   const nextSteps = source.problem === undefined ? [] : [describeUnreadableManifest(source.problem)];
   const warnings = [...nextSteps, ...describeMissingData(source.configurationOnly ?? [])];
-  const context = source.manifest?.context;
+  const { manifest } = source;
   if (names === undefined && source.streams.length === 0) {
     const text = `${backup.path} has no messages to restore. Restore its configuration, or choose another backup.`;
     throw source.problem ?? new BackupError('notABackup', text);
   }
   assertWholeStreams(source.streams.filter(({ name }) => names?.includes(name) ?? true));
   if (names === undefined)
-    return { chosen: sortInRestoreOrder(source.streams), absent: [], warnings, nextSteps, context };
+    return { chosen: sortInRestoreOrder(source.streams), absent: [], warnings, nextSteps, manifest };
   const requested = new Set(names);
   const found = source.streams.filter((stream) => requested.has(stream.name));
   for (const stream of found) requested.delete(stream.name);
@@ -52,7 +52,7 @@ export async function chooseStreams(
     const text = `Stream ${name} is not in ${backup.path}. Available streams: ${availableNames}.`;
     return createRejectedStream(name, new BackupError('streamNotFound', text));
   });
-  return { chosen: sortInRestoreOrder(found), absent, warnings, nextSteps, context };
+  return { chosen: sortInRestoreOrder(found), absent, warnings, nextSteps, manifest };
 }
 
 function assertWholeStreams(streams: readonly SourceStream[]): void {

@@ -22,7 +22,7 @@ import type { OperationContext } from '../../run/operationContext';
 import { connectForRun } from '../../server/connectForRun';
 import { describeSkippedEmptyStream, isUnusedStream } from '../../server/emptyStreams';
 import { assignedStreamsOf } from '../../server/findAssignedStream';
-import { identifyServer } from '../../server/knownServer';
+import { identifyDeployment, identifyServer } from '../../server/knownServer';
 import { releaseConnection, takeIdleConnection } from '../../server/reuseConnections';
 import { statisticsOfArchive } from '../../sets/verify/archiveStatistics';
 import { openBackup, type OpenedBackup } from '../../source/openBackup';
@@ -63,6 +63,7 @@ import { planServerOwnedObjects } from './serverOwnedObjects';
 import { planRollbackSpace, planServerSpace } from './space/planSpace';
 import { planUpdates } from './updateExisting';
 import { verifySources, type FindChanges } from './verifySources';
+import { mayKeepFilesOf } from '../../../catalog/queries/storedFiles';
 
 /** A restore request whose source may be open already. */
 export type PlanRequest = Omit<RestoreRequest, 'source'> & { source: string | OpenedBackup };
@@ -124,7 +125,7 @@ async function createPlan(
   pool: WorkerPool,
   ctx: OperationContext,
 ): Promise<RestorePlan> {
-  const { chosen, absent, warnings, nextSteps, context } = await chooseStreams(backup, request.streams, ctx.signal);
+  const { chosen, absent, warnings, nextSteps, manifest } = await chooseStreams(backup, request.streams, ctx.signal);
   const names = resolveNewNames(request, chosen);
   const restoredNameOf = ({ name }: SourceStream) => names.get(name) ?? name;
   const connection = takeIdleConnection(request.settings) ?? (await connectForRun(request.settings, ctx.signal));
@@ -185,7 +186,7 @@ async function createPlan(
       plannedBytes: earlierUploads.map(storedBytesOf).reduce(addStoredBytes, { file: 0, memory: 0 }),
       now: new Date(),
     };
-    const isOwnBackup = context === request.settings.context;
+    const isOwnBackup = manifest?.context === request.settings.context;
     const preparedStreams = raiseToOriginLimits(
       [
         ...merges.archives.map((each) => prepareMergedUpload(each, server)),
@@ -220,9 +221,13 @@ async function createPlan(
       listing,
       request,
     );
+    const hasFiles = (name: string) =>
+      request.repairs?.get(name)?.cautions?.some(({ kind }) => kind === 'copyStore') ??
+      mayKeepFilesOf(manifest, identifyDeployment(api));
     const streams = (await planServerOwnedObjects(api, probed, request.plannedEarlier ?? [], found)).map((stream) => ({
       ...stream,
       warnings: [...warnings, ...stream.warnings, ...found.unchecked],
+      ...(!hasFiles(stream.name) && { hasNoStoredFiles: true as const }),
       ...(nextSteps.length > 0 && { nextSteps: [...nextSteps, ...(stream.nextSteps ?? [])] }),
     }));
     const configs = new Map(chosen.map((source) => [restoredNameOf(source), source.config]));

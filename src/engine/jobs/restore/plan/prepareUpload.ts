@@ -1,4 +1,5 @@
 import { BucketRenamer } from '../../../archive/messages/bucketRenamer';
+import { isTemporaryReader } from '../../../config/names/isTemporaryReader';
 import { originStreamNamesOf, sortOriginsFirst } from '../../../config/names/origins';
 import type { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
@@ -94,7 +95,7 @@ export function prepareUpload(
         : [
             ...describeOriginalArchive(rewritten),
             ...describeLargeMessage(rewritten, server),
-            ...describeConsumerStorage(rewritten),
+            ...describeConsumerStorage(rewritten, config),
             ...describeDisplacedConsumers(rewritten),
           ]),
       ...warnings,
@@ -170,8 +171,10 @@ function describeDisplacedConsumers({ original, copy }: RewrittenUpload): string
 }
 
 /** Warns about memory consumers in a conversion to V1, which holds only consumers with file storage. */
-function describeConsumerStorage({ original, copy }: RewrittenUpload): string[] {
-  const names = original.consumers.filter(({ config }) => config.mem_storage === true).map(({ name }) => name);
+function describeConsumerStorage({ original, copy }: RewrittenUpload, stream: StreamConfig): string[] {
+  const names = original.consumers
+    .filter(({ config }) => config.mem_storage === true && !isTemporaryReader(config, stream))
+    .map(({ name }) => name);
   if (copy.summary.format === 'v2' || names.length === 0) return [];
   return [
     `These consumers get file storage, because a V1 archive cannot restore a position into memory: ${names.join(', ')}.`,

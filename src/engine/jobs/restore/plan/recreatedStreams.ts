@@ -14,7 +14,7 @@ import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/j
 import { createCorrectedStep } from '../../../nextStep';
 import { inParallel } from '../../../util/async/inParallel';
 import { countOf, joinNames } from '../../../util/text/format';
-import { toWarningFields, warningsOf, type PlanNote } from '../../run/planNotes';
+import { hasNote, toWarningFields, warningsOf, type PlanNote } from '../../run/planNotes';
 import { withAdvice, type PlannedStream, type RestoreRequest } from './restorePlan';
 
 const keptBackupPause: PlanNote = {
@@ -89,11 +89,7 @@ export function withRepairDetails(
   );
   return {
     ...described,
-    ...toWarningFields([
-      ...texts,
-      ...(described.notes?.some(({ kind }) => kind === 'pause') ? [] : [keptBackupPause]),
-      ...warningsOf(described),
-    ]),
+    ...toWarningFields([...texts, ...(hasNote(described, 'pause') ? [] : [keptBackupPause]), ...warningsOf(described)]),
     keptBackups: keptBackups.map(({ directory }) => directory),
   };
 }

@@ -1,4 +1,5 @@
 import { withoutTemporaryReaders } from '../../../config/names/isTemporaryReader';
+import { originStreamNamesOf } from '../../../config/names/origins';
 import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../../config/names/pausedSubject';
 import { tierNameOf } from '../../../config/verdict/server/accountRules';
 import type { AccountInfo, StreamConfig, StreamInfo } from '../../../model';
@@ -13,7 +14,7 @@ import { describeConsumerChanges } from './effects/consumerChanges';
 import { countOlderMessages, describeMessagesLost, findNewerMessages } from './effects/messagesLost';
 import { planEmptyReplacement } from './emptyReplacement';
 import { rejectPlannedStream, type PlannedStream, type PlannedUpload, type RestoreRequest } from './restorePlan';
-import { toWarningFields, warningsOf, type PlanNote } from '../../run/planNotes';
+import { hasNote, toDetail, toWarningFields, warningsOf, type PlanNote } from '../../run/planNotes';
 
 /** Splits the listed streams into those that a backup replaces and those that are kept. */
 export function partitionReplacedStreams(
@@ -76,17 +77,27 @@ export async function planReplacement(
   const clusterSizeError = isPlacementVerified ? undefined : checkClusterSize(upload.config, api, listed);
   if (clusterSizeError !== undefined) return rejectPlannedStream(planned, clusterSizeError);
   const consumers = await api.readConsumerListing(live.config.name);
+  const lasting = withoutTemporaryReaders(consumers, live.config);
   const publisherWarnings = isInternal ? [] : await planIntakeWarnings(api, live.config);
   const replacement: PlannedStream = {
     ...planned,
     action: 'replace',
     exists: true,
-    consumersInUse: listConsumersInUse(consumers.consumers),
+    consumersInUse: listConsumersInUse(lasting.consumers),
     ...(isPlacementVerified ? {} : { needsPlacementProbe: true }),
     ...((live.cluster?.replicas.length ?? 0) > 0 && { isReplicated: true }),
   };
-  if (planned.merge !== undefined)
-    return { ...replacement, action: 'merge', ...toWarningFields([...warningsOf(planned), ...publisherWarnings]) };
+  if (planned.merge !== undefined) {
+    const hasReaders =
+      lasting.consumers.length < consumers.consumers.length ||
+      hasNote(planned, 'owed') ||
+      hasNote(planned, 'repeated') ||
+      listed.some(({ config }) => originStreamNamesOf(config).includes(planned.name));
+    const warnings = warningsOf(planned).map((each) =>
+      !hasReaders && typeof each !== 'string' && each.kind === 'renumbered' ? toDetail(each.text) : each,
+    );
+    return { ...replacement, action: 'merge', ...toWarningFields([...warnings, ...publisherWarnings]) };
+  }
   if (isRecreation) return replacement;
   if (isEmpty) {
     const empty = await planEmptyReplacement(
@@ -103,11 +114,7 @@ export async function planReplacement(
     };
   }
   const newerMessages = await findNewerMessages(api, live, upload);
-  const consumerChanges = describeConsumerChanges(
-    withoutTemporaryReaders(consumers, live.config),
-    upload,
-    newerMessages.hasReusedSequences,
-  );
+  const consumerChanges = describeConsumerChanges(lasting, upload, newerMessages.hasReusedSequences);
   const { state } = live;
   const olderCount = countOlderMessages(live, upload, newerMessages);
   const lostMessages = Math.min(state.messages, newerMessages.count + olderCount + (planned.filtered?.dropped ?? 0));

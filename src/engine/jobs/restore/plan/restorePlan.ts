@@ -177,6 +177,8 @@ export interface PlannedStream extends WarningFields {
   consumersInUse?: string[];
   /** Warning that a skipped stream is empty although its backup has messages. */
   skipWarning?: string;
+  /** Present if the server cannot still have the stream's files: the backup is from another one, or the user deleted the stream. */
+  hasNoStoredFiles?: true;
   /** Exact numbers of the backup's messages that the request's filter keeps and drops. Absent without a filter. */
   filtered?: { kept: number; dropped: number };
   /**

@@ -6,6 +6,7 @@ import {
   resumeAfterSequence,
 } from '../../../config/fields/consumerSettings';
 import { limitFields, limitOf } from '../../../config/fields/streamLimits';
+import { isTemporaryReader } from '../../../config/names/isTemporaryReader';
 import { isSourcingConsumer, isUsersDurableConsumer } from '../../../config/names/serverOwned';
 import type {
   ArchiveSummary,
@@ -60,7 +61,7 @@ export function compareConsumers(
       const found = live.get(saved.name);
       const change = found && explainPositionChange(saved, found, state.firstSeq, summary.lastSeq);
       const because = change ?? (waiting.has(saved.name) ? consumerActivity.used : undefined);
-      return { because, differences: compareConsumerPosition(saved, found, state.firstSeq) };
+      return { saved, because, differences: compareConsumerPosition(saved, found, state.firstSeq) };
     });
   const compareStart = (saved: ConsumerSnapshot) =>
     compareConsumerStart(saved, live.get(saved.name), state.firstSeq, config.retention === 'workqueue');
@@ -75,6 +76,7 @@ export function compareConsumers(
   const isNew = ({ config, created }: ConsumerInfo) =>
     !isUsersDurableConsumer(config) || Date.parse(created) >= serverNow - ageMs - clockToleranceMs;
   const created = added.filter(isNew);
+  const isLasting = (consumer: ConsumerSnapshot) => !isTemporaryReader(consumer.config, config);
   const describeAdded = ({ name }: ConsumerInfo) => diffValues(`consumer ${name}`, 'missing', 'present');
   const explain = (differences: Difference[], because: string | undefined): Explained[] =>
     because === undefined ? [] : differences.map((each) => ({ ...each, because }));
@@ -85,10 +87,14 @@ export function compareConsumers(
       ...added.filter((consumer) => !isNew(consumer)).flatMap(describeAdded),
     ],
     explained: [
-      ...removed.flatMap(({ name, config }) =>
-        explain(diffValues(`consumer ${name}`, 'present', 'missing'), explainRemoval(config, ageMs)),
+      ...removed
+        .filter(isLasting)
+        .flatMap(({ name, config }) =>
+          explain(diffValues(`consumer ${name}`, 'present', 'missing'), explainRemoval(config, ageMs)),
+        ),
+      ...positions.flatMap(({ saved, differences, because }) =>
+        isLasting(saved) ? explain(differences, because) : [],
       ),
-      ...positions.flatMap(({ differences, because }) => explain(differences, because)),
       ...explain(created.flatMap(describeAdded), consumerActivity.created),
     ],
     earlyConsumers: recreated.filter(

@@ -1,6 +1,7 @@
 import {
   describeSkippedEmptyStream,
   isShownInFull,
+  needsWarningSign,
   noteSummaries,
   warningsOf,
   type PlanWarning,
@@ -115,7 +116,7 @@ function listNotes(review: RestoreReview, choice: RowChoice): RowNote[] {
     ...warnings.map((warning): RowNote => {
       if (typeof warning === 'string') return { severity: 'warning', text: warning };
       const text = isShownInFull(warning.kind) ? warning.text : noteSummaries[warning.kind];
-      return { severity: text === undefined ? 'info' : 'warning', text, detail: warning.text };
+      return { severity: needsWarningSign(warning.kind) ? 'warning' : 'info', text, detail: warning.text };
     }),
   ];
 }

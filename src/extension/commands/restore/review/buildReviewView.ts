@@ -2,6 +2,7 @@ import {
   adviseStoppingClients,
   clientRestartAdvice,
   describeKnownServer,
+  isLongRestore,
   mayRemoveMessages,
   type PlannedStream,
 } from '../../../../engine';
@@ -42,10 +43,9 @@ export function buildReviewView(review: RestoreReview): ReviewView {
   );
   const { server, caution } = review.plannedTarget ?? {};
   const restorable = rows.flatMap((row) => review.planOf(row)?.planned ?? []).filter(isRestorable);
+  const showsDetails = rows.some(({ isExpanded }) => isExpanded);
   const restart =
-    rows.some(({ isExpanded }) => isExpanded) && restorable.some(({ consumersInUse }) => consumersInUse)
-      ? clientRestartAdvice
-      : undefined;
+    showsDetails && restorable.some(({ consumersInUse }) => consumersInUse) ? clientRestartAdvice : undefined;
   const chosen = review.choices.flatMap(({ action, row }) => (action === 'skip' ? [] : row));
   const stop = adviseStoppingClients(restorable);
   return {
@@ -66,7 +66,9 @@ export function buildReviewView(review: RestoreReview): ReviewView {
       ...(stop === undefined ? [] : [createNote('warning', stop)]),
       ...review.warnings.map((text) => createNote('warning', text)),
       ...shared.map(({ severity, text }) => createNote(severity, text)),
-      ...[restart, caution].flatMap((text) => (text === undefined ? [] : createNote('info', text))),
+      ...[restart, showsDetails || isLongRestore(restorable) ? caution : undefined].flatMap((text) =>
+        text === undefined ? [] : createNote('info', text),
+      ),
       ...explainActions(review),
       ...(unseen.length === 0
         ? []

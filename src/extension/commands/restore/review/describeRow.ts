@@ -1,4 +1,4 @@
-import { outlineStream, type PlannedStream } from '../../../../engine';
+import { hasNote, outlineStream, type PlannedStream } from '../../../../engine';
 import { formatBytes, groupDigits } from '../../../../engine/helpers';
 import type { Cell, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
 import { countMerged, countOf, joinWithDots } from '../../../ui/format';
@@ -95,7 +95,7 @@ function describeCosts({ action, request }: RowChoice, planned: PlannedStream | 
   if (planned === undefined || !isRestorable(planned)) return both({ text: action === 'skip' ? '' : '–' });
   if (planned.action === 'restore') return both({ text: t('None') });
   if (planned.merge !== undefined) {
-    const { redelivered } = planned.merge.report;
+    const { redelivered, renumbered } = planned.merge.report;
     const owed = outlineStream(planned).deliveries.reduce((sum, each) => sum + each.owed, 0);
     const deliveries = {
       text:
@@ -109,7 +109,12 @@ function describeCosts({ action, request }: RowChoice, planned: PlannedStream | 
       ),
       isWarning: true,
     };
-    return [{ text: t('None') }, owed + redelivered === 0 ? { text: t('None') } : deliveries];
+    // The positions of ordered consumers and followers are unknown.
+    const repeats =
+      renumbered && hasNote(planned, 'renumbered')
+        ? { text: t('Up to {0} again', groupDigits(renumbered.messages)), isWarning: true }
+        : { text: t('None') };
+    return [{ text: t('None') }, owed + redelivered === 0 ? repeats : deliveries];
   }
   if (planned.replaces === undefined) return both({ text: t('Unknown'), isWarning: true });
   const { lostMessages: lost, changedConsumers: changed, rewoundConsumers: rewound } = planned.replaces;

@@ -9,7 +9,7 @@ import { countSequences } from '../../../../util/sequenceRanges';
 import { countOf, groupDigits, joinFirstNames, joinNames } from '../../../../util/text/format';
 import { describeOmittedBlock } from '../../../source/describeOmittedBlock';
 import type { PlannedMerge } from '../restorePlan';
-import { toDetail, type PlanNote, type PlanWarning } from '../../../run/planNotes';
+import { textOfWarning, toDetail, type PlanNote, type PlanWarning } from '../../../run/planNotes';
 
 const maxListedNames = 10;
 
@@ -33,35 +33,44 @@ export function countSuperseded({ supersededKeys, omitted }: MergeReport): numbe
 }
 
 /** Returns a sentence for each reason why a stream still lacks messages or entries. */
-export function describeMergeOmissions({
-  unit,
-  omitted,
-  behindMarkers = 0,
-  supersededKeys,
-  supersededNames = [],
-  gap,
-}: MergeReport): string[] {
+export function describeMergeOmissions(report: MergeReport): string[] {
+  return listOmissions(report).map(textOfWarning);
+}
+
+function listOmissions(report: MergeReport): PlanWarning[] {
+  const { unit, omitted, gap } = report;
   const describe = (count: number, reason: string) =>
     count === 0 ? [] : [`The merge leaves out ${countOf(count, unit)} ${reason}.`];
   return [
     ...describe(omitted.filtered, 'because of the filter, so a data loss stays open'),
     ...describe(omitted.expired, "that the stream's limits or retention would have removed by now"),
+    ...describeSuperseded(report),
     ...describe(
-      omitted.superseded - behindMarkers,
-      supersededKeys === undefined ? 'in favor of newer values' : "that the bucket's history does not keep",
-    ),
-    ...(supersededKeys ? [`Newer values or deletions supersede ${countOf(supersededKeys, 'key')} of the backup.`] : []),
-    ...describe(behindMarkers, 'with a delete or purge marker'),
-    ...listAfter(
-      `The ${unit === 'object' ? 'objects' : 'keys'} that differ from the backup include`,
-      supersededNames.map((name) => JSON.stringify(name)),
-    ),
+      Math.max(0, omitted.superseded - countSuperseded(report)),
+      "that the bucket's history does not keep",
+    ).map(toDetail),
     ...(gap
       ? [
           `Sequences ${gap.first} to ${gap.last} are in neither the backup nor the stream, so up to ${countOf(Number(gap.last) - Number(gap.first) + 1, 'message')} cannot return.`,
         ]
       : []),
   ];
+}
+
+function describeSuperseded(report: MergeReport): PlanNote[] {
+  const count = countSuperseded(report);
+  if (count === 0) return [];
+  const names = (report.supersededNames ?? []).map((name) => JSON.stringify(name));
+  const entries =
+    names.length === 0
+      ? countOf(count, report.unit)
+      : joinNames(count > names.length ? [...names, `${groupDigits(count - names.length)} more`] : names);
+  const mayBeDeleted = report.behindMarkers !== 0;
+  const text =
+    count === 1
+      ? `The newer ${mayBeDeleted ? 'value or deletion' : 'value'} of ${entries} is kept.`
+      : `The newer ${mayBeDeleted ? 'values or deletions' : 'values'} of ${entries} are kept.`;
+  return [{ kind: 'superseded', text }];
 }
 
 /** Returns a sentence about the messages that get other sequences, if there are any. */
@@ -101,7 +110,7 @@ export function describeStreamMerge({ report, ranges, effects, backupOnly }: Mer
   ];
   return [
     ...(report.returned === 0 ? describeRenumbering(report) : changes),
-    ...describeMergeOmissions(report),
+    ...listOmissions(report),
     ...listAfter('These consumers return from the backup', backupOnly.restored).map(toDetail),
     ...listAfter('These consumers are only in the backup, and can be restored separately', backupOnly.absent),
   ];
@@ -146,7 +155,7 @@ export function describeBucketMerge({ report, entries = [] }: PlannedMerge): Pla
       entries.filter(({ action }) => action === 'overwrite').map(({ name }) => JSON.stringify(name)),
     ).map((text): PlanNote => ({ kind: 'overwritten', text })),
     ...(errors.length > 0 ? [rejection] : []),
-    ...describeMergeOmissions(report),
+    ...listOmissions(report),
   ];
 }
 
