@@ -74,8 +74,9 @@ describe('a salvage in VS Code', () => {
     await prompts.type(/Name of the backups/, 'packed');
     await prompts.notification(
       /^Salvaged 3 streams .* ORDERS: Lost 1 sequence: 250 \(and 1 more problem\)\./,
-      'Show Report',
+      'Show Details',
     );
+await prompts.answerDialog(/^Salvaged 3 streams/, 'Show Report');
     await command;
     await eventually(() => {
       const report = workspace.textDocuments.find(({ uri }) => basename(uri.path) === 'Salvage.md');

@@ -109,7 +109,7 @@ describe('a repair or restore on a terminal of 80 columns', () => {
     });
 
     it('has one line for a superseded key, and none about readers that do not exist', async () => {
-      await runApplication('first', 5);
+      await runApplication('second', 5);
       await withClient(server.url, (nc) => nc.jetstream().publish('$KV.CONFIG.first', 'off'));
       const { text } = await answer(0, ['repair', '--stream', 'KV_CONFIG', '--dry-run'], {});
       assert.match(text, /^KV_CONFIG: The newer value or deletion of "first" is kept\.$/m);

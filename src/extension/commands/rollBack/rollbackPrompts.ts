@@ -1,7 +1,7 @@
 import { workspace, type CancellationToken } from 'vscode';
 import {
   assertCanRollBack,
-  assessRestore,
+  afterReview, assessRestore,
   BackupError,
   describeKnownServer,
   planPointInTime,
@@ -150,15 +150,17 @@ export class RollbackPrompts {
         : [createCommandAction(t('Restore Safety Backup…'), 'restoreStream', { source, context })];
     const assessment = assessRestore(context, result, { formatPath });
     const outcome =
-      assessment.status !== 'ok' || filtered === undefined || expired !== undefined
+      filtered === undefined || expired !== undefined
         ? assessment.summary
         : t(
-            'Rolled back {0}: kept {1} and dropped {2}. A safety backup has all of them.',
+            'Rolled back {0}: kept {1} and dropped {2}.',
             name,
             countOf(filtered.kept, 'message'),
             countOf(filtered.dropped, 'message'),
           );
-    const message = { ...summary, headline: buildHeadline(assessment, outcome) };
+const restart = assessment.findings.find(({ kind }) => kind === 'restart');
+const headline = buildHeadline({ ...assessment, findings: afterReview(assessment.findings) }, outcome, restart?.brief);
+    const message = assessment.status === 'ok' ? { ...summary, headline } : summary;
     if (summary.needsAttention || explained.length > 0)
       notifier.warn(message, ...createStepActions(result.streams, context), ...undo);
     else notifier.info(message, ...undo);
