@@ -313,10 +313,7 @@ export interface StreamRestoreResult {
   /** Actions that the user must still take, such as restarting the server for an MQTT stream. Absent if there are none. */
   nextSteps?: string[];
   /** Caveats of the result, such as the settings that a repair chose, with any steps that change it. */
-  advice?: (Advice & {
-    /** Present if the plan had the same advice. */
-    isPlanned?: true;
-  })[];
+  advice?: RestoreAdvice[];
   /** The actions among `nextSteps` that a command performs. */
   steps?: NextStep[];
   error?: PlainError;
@@ -487,4 +484,9 @@ export interface VerifyResult {
    * Sentences that describe other omissions or possible omissions of the backup. Absent if there are none.
    */
   gaps?: string[];
+}
+
+export interface RestoreAdvice extends Advice {
+  /** Present if the plan had the same advice, and no data is missing because of it. */
+  isPlanned?: true;
 }

@@ -76,7 +76,7 @@ describe('a salvage in VS Code', () => {
       /^Salvaged 3 streams .* ORDERS: Lost 1 sequence: 250 \(and 1 more problem\)\./,
       'Show Details',
     );
-await prompts.answerDialog(/^Salvaged 3 streams/, 'Show Report');
+    await prompts.answerDialog(/^Salvaged 3 streams/, 'Show Report');
     await command;
     await eventually(() => {
       const report = workspace.textDocuments.find(({ uri }) => basename(uri.path) === 'Salvage.md');

@@ -24,7 +24,7 @@ export async function addPlannedAdvice(
     const goal = `give ${name} the settings ${merge ? 'of its backup' : 'with which it was recreated'}`;
     const steps: NextStep[] =
       source && displacedConfig ? [{ kind: 'applyConfiguration', source, streams: [name], goal }] : [];
-    const advice = planned.map((each) => ({ ...each, isPlanned: true as const, ...stepsFieldOf([each, { steps }]) }));
+    const advice = planned.map((each) => ({ ...each, ...stepsFieldOf([each, { steps }]) }));
     return { ...result, advice: [...(result.advice ?? []), ...advice], ...stepsFieldOf([result, ...advice]) };
   });
 }

@@ -1,7 +1,8 @@
 import { workspace, type CancellationToken } from 'vscode';
 import {
   assertCanRollBack,
-  afterReview, assessRestore,
+  afterReview,
+  assessRestore,
   BackupError,
   describeKnownServer,
   planPointInTime,
@@ -158,8 +159,12 @@ export class RollbackPrompts {
             countOf(filtered.kept, 'message'),
             countOf(filtered.dropped, 'message'),
           );
-const restart = assessment.findings.find(({ kind }) => kind === 'restart');
-const headline = buildHeadline({ ...assessment, findings: afterReview(assessment.findings) }, outcome, restart?.brief);
+    const restart = assessment.findings.find(({ kind }) => kind === 'restart');
+    const headline = buildHeadline(
+      { ...assessment, findings: afterReview(assessment.findings) },
+      outcome,
+      restart?.brief,
+    );
     const message = assessment.status === 'ok' ? { ...summary, headline } : summary;
     if (summary.needsAttention || explained.length > 0)
       notifier.warn(message, ...createStepActions(result.streams, context), ...undo);

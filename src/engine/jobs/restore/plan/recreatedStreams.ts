@@ -113,7 +113,10 @@ function withDifferingSettings(
   const text = merge
     ? `It keeps its current settings. Those of its backup differ (${list}).`
     : `It gets the settings of its backup. Those of the recreated stream differ (${list}).`;
-  return withAdvice({ ...planned, ...(canApply && { displacedConfig: withOverrides(other, overrides) }) }, { text });
+  return withAdvice(
+    { ...planned, ...(canApply && { displacedConfig: withOverrides(other, overrides) }) },
+    { text, isPlanned: true },
+  );
 }
 
 /** Returns a text that lists the settings in which two configurations differ, and whether an update can apply `other`. */

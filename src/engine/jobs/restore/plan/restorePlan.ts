@@ -16,10 +16,10 @@ import type {
 } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamState } from '../../../nats/api/replies';
-import type { Advice, NextStep } from '../../../nextStep';
+import type { NextStep } from '../../../nextStep';
 import type { PlannedEntry } from '../../../results/bucketResults';
 import type { StreamRepair } from '../../../results/recoveryResults';
-import type { MergeReport, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
+import type { MergeReport, RestoreAdvice, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import type { IndexedArchive } from '../../../transfer/threads/mergeTask';
 import { isInsideFolder } from '../../../util/paths';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
@@ -194,7 +194,7 @@ export interface PlannedStream extends WarningFields {
   /** The entries of `warnings` that require an action from the user after the restore. */
   nextSteps?: string[];
   /** The entries of `warnings` that the result repeats, with the steps that it offers. */
-  advice?: Advice[];
+  advice?: RestoreAdvice[];
   /** Paths of the safety backups that are merged into the stream too, oldest first. */
   keptBackups?: string[];
   /** Present if a repair replaces a stream that can fetch each of its messages again. */
@@ -221,7 +221,7 @@ export interface PlannedStream extends WarningFields {
   upload?: PlannedUpload;
 }
 
-export function withAdvice(planned: PlannedStream, advice: Advice): PlannedStream {
+export function withAdvice(planned: PlannedStream, advice: RestoreAdvice): PlannedStream {
   return { ...planned, warnings: [...planned.warnings, advice.text], advice: [...(planned.advice ?? []), advice] };
 }
 
