@@ -91,7 +91,7 @@ export async function planReplacement(
     const hasReaders =
       lasting.consumers.length < consumers.consumers.length ||
       hasNote(planned, 'owed') ||
-      hasNote(planned, 'repeated') ||
+      planned.merge.report.redelivered > 0 ||
       listed.some(({ config }) => originStreamNamesOf(config).includes(planned.name));
     const warnings = warningsOf(planned).map((each) =>
       !hasReaders && typeof each !== 'string' && each.kind === 'renumbered' ? toDetail(each.text) : each,

@@ -97,19 +97,20 @@ export function describeStreamMerge({ report, ranges, effects, backupOnly }: Mer
   const listed = ranges.map(([first, last]) => (first === last ? String(first) : `${first} to ${last}`));
   const unlistedCount = report.returned - countSequences(ranges);
   if (unlistedCount > 0) listed.push(`${groupDigits(unlistedCount)} more`);
+  const renumbering = describeRenumbering(report).map((text): PlanWarning =>
+    report.appendedAt === undefined ? { kind: 'renumbered', text } : text,
+  );
   const changes: PlanWarning[] = [
     {
       kind: 'deletedReturn',
       text: `These sequences of the backup return: ${joinNames(listed)}. That includes ${removedMessages}.`,
     },
-    ...describeRenumbering(report).map((text): PlanWarning =>
-      report.appendedAt === undefined ? { kind: 'renumbered', text } : text,
-    ),
+    ...renumbering,
     ...describeConsumerEffects(effects),
     ...(report.renumbered && effects.some(({ owed }) => owed > 0) ? [toDetail(laterRepeats)] : []),
   ];
   return [
-    ...(report.returned === 0 ? describeRenumbering(report) : changes),
+    ...(report.returned === 0 ? renumbering : changes),
     ...listOmissions(report),
     ...listAfter('These consumers return from the backup', backupOnly.restored).map(toDetail),
     ...listAfter('These consumers are only in the backup, and can be restored separately', backupOnly.absent),
