@@ -209,10 +209,10 @@ export {
 export { listDeletionBackups } from './catalog/queries/findNewerSafetyBackup';
 export {
   hasNote,
+  textOfWarning,
   isShownInFull,
   needsWarningSign,
   noteSummaries,
-  warningsOf,
   type PlanWarning,
 } from './jobs/run/planNotes';
 export { assessRestorePlan } from './jobs/restore/assessRestorePlan';

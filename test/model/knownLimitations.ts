@@ -1,3 +1,4 @@
+import { textOfWarning } from '../../src/engine/jobs/run/planNotes';
 import { minorVersionOf } from '../../src/engine/util/serverVersion';
 import { hasArchiveV2 } from '../support/servers/tools';
 import { findMatchingMessages, hasPassedPending, isAckFloorSafe } from './compareConsumers';
@@ -65,7 +66,7 @@ export const limitations: readonly Limitation[] = [
     target: (version) => minorVersionOf(version) < Math.max(...Object.values(minorVersionByField)),
     matches: (difference, { target, planned }) => {
       const [, field = ''] = /^config (\w+) is undefined, /.exec(difference) ?? [];
-      const isWarned = planned?.warnings.some((text) => text.includes(field)) === true;
+      const isWarned = planned?.warnings.map(textOfWarning).some((text) => text.includes(field)) === true;
       return target !== undefined && minorVersionOf(target.version) < (minorVersionByField[field] ?? 0) && isWarned;
     },
   },
@@ -109,7 +110,8 @@ export const limitations: readonly Limitation[] = [
     target: is29,
     matches: matchConsumer((change, context) => {
       const { field, saved, found } = change;
-      const isWarned = context.planned?.warnings.some((text) => text.includes('filter_subjects')) === true;
+      const isWarned =
+        context.planned?.warnings.map(textOfWarning).some((text) => text.includes('filter_subjects')) === true;
       if (saved.config['filter_subjects'] === undefined || !isWarned) return false;
       if (field !== 'config') return countsLaterSequencesAsPending(change);
       return (

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
+import { textOfWarning } from '../../src/engine/jobs/run/planNotes';
 import type { BackupRequest } from '../../src/engine';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../support/engine/engineRun';
 import type { NatsServer } from '../support/servers/natsServer';
@@ -260,7 +261,12 @@ function recordFaults(report: ModelReport, where: string, found: readonly string
   if (faults.length === 0) return;
   const { backedUp, history, planned, reported } = context;
   const results = inspect(
-    { backup: backedUp.result, unrecordedRemovals: backedUp.unrecordedRemovals, warnings: planned?.warnings, reported },
+    {
+      backup: backedUp.result,
+      unrecordedRemovals: backedUp.unrecordedRemovals,
+      warnings: planned?.warnings.map(textOfWarning),
+      reported,
+    },
     { depth: 4, breakLength: Infinity },
   );
   report.faults.push({ where, what: faults, history: [...history, results] });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { textOfWarning } from '../../src/engine/jobs/run/planNotes';
 import type { ConsumerConfig } from '../../src/engine/model';
 import { useTempDir } from '../support/disk/tempDir';
 import { rejectionsOf, useConfigurationRuns } from '../support/engine/configurationRun';
@@ -34,7 +35,10 @@ describe('consumers from nats-server 2.11', () => {
       await withNatsServer({ version }, async ({ url }) => {
         const { plan, result } = await runRestore(restoreRequest(plainSettings(url), set));
         assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
-        assert.match(plan.streams[0]?.warnings[0] ?? '', /without priority_groups, priority_timeout/);
+        assert.match(
+          plan.streams[0]?.warnings.map(textOfWarning)[0] ?? '',
+          /without priority_groups, priority_timeout/,
+        );
         await withClient(url, (_, jsm) => jsm.consumers.info(name, 'C'));
       });
     });
@@ -62,7 +66,10 @@ describe('consumers from nats-server 2.11', () => {
     const { name, set } = await backUp({ filter_subjects: ['a', 'b'] });
     await withNatsServer({ version: oldestVersion }, async ({ url }) => {
       const { plan } = await runRestore(restoreRequest(plainSettings(url), set));
-      assert.match(plan.streams[0]?.warnings[0] ?? '', /Consumer C .* does not support: filter_subjects/);
+      assert.match(
+        plan.streams[0]?.warnings.map(textOfWarning)[0] ?? '',
+        /Consumer C .* does not support: filter_subjects/,
+      );
       const { config } = await withClient(url, (_, jsm) => jsm.consumers.info(name, 'C'));
       assert.deepEqual([config.filter_subject, config.filter_subjects], [undefined, undefined]);
     });

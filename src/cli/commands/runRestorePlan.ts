@@ -4,6 +4,7 @@ import {
   collectSteps,
   createRepairStep,
   restore,
+  textOfWarning,
   undoFolderOf,
   type AnnotatedPlan,
   type OperationContext,
@@ -162,7 +163,7 @@ function summarizePlannedStream({
     expected,
     filtered,
     consumersInUse,
-    warnings: skipWarning === undefined ? warnings : [...warnings, skipWarning],
+    warnings: (skipWarning === undefined ? warnings : [...warnings, skipWarning]).map(textOfWarning),
     error,
   };
 }

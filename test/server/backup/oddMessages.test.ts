@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
 import { eventually } from '../../support/eventually';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -58,7 +59,7 @@ eachServer('messages with malformed headers', (server) => {
 
     await withClient(server().url, async (_, jsm) => void (await jsm.streams.delete('ODD')));
     const { plan, result } = await runRestore(restoreRequest(settings, temp('cli')));
-    assert.match(plan.streams[0]?.warnings.join() ?? '', /has 2 messages whose headers/);
+    assert.match(plan.streams[0]?.warnings.map(textOfWarning).join() ?? '', /has 2 messages whose headers/);
     assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
   });
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { inspectSource } from '../../../src/engine/backupSet/read/inspectSource';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
@@ -219,7 +220,7 @@ describe('old backups', () => {
       );
       assert.deepEqual(await readStream(server().url, stream.name), before);
       assert.equal(plan.streams[0]?.upload?.summary.format, hasArchiveV2(version) ? 'v2' : 'v1');
-      assert.match(plan.streams[0]?.warnings.join() ?? '', /contains only the configuration of/);
+      assert.match(plan.streams[0]?.warnings.map(textOfWarning).join() ?? '', /contains only the configuration of/);
     });
   });
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { buildRelease, type Release } from '../../releases/buildRelease';
 import { useSuiteTempDir, useTempDir } from '../../support/disk/tempDir';
@@ -51,7 +52,7 @@ describe(`release ${commit} @quick`, () => {
       plan.result.streams.map(({ action }) => action),
       ['refused'],
     );
-    assert.match(plan.result.streams[0]?.warnings.join() ?? '', advice);
+    assert.match(plan.result.streams[0]?.warnings.map(textOfWarning).join() ?? '', advice);
   });
 
   it('neither prunes a chain nor restores an increment as a complete stream', async () => {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { cpSync, existsSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { mock } from 'node:test';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { checkStatus, planPruning, verifyBackup } from '../../../src/engine';
 import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import { summarizeManifest } from '../../../src/engine/backupSet/manifest/summarizeManifest';
@@ -125,7 +126,7 @@ for (const { folder, record } of readFixtures()) {
         if (!natsServerVersions.includes(version)) this.skip();
         await withNatsServer({ version }, async ({ url }) => {
           const { plan, result } = await runRestore(restoreRequest(plainSettings(url), pathOf(salvage.salvaged)));
-          assert.match(plan.streams[0]?.warnings.join() ?? '', /Lost 1 sequence: 5\./);
+          assert.match(plan.streams[0]?.warnings.map(textOfWarning).join() ?? '', /Lost 1 sequence: 5\./);
           assert.equal(result.streams[0]?.outcome, 'restored');
           assert.deepEqual(await readStream(url, 'ORDERS'), salvage.stream);
         });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { NatsError } from 'nats';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../support/disk/tempDir';
 import { useConfigurationRuns } from '../../support/engine/configurationRun';
@@ -131,7 +132,9 @@ eachServer('the consequences in a configuration plan', (server, version) => {
     const set = await backUpStream(server().url, 'BACK', temp());
     await runs.change({ ...config, subjects: ['BACK.*', 'added'] });
     const { plan } = await runRestore(restoreRequest(plainSettings(server().url), set, { existing: 'update' }));
-    assert.deepEqual(plan.streams[0]?.warnings, ['The stream no longer stores all messages published to added.']);
+    assert.deepEqual(plan.streams[0]?.warnings.map(textOfWarning), [
+      'The stream no longer stores all messages published to added.',
+    ]);
   });
 
   it('do not include a difference that appears only in the first reply after a restore', async () => {

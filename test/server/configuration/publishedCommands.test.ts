@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { finishRun, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
@@ -85,7 +86,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
     const config = { name: 'S', sources: [{ name: 'ORIGIN' }], republish: { src: '>', dest: '>' } };
     const source = await writeStreamFolder(folder('S'), { format, config });
     const { plan, result } = await runRestore(restoreRequest(plainSettings(server().url), source));
-    assert.match(plan.streams[0]?.warnings[0] ?? '', /restored without republish/);
+    assert.match(plan.streams[0]?.warnings.map(textOfWarning)[0] ?? '', /restored without republish/);
     assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
     const restored = await withClient(server().url, (_, jsm) => jsm.streams.info('S'));
     assert.equal(restored.config.republish, undefined);
@@ -96,7 +97,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
     const config = { name: 'S', subjects: ['s'] };
     const source = await writeStreamFolder(folder('S'), { format, config, subjects: ['s'], consumers });
     const { plan } = await runRestore(restoreRequest(plainSettings(server().url), source));
-    assert.deepEqual(plan.streams[0]?.warnings, [
+    assert.deepEqual(plan.streams[0]?.warnings.map(textOfWarning), [
       'Consumer C delivers to victim, so stream VICTIM stores each delivery as a new message.',
     ]);
     await eventually(async () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
 import type { RestorePlan } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import { eachServerTiered } from '../../support/servers/eachServer';
@@ -84,7 +85,7 @@ eachServerTiered('an invalid or malicious name', (server, version) => {
       const { plan } = await restoreSource(set);
       // The archive can be verified without the manifest, so the stream is still restored.
       assert.deepEqual(await listStreamNames(), ['S', 'VICTIM']);
-      assert.match(plan.streams[0]?.warnings[0] ?? '', /manifest cannot be read/);
+      assert.match(plan.streams[0]?.warnings.map(textOfWarning)[0] ?? '', /manifest cannot be read/);
       const { whole, problems } = await verifySource(set);
       assert.equal(whole, false);
       assert.match(problems[0]?.message ?? '', /manifest\.json is damaged: streams\.0\.missingConsumers\.0\./);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy } from 'nats';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { createSafetyBackup } from '../../../src/engine/jobs/safety/createSafetyBackup';
 import { removeFromStreams } from '../../../src/engine/jobs/delete/removeFromStreams';
 import { assessBackup } from '../../../src/engine/jobs/backup/assessBackup';
@@ -95,7 +96,10 @@ eachServerTiered(
       const { directory = '' } = await backUp();
       await deleteStream(server().url, 'ORDERS');
       const { plan, result } = await restoreAsMinimal(directory);
-      assert.match(plan.streams[0]?.warnings.join() ?? '', /limits were not checked.*other streams were not checked/);
+      assert.match(
+        plan.streams[0]?.warnings.map(textOfWarning).join() ?? '',
+        /limits were not checked.*other streams were not checked/,
+      );
       assert.match(describeKnownServer(plan.server), /^a standalone server at 127\.0\.0\.1:\d+ as user minimal$/);
       const [restored] = result.streams;
       assert.deepEqual([restored?.outcome, restored?.compared], ['restored', 'notCompared'], restored?.error?.message);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SequenceInfo } from 'nats';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { assessRestore, type RestoreRequest } from '../../../src/engine';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { autoNextSequence } from '../../../src/engine/jobs/restore/rewrite/nextSequence';
@@ -141,7 +142,7 @@ for (const version of [...natsServerVersions, ...intermediateServerVersions])
       const request = restoreRequest(plainSettings(url), await backUpStream(url, 'ARCHIVED', folder()));
       await deleteStream(url, 'ARCHIVED');
       const { result: plan } = await finishRun((ctx) => planRestore({ ...request, overrides: { replicas: 3 } }, ctx));
-      assert.deepEqual(findConsumerNames(plan.streams[0]?.warnings.join()), changed);
+      assert.deepEqual(findConsumerNames(plan.streams[0]?.warnings.map(textOfWarning).join()), changed);
       await runRestore(request);
       assert.deepEqual(await restartApplication(url, 'ARCHIVED', consumers), []);
     });
@@ -189,7 +190,7 @@ eachServer('consumers that are saved only in the manifest', (server, version) =>
     const { status, summary, details } = assessRestore('prod', result);
     return {
       status,
-      warnings: plan.streams[0]?.warnings.join('\n') ?? '',
+      warnings: plan.streams[0]?.warnings.map(textOfWarning).join('\n') ?? '',
       report: [...details, summary].join('\n'),
       restored: result.streams[0],
     };

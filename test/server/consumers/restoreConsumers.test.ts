@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import {
   assessBackup,
   assessConsumerRestore,
@@ -394,6 +395,6 @@ eachServerTiered('restoring consumers', (server, version) => {
       restoreRequest(plainSettings(url), source, { existing: 'update' }),
       createContext(),
     );
-    assert.deepEqual(update.streams[0]?.warnings, [`Consumer worker: ${expected}`]);
+    assert.deepEqual(update.streams[0]?.warnings.map(textOfWarning), [`Consumer worker: ${expected}`]);
   });
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, nanos, type JetStreamManager } from 'nats';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import type { BackupRequest } from '../../../src/engine';
 import type { ListedStream } from '../../../src/engine/jobs/backup/buildBackupManifest';
 import type { DataBackupRun } from '../../../src/engine/jobs/backup/backupRequest';
@@ -154,7 +155,7 @@ eachServer('the temporary consumer of another backup', (server, version) => {
     const { set } = await backUp();
     await addReaderToLog();
     const { streams } = await plan(set, { streams: ['LOG'], existing: 'replace' });
-    assert.doesNotMatch(streams[0]?.warnings.join('\n') ?? assert.fail(), /jetstream-backup-reader/);
+    assert.doesNotMatch(streams[0]?.warnings.map(textOfWarning).join('\n') ?? assert.fail(), /jetstream-backup-reader/);
   });
 
   it('does not force a full backup if it is created after the listing', async () => {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, DeliverPolicy, headers } from 'nats';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { removeIdleArchives } from '../../../src/engine/jobs/source/fetchArchives';
 import { minorVersionOf } from '../../../src/engine/util/serverVersion';
 import { useChain } from '../../support/engine/useChain';
@@ -76,7 +77,10 @@ eachServer('an incremental backup', (server, version) => {
     const { set, stream } = await backUp();
     const before = await observe();
     assert.deepEqual(stream.rolledBackConsumers, ['BUSY', 'NEW']);
-    assert.match((await plan(set)).streams[0]?.warnings.join() ?? '', /saved at their ack floor.*BUSY, NEW/);
+    assert.match(
+      (await plan(set)).streams[0]?.warnings.map(textOfWarning).join() ?? '',
+      /saved at their ack floor.*BUSY, NEW/,
+    );
     const { consumers } = await replaceFrom(set);
     assert.deepEqual(consumers.get('DONE'), before.consumers.get('DONE'));
     assert.deepEqual([consumers.get('BUSY')?.delivered.stream_seq, consumers.get('BUSY')?.num_pending], [10, 93]);

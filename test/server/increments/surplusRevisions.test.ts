@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { backUpWithPauses } from '../../support/engine/backUpWithPauses';
 import { backupRequest, plainSettings } from '../../support/engine/engineRun';
 import { useChain } from '../../support/engine/useChain';
@@ -28,7 +29,10 @@ eachServer(
       const { set, stream } = await backUp({ streams });
       assert.equal(stream.messages, keyCount + 1);
       const assertWarning = async () =>
-        assert.match((await plan(set)).streams[0]?.warnings.join() ?? '', /max_msgs_per_subject is 1: 1 of 49 /);
+        assert.match(
+          (await plan(set)).streams[0]?.warnings.map(textOfWarning).join() ?? '',
+          /max_msgs_per_subject is 1: 1 of 49 /,
+        );
       const restored = await replaceFrom(set, 'DATA', {}, assertWarning);
       assert.deepEqual([...restored.messages.keys()], [...messages.keys()].slice(1));
     });

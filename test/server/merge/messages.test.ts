@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { parseNextSequence } from '../../../src/engine/jobs/restore/rewrite/nextSequence';
 import { readPayloads } from '../../support/engine/replaceRun';
 import { numbered, useMergeSite } from '../../support/engine/useMergeSite';
@@ -27,7 +28,7 @@ eachServerTiered('the messages of a merged stream', (server) => {
     await site.purge(16);
     await site.jsm().streams.update('ORDERS', { description: 'live' });
     const { warnings, run } = await site.plan(backup);
-    assert.match(warnings[0] ?? '', /return: 1 to 15\. .*deleted on purpose/);
+    assert.match(warnings.map(textOfWarning)[0] ?? '', /return: 1 to 15\. .*deleted on purpose/);
     await site.publish(newer);
     const last = await read(27);
     const { compared, merged } = await run();

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, StorageType, type JetStreamManager, type NatsConnection } from 'nats';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import { restore } from '../../../src/engine/jobs/restore/restore';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
@@ -167,11 +168,14 @@ eachCluster('backup and restore', (cluster, version) => {
     const unplaceable = restoreRequest(settings(), set, { overrides: { tags: ['nowhere'] } });
     const { plan, result } = await runRestore(unplaceable);
     assert.match(result.streams[0]?.error?.message ?? 'the cluster accepted the stream', /10005/);
-    assert.match(plan.streams[0]?.warnings.join() ?? '', /there is a server with tags nowhere.*10005/);
+    assert.match(
+      plan.streams[0]?.warnings.map(textOfWarning).join() ?? '',
+      /there is a server with tags nowhere.*10005/,
+    );
     const withoutPlacement = await runRestore(restoreRequest(settings(), set));
     // Ignore the warning about message IDs, which 2.15.2 discards during a restore.
     assert.deepEqual(
-      withoutPlacement.plan.streams[0]?.warnings.filter((text) => !text.includes('Nats-Msg-Id')),
+      withoutPlacement.plan.streams[0]?.warnings.map(textOfWarning).filter((text) => !text.includes('Nats-Msg-Id')),
       [],
     );
     assert.equal(

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, StorageType, type StreamConfig } from 'nats';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { assessBackup } from '../../../src/engine/jobs/backup/assessBackup';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import type { RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
@@ -148,7 +149,7 @@ function defineTests(url: () => string, version: string, replicas: number) {
     const { plan, result } = await runRestore({ ...restoreRequest(plainSettings(url()), set), ...options });
     for (const stream of result.streams)
       assert.deepEqual([stream.outcome, stream.compared], ['restored', 'equal'], JSON.stringify(stream));
-    return plan.streams.flatMap(({ warnings }) => warnings).join('\n');
+    return plan.streams.flatMap(({ warnings }) => warnings.map(textOfWarning)).join('\n');
   }
 
   async function assertRoundTrip(name: string, options: Partial<RestoreRequest> = {}): Promise<string> {

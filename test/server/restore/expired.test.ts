@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { AckPolicy, headers, nanos, RetentionPolicy, type StreamConfig } from 'nats';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { backUpStream, runRollback } from '../../support/engine/replaceRun';
@@ -49,7 +50,10 @@ function useExpiredBackups(url: () => string, version: string, replicas = 1) {
       assert.deepEqual([stream?.outcome, stream?.compared], ['restored', 'equal'], JSON.stringify(stream));
       const messages = retention === RetentionPolicy.Limits ? 3 : 2;
       assert.deepEqual([stream?.expired, stream?.actual?.messages], [{ messages, exact: true }, 0]);
-      assert.match(plan.streams[0]?.warnings.join() ?? '', /(\d) of \1 messages .* expired\. To keep .* max_age 0/);
+      assert.match(
+        plan.streams[0]?.warnings.map(textOfWarning).join() ?? '',
+        /(\d) of \1 messages .* expired\. To keep .* max_age 0/,
+      );
       assert.equal((await readInfo(retention)).config.max_age, nanos(maxAgeMs));
       await withClient(url(), async (nc, jsm) => {
         // The consumer can run on another replica, which expires its own copies up to 2 s later (`resetAgeChk`, 2.15).

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, RetentionPolicy, type StreamConfig } from 'nats';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { compareRestoredStream } from '../../../src/engine/jobs/restore/upload/compareRestoredStream';
 import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
@@ -205,7 +206,10 @@ for (const version of natsServerVersions) {
       await restart();
       await (await connect('sensor')).publish('state', 'newer', { retain: true });
       const { planned, run } = await planReplace();
-      assert.match(planned.warnings.join(), /Restart the server.*outdated retained messages, or none/);
+      assert.match(
+        planned.warnings.map(textOfWarning).join(),
+        /Restart the server.*outdated retained messages, or none/,
+      );
       assert.match((await run()).nextSteps?.join() ?? '', /Restart the server/);
       await restart();
       const client = await connect('reader');

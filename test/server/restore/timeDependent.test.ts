@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, headers, RetentionPolicy, type StreamConfig } from 'nats';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
@@ -43,7 +44,8 @@ eachServer('message schedules that became due after the backup', (server, versio
     for (const { name } of cases) await deleteStream(server().url, name);
 
     const { plan, result } = await runRestore(restoreRequest(settings, set));
-    for (const { warnings } of plan.streams) assert.match(warnings.join(), /past due fires right after the restore/);
+    for (const { warnings } of plan.streams)
+      assert.match(warnings.map(textOfWarning).join(), /past due fires right after the restore/);
     assert.deepEqual(
       result.streams.map(({ outcome, expected, differences }) => [outcome, expected.lastSeq, differences]),
       cases.map(() => ['restored', '6', []]),

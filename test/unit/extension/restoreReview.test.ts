@@ -327,7 +327,7 @@ describe('the restore review', () => {
         { kind: 'detail' as const, text: `Figure of ${name}.` },
         { kind: 'pause' as const, text: `Risk of ${name}.` },
       ];
-      return name === 'C' ? { warnings: ['Data is lost.'] } : { notes, warnings: notes.map(({ text }) => text) };
+      return name === 'C' ? { warnings: ['Data is lost.'] } : { warnings: notes };
     };
     const { review, settled } = openReview(['A', 'B', 'C'], { adjust });
     for (const row of review.rows) row.isExpanded = row.stream === 'B';

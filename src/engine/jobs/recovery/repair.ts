@@ -24,7 +24,7 @@ import type { OperationContext } from '../run/operationContext';
 import { describeLeftOut, offerReplacement } from './assessRepair';
 import { compareWithBackups, type RepairComparison, type ComparisonRequest } from './compareWithBackups';
 import { finishInterrupted, type FinishedWork, type Proposal } from './finishInterrupted';
-import { toDetail, toWarningFields, warningsOf } from '../run/planNotes';
+import { toDetail } from '../run/planNotes';
 
 export interface RepairRequest
   extends
@@ -274,7 +274,7 @@ function withReasons(restorePlan: RestorePlan, { plan }: Comparison): RestorePla
   );
   const streams = restorePlan.streams.map((planned) => ({
     ...planned,
-    ...toWarningFields([...(reasons.get(planned.name) ?? []), ...warningsOf(planned)]),
+    warnings: [...(reasons.get(planned.name) ?? []), ...planned.warnings],
   }));
   return { ...restorePlan, streams };
 }

@@ -1,3 +1,4 @@
+import { textOfWarning } from '../run/planNotes';
 import { isUsersDurableConsumer } from '../../config/names/serverOwned';
 import { withoutServerMetadata } from '../../config/text/canonicalJson';
 import { BackupError } from '../../errors';
@@ -46,7 +47,11 @@ export async function checkRecreation(
     await discardRestorePlan(plan);
     const obstacle = await withApi({ settings }, ctx.signal, (api) => findFollowerObstacle(api, planned, upload));
     if (obstacle !== undefined) throw refusalOf(recreation, obstacle);
-    return [pauseWarning, ...describeRedeliveries(listDurableConsumers(upload)), ...planned.warnings];
+    return [
+      pauseWarning,
+      ...describeRedeliveries(listDurableConsumers(upload)),
+      ...planned.warnings.map(textOfWarning),
+    ];
   });
 }
 

@@ -1,3 +1,4 @@
+import { textOfWarning } from '../run/planNotes';
 import { isDamageCode, type ErrorCode, type PlainError } from '../../errors';
 import { collectSteps, createSafetyMergeStep, stepsFieldOf, type NextStep } from '../../nextStep';
 import type { ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
@@ -22,7 +23,7 @@ export function describeRestorePlan({ context, server, streams, caution, configu
     const changes = configuration?.items.flatMap(({ change }) => (change.stream === planned.name ? change : []));
     if (planned.action === 'update' && changes !== undefined) return describePlannedChanges(changes);
     const isLeftOut = planned.action === 'refused' || (planned.action === 'skip' && planned.merge === undefined);
-    const warnings = isLeftOut ? planned.unfinished : planned.warnings;
+    const warnings = isLeftOut ? planned.unfinished : planned.warnings.map(textOfWarning);
     const notes = [...(warnings ?? []), ...(planned.skipWarning === undefined ? [] : [planned.skipWarning])];
     return [describePlannedStream(planned), ...notes.map((note) => `    ${note}`)];
   };

@@ -1,3 +1,4 @@
+import { textOfWarning } from '../run/planNotes';
 import { encodeLiveSample } from '../../catalog/streamSample';
 import { toPlainError, type PlainError } from '../../errors';
 import type { Bucket } from '../../model';
@@ -28,7 +29,8 @@ export async function mergeBucket(
   ctx: OperationContext,
 ): Promise<StreamRestoreResult> {
   const { settings } = request;
-  const { name, merge, warnings } = planned;
+  const { name, merge } = planned;
+  const warnings = planned.warnings.map(textOfWarning);
   const { entries = [], options, source, report } = merge;
   const backup = options.source;
   const readLive = () => withApi({ settings }, ctx.signal, (api) => api.streamInfo(name));

@@ -4,8 +4,8 @@ import {
   isShownInFull,
   textOfWarning,
   listNotedConsumers,
+  listNotes,
   noteSummaries,
-  warningsOf,
   type NoteKind,
 } from '../run/planNotes';
 import { isChanged, isOnlyMerged, needsConfirmation, type PlannedStream, type RestorePlan } from './plan/restorePlan';
@@ -88,7 +88,7 @@ export function isLongRestore(streams: readonly PlannedStream[]): boolean {
 }
 
 function listKinds(planned: PlannedStream): NoteKind[] {
-  const kinds = planned.notes?.map(({ kind }) => kind) ?? [];
+  const kinds = listNotes(planned).map(({ kind }) => kind);
   return mayOverwriteFiles(planned) ? [...kinds, 'copyStore'] : kinds;
 }
 
@@ -100,7 +100,7 @@ export function mayOverwriteFiles({ action, renamedFrom, upload, hasNoStoredFile
 function listOwnWarnings(planned: PlannedStream): string[] {
   const { action, merge, error, skipWarning, unfinished = [] } = planned;
   if (action === 'refused') return [`Not restored. ${error?.message ?? ''}`, ...unfinished];
-  const warnings = warningsOf(planned)
+  const warnings = planned.warnings
     .filter((each) => typeof each === 'string' || isShownInFull(each.kind))
     .map(textOfWarning);
   if (isChanged(planned)) return warnings;

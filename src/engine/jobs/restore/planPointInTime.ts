@@ -1,3 +1,4 @@
+import { textOfWarning } from '../run/planNotes';
 import { createTemporaryFolder } from '../../disk/temporary/temporaryFolder';
 import { BackupError } from '../../errors';
 import type { MessageFilter, StreamConfig } from '../../model';
@@ -108,7 +109,7 @@ export async function planCut(
     }
     const warnings = [
       ...describeDeletionGuards(upload.config),
-      ...planned.warnings,
+      ...planned.warnings.map(textOfWarning),
       ...(planned.expected.consumers > 0 ? [redeliveryWarning] : []),
       describeClientRestart([planned]) ?? [],
     ].flat();

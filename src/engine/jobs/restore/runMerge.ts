@@ -1,3 +1,4 @@
+import { textOfWarning } from '../run/planNotes';
 import { encodeLiveSample } from '../../catalog/streamSample';
 import { BackupError, fromPlainError } from '../../errors';
 import { assertWritable } from '../../nats/connection/readOnly';
@@ -46,7 +47,7 @@ export async function runMerge(
     ...createNotRestoredResult(planned),
     merged: merge.report,
     ...offer,
-    ...(planned.warnings.length > 0 && { warnings: planned.warnings }),
+    ...(planned.warnings.length > 0 && { warnings: planned.warnings.map(textOfWarning) }),
   };
 }
 

@@ -59,9 +59,7 @@ export type PlanWarning = string | PlanNote;
 
 export interface WarningFields {
   /** Warnings that the user should see before the operation. */
-  warnings: string[];
-  /** The entries of `warnings` that have a kind. */
-  notes?: PlanNote[] | undefined;
+  warnings: PlanWarning[];
 }
 
 export function textOfWarning(warning: PlanWarning): string {
@@ -72,19 +70,16 @@ export function toDetail(text: string): PlanNote {
   return { kind: 'detail', text };
 }
 
-export function toWarningFields(all: readonly PlanWarning[]): WarningFields {
-  return { warnings: all.map(textOfWarning), notes: all.filter((each) => typeof each !== 'string') };
-}
-
-export function warningsOf({ warnings, notes = [] }: WarningFields): PlanWarning[] {
-  return warnings.map((text) => notes.find((note) => note.text === text) ?? text);
+/** Returns the warnings that have a kind. */
+export function listNotes({ warnings }: WarningFields): PlanNote[] {
+  return warnings.filter((each) => typeof each !== 'string');
 }
 
 /** Returns the consumers that the notes of one kind are about. */
-export function listNotedConsumers({ notes = [] }: WarningFields, kind: NoteKind): NonNullable<PlanNote['consumers']> {
-  return notes.flatMap((note) => (note.kind === kind && note.consumers) || []);
+export function listNotedConsumers(planned: WarningFields, kind: NoteKind): NonNullable<PlanNote['consumers']> {
+  return listNotes(planned).flatMap((note) => (note.kind === kind && note.consumers) || []);
 }
 
-export function hasNote({ notes = [] }: WarningFields, kind: NoteKind): boolean {
-  return notes.some((note) => note.kind === kind);
+export function hasNote(planned: WarningFields, kind: NoteKind): boolean {
+  return listNotes(planned).some((note) => note.kind === kind);
 }

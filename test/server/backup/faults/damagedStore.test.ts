@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { RetentionPolicy } from 'nats';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import type { BackupRequest } from '../../../../src/engine/jobs/backup/backupRequest';
 import { assessBackup } from '../../../../src/engine/jobs/backup/assessBackup';
 import { assessVerification } from '../../../../src/engine/jobs/sets/verify/assessVerification';
@@ -104,7 +105,7 @@ describe('a backup of a stream with a damaged record', () => {
       for (const version of ['2.14.9', '2.15.2']) {
         await withNatsServer({ version }, async (target) => {
           const { plan, result } = await runRestore(restoreRequest(plainSettings(target.url), source));
-          assert.match(plan.streams[0]?.warnings.join(' ') ?? '', /missing 6,388 messages/);
+          assert.match(plan.streams[0]?.warnings.map(textOfWarning).join(' ') ?? '', /missing 6,388 messages/);
           assert.deepEqual([result.streams[0]?.error, await countMessages(target.url)], [undefined, remaining]);
         });
       }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, nanos } from 'nats';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { backupConfiguration } from '../../../../src/engine/jobs/configuration/backupConfiguration';
 import { assessBackup } from '../../../../src/engine/jobs/backup/assessBackup';
 import { useSuiteTempDir } from '../../../support/disk/tempDir';
@@ -67,7 +68,7 @@ eachCluster('the backup of a stream with a consumer whose only server is down', 
     await withNatsServer({ version }, async ({ url }) => {
       const request = restoreRequest(plainSettings(url), result.directory ?? '', { overrides: { replicas: 1 } });
       const { plan, result: restored } = await runRestore(request);
-      assert.match(plan.streams[0]?.warnings.join('\n') ?? '', /is missing consumer OFFLINE/);
+      assert.match(plan.streams[0]?.warnings.map(textOfWarning).join('\n') ?? '', /is missing consumer OFFLINE/);
       assert.equal(restored.streams[0]?.outcome, 'restored', restored.streams[0]?.error?.message);
       await withClient(url, async (nc) => {
         const consumer = await nc.jetstream().consumers.get('ORDERS', 'ONLINE');

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { RetentionPolicy, type JetStreamManager, type NatsConnection } from 'nats';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { assessBackup } from '../../../../src/engine/jobs/backup/assessBackup';
 import { assessVerification } from '../../../../src/engine/jobs/sets/verify/assessVerification';
 import type { OperationContext } from '../../../../src/engine/jobs/run/operationContext';
@@ -109,7 +110,7 @@ describe('a snapshot during which the server removes a block', () => {
       const { plan } = await withNatsServer({ version: '2.14.9' }, ({ url }) =>
         runRestore(restoreRequest(plainSettings(url), source, options)),
       );
-      assert.match(plan.streams[0]?.warnings.join(' ') ?? '', omission);
+      assert.match(plan.streams[0]?.warnings.map(textOfWarning).join(' ') ?? '', omission);
     }
   });
 

@@ -7,6 +7,7 @@ import {
   type JetStreamManager,
   type NatsConnection,
 } from 'nats';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { verifyBackup } from '../../../../src/engine/jobs/sets/verify/verify';
 import { countOf } from '../../../../src/engine/util/text/format';
 import { useTempDir } from '../../../support/disk/tempDir';
@@ -59,7 +60,7 @@ describe('a stream that the server does not restore identically', () => {
       const planned = plan.streams[0];
       const restored = result.streams[0];
       assert.deepEqual([restored?.outcome, restored?.compared, restored?.differences], ['restored', 'equal', []]);
-      return { backup, warnings: planned?.warnings, explained: restored?.explained };
+      return { backup, warnings: planned?.warnings.map(textOfWarning), explained: restored?.explained };
     });
   }
 

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { useConfigurationRuns } from '../../../support/engine/configurationRun';
 import { plainSettings, restoreRequest, runRestore } from '../../../support/engine/engineRun';
@@ -29,7 +30,10 @@ eachCluster('a consumer with its own replica count', (cluster, version) => {
         restoreRequest(plainSettings(url), set, { overrides: { replicas: 1 } }),
       );
       assert.deepEqual([result.streams[0]?.error, result.streams[0]?.differences], [undefined, []]);
-      assert.match(plan.streams[0]?.warnings.join('\n') ?? '', /Consumer C is restored without num_replicas/);
+      assert.match(
+        plan.streams[0]?.warnings.map(textOfWarning).join('\n') ?? '',
+        /Consumer C is restored without num_replicas/,
+      );
       const { config } = await withClient(url, (_, jsm) => jsm.consumers.info('JOBS', 'C'));
       assert.equal(config.num_replicas, 0);
     });

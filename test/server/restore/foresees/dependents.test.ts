@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { StorageType, type StreamConfig } from 'nats';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import type { PlannedStream } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
@@ -50,7 +51,7 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
     (await runBackup(backupRequest(settings(), folder('backups'), { streams }))).result.directory ?? '';
   const readPlanWarnings = async (source: string, stream: string) => {
     const { streams } = (await finishRun((ctx) => planRestore(restoreRequest(settings(), source), ctx))).result;
-    return streams.find(({ name }) => name === stream)?.warnings ?? [];
+    return streams.find(({ name }) => name === stream)?.warnings.map(textOfWarning) ?? [];
   };
 
   beforeEach(async () => {
@@ -117,7 +118,7 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
       await jsm.streams.update('ALL', { ...config, sources: [{ name: 'ORDERS', opt_start_seq: 6, ...filter }] });
     });
     const { plan } = await runRestore(restoreRequest(settings(), set));
-    assert.doesNotMatch(plan.streams[0]?.warnings.join('\n') ?? '', /^ALL/m);
+    assert.doesNotMatch(plan.streams[0]?.warnings.map(textOfWarning).join('\n') ?? '', /^ALL/m);
     await publish(16, 20);
     await Promise.all([waitForOrder('ALL', 20), waitForOrder('MIRROR', 20)]);
     assert.deepEqual(await readOrderIds('ALL'), [1, 2, 3, 4, 5, 6, 7, 8, 16, 17, 18, 19, 20]);
@@ -131,7 +132,7 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
     await publish(6, 8);
     await waitForOrder('ALL', 8);
     const { planned, run } = await planReplace();
-    const advice = planned.warnings.find((text) => text.startsWith('ALL ')) ?? '';
+    const advice = planned.warnings.map(textOfWarning).find((text) => text.startsWith('ALL ')) ?? '';
     // From 2.15 on, the replace sets the start itself.
     assert.match(advice, hasArchiveV2(version) ? /^$/ : /set opt_start_seq 6/);
     const filter = advice.includes('a different filter_subject') ? { filter_subject: 'orders.*' } : {};
@@ -185,7 +186,7 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
       }
       assert.equal(plannedEarlier[0]?.action, 'replace');
       assert.match(
-        plannedEarlier[1]?.warnings.join('\n') ?? '',
+        plannedEarlier[1]?.warnings.map(textOfWarning).join('\n') ?? '',
         /^MIRROR has read ORDERS up to sequence 8.*only the configuration of MIRROR/m,
       );
     });
@@ -203,7 +204,9 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
     const first = (await finishRun((ctx) => planRestore(restoreRequest(settings(), older), ctx))).result;
     const request = restoreRequest(settings(), newer, { plannedEarlier: first.streams });
     const { streams } = (await finishRun((ctx) => planRestore(request, ctx))).result;
-    const warningsByStream = Object.fromEntries(streams.map(({ name, warnings }) => [name, warnings.join()]));
+    const warningsByStream = Object.fromEntries(
+      streams.map(({ name, warnings }) => [name, warnings.map(textOfWarning).join()]),
+    );
     assert.match(
       warningsByStream['MIRROR'] ?? '',
       /^MIRROR has read ORDERS up to sequence 8.*only the configuration of MIRROR/,

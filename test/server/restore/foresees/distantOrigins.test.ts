@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { StorageType, type StreamConfig } from 'nats';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';
@@ -54,7 +55,7 @@ describe('a restored stream that sources another domain', () => {
         await deleteStream(url, 'ALL');
         const { plan } = await runRestore(restoreRequest(plainSettings(url), result.directory ?? ''));
         const advice = /restore ALL first, then set opt_start_seq 6 on its source ORDERS, and only then restore ORDERS/;
-        assert.match(plan.streams[0]?.warnings.join() ?? '', advice);
+        assert.match(plan.streams[0]?.warnings.map(textOfWarning).join() ?? '', advice);
       } finally {
         await hubAndLeaf.stop();
       }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { headers } from 'nats';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import type { RestoreOverrides } from '../../../../src/engine/config/fields/overrides';
 import type { ConsumerConfig, JsonObject } from '../../../../src/engine/model';
 import { isServerVersionAtLeast } from '../../../../src/engine/util/serverVersion';
@@ -38,7 +39,11 @@ eachServer('a restore plan', (server, version) => {
     return async (overrides: RestoreOverrides = {}) => {
       const { plan, result } = await runRestore(restoreRequest(settings(), set, { overrides }));
       const { outcome, error } = result.streams[0] ?? {};
-      return { outcome, error: error?.message ?? '', warnings: plan.streams[0]?.warnings.join('\n') ?? '' };
+      return {
+        outcome,
+        error: error?.message ?? '',
+        warnings: plan.streams[0]?.warnings.map(textOfWarning).join('\n') ?? '',
+      };
     };
   }
 

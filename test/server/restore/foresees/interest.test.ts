@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, RetentionPolicy, StorageType, type JetStreamManager } from 'nats';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import type { BackupRequest } from '../../../../src/engine/jobs/backup/backupRequest';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
@@ -34,7 +35,7 @@ eachServer('the restore of an interest stream', (server, version) => {
     await deleteStream(server().url, 'JOBS');
     const { plan, result } = await runRestore(restoreRequest(settings(), source));
     assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
-    return plan.streams[0]?.warnings.join('\n') ?? '';
+    return plan.streams[0]?.warnings.map(textOfWarning).join('\n') ?? '';
   };
 
   it('warns that messages can be lost if the backup has no consumers', async () => {

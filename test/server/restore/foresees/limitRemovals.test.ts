@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { StorageType, type StreamConfig } from 'nats';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
 import type { PlannedUpload } from '../../../../src/engine/jobs/restore/plan/restorePlan';
@@ -49,7 +50,7 @@ eachServerTiered('limits on a restored stream', (server, version) => {
     assert.equal(stream?.outcome, 'restored', stream?.error?.message);
     assert.deepEqual([stream.compared, stream.differences], ['equal', []]);
     await deleteStream(server().url, 'BIG');
-    const warnings = plan.streams[0]?.warnings.join('\n') ?? '';
+    const warnings = plan.streams[0]?.warnings.map(textOfWarning).join('\n') ?? '';
     return { warnings, left: stream.actual?.messages ?? 0, because: stream.explained[0]?.because };
   }
 
@@ -117,7 +118,7 @@ eachServerTiered('limits on a restored stream', (server, version) => {
     const archive = { format, config, subjects: times.map((_, index) => `big.${index}`), times } as const;
     const set = await writeStreamFolder(folder('old'), archive);
     const { plan, result } = await runRestore(restoreRequest(settings(), set));
-    const warning = plan.streams[0]?.warnings.join('\n') ?? '';
+    const warning = plan.streams[0]?.warnings.map(textOfWarning).join('\n') ?? '';
     assert.match(warning, /^max_age is 2 d: 100 of 300 messages will be removed immediately as expired\./);
     const [stream] = result.streams;
     assert.deepEqual([stream?.outcome, stream?.differences], ['restored', []]);

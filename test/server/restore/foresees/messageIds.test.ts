@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';
@@ -22,7 +23,9 @@ eachServer('the warning about forgotten message IDs', (server) => {
     await deleteStream(server().url, 'ORDERS');
     if (windowMs < 1000) await eventually(() => assert.ok(Date.now() > published + windowMs));
     const { plan } = await runRestore(restoreRequest(settings, directory));
-    return plan.streams.some(({ warnings }) => warnings.some((text) => text.includes('retry may be stored twice')));
+    return plan.streams.some(({ warnings }) =>
+      warnings.map(textOfWarning).some((text) => text.includes('retry may be stored twice')),
+    );
   }
 
   it('appears exactly if the server stores a retry again', async () => {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { planConfiguration } from '../../../../src/engine/jobs/configuration/plan/planSource';
 import { finishRun, plainSettings, restoreRequest, runRestore } from '../../../support/engine/engineRun';
 import { eachServer } from '../../../support/servers/eachServer';
@@ -40,7 +41,7 @@ eachServer('an archive with null fields', (server, version) => {
       ],
     });
     const { plan, result } = await runRestore(restoreRequest(settings, source));
-    assert.deepEqual(plan.streams[0]?.warnings, [], plan.streams[0]?.error?.message);
+    assert.deepEqual(plan.streams[0]?.warnings.map(textOfWarning), [], plan.streams[0]?.error?.message);
     const [restored] = result.streams;
     assert.deepEqual([restored?.outcome, restored?.differences], ['restored', []], restored?.error?.message);
 

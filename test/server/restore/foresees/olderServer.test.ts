@@ -3,6 +3,7 @@ import { copyFileSync, createReadStream, createWriteStream, mkdirSync } from 'no
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { StorageType } from 'nats';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { adaptArchiveForServer } from '../../../../src/engine/archive/adaptArchiveForServer';
 import { backupJsonName } from '../../../../src/engine/backupSet/layout/layout';
 import type { PlannedUpload } from '../../../../src/engine/jobs/restore/plan/restorePlan';
@@ -46,7 +47,7 @@ describe('a restore to an older server', () => {
     const plan = await finishRun((ctx) => planRestore(restoreRequest(plainSettings(server.url), set), ctx));
     const planned = plan.result.streams[0];
     assert.ok(planned?.upload);
-    assert.deepEqual(planned.warnings, []);
+    assert.deepEqual(planned.warnings.map(textOfWarning), []);
     upload = planned.upload;
   });
   after(async () => {
@@ -72,7 +73,10 @@ describe('a restore to an older server', () => {
   it('predicts how many messages reappear if the server does not support the index', async () => {
     await withNatsServer({ version: '2.9.10' }, async ({ url }) => {
       const { plan, result } = await runRestore(restoreRequest(plainSettings(url), set));
-      assert.match(plan.streams[0]?.warnings.join('\n') ?? '', /Up to 20 messages .* will reappear .* 2\.10 or later/);
+      assert.match(
+        plan.streams[0]?.warnings.map(textOfWarning).join('\n') ?? '',
+        /Up to 20 messages .* will reappear .* 2\.10 or later/,
+      );
       const messages = result.streams[0]?.differences.find(({ what }) => what === 'messages');
       assert.deepEqual(messages, { what: 'messages', expected: '10', actual: '30' });
     });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
@@ -118,7 +119,10 @@ eachServerTiered('predicting server rejections', (server, version) => {
     };
     const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
     const [planned] = plan.streams;
-    assert.match(planned?.warnings.join() ?? '', /max_consumers 1,000,000.*has 1,001 consumers.*allows only 1,000/);
+    assert.match(
+      planned?.warnings.map(textOfWarning).join() ?? '',
+      /max_consumers 1,000,000.*has 1,001 consumers.*allows only 1,000/,
+    );
     assert.ok(planned?.upload);
     const unlimited = {
       ...planned,
@@ -140,7 +144,7 @@ eachServerTiered('predicting server rejections', (server, version) => {
     const streams = { ADAPTED: { config: {}, consumers: [createArchivedConsumer('A', fields)] } };
     const { plan, result } = await runRestore(await writeBackupAndBuildRequest(folder('adapted'), streams));
     assert.deepEqual([result.streams[0]?.outcome, result.streams[0]?.differences], ['restored', []]);
-    const warnings = plan.streams[0]?.warnings.join(' ') ?? '';
+    const warnings = plan.streams[0]?.warnings.map(textOfWarning).join(' ') ?? '';
     assert.match(warnings, /^Consumer A is restored without num_replicas.*priority_groups, priority_timeout/);
   });
 
@@ -152,7 +156,7 @@ eachServerTiered('predicting server rejections', (server, version) => {
       assert.deepEqual([outcome, differences], ['restored', []], error?.message);
     }
     assert.deepEqual(
-      plan.streams.flatMap(({ warnings }) => warnings),
+      plan.streams.flatMap(({ warnings }) => warnings.map(textOfWarning)),
       [],
     );
   });

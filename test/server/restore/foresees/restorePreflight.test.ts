@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { RetentionPolicy, StorageType, type StreamConfig } from 'nats';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { RestorePlan } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
@@ -139,7 +140,7 @@ eachServer('a restore plan', (server, version) => {
     });
     await withServerClient((_, jsm) => jsm.streams.delete('ORDERS'));
     const { plan, result } = await runRestore(request(createMaxAgeOverride(dayNanos)));
-    assert.deepEqual([plan.streams[0]?.warnings, plan.streams[0]?.trimmed], [[], false]);
+    assert.deepEqual([plan.streams[0]?.warnings.map(textOfWarning), plan.streams[0]?.trimmed], [[], false]);
     assert.deepEqual([result.streams[0]?.outcome, result.streams[0]?.actual?.messages], ['restored', 20]);
   });
 
@@ -161,7 +162,7 @@ eachServer('a restore plan', (server, version) => {
       source: backedUp.result.directory ?? '',
     });
     assert.match(
-      plan.streams[0]?.warnings.join() ?? '',
+      plan.streams[0]?.warnings.map(textOfWarning).join() ?? '',
       /^max_age is 24 h: 2 of 5 messages will be removed immediately as expired/,
     );
     assert.equal(plan.streams[0]?.trimmed, true);
@@ -197,7 +198,7 @@ eachServer('a restore plan', (server, version) => {
 
   it('warns if a limit will remove messages, and the restore still succeeds', async () => {
     const { plan, result } = await runRestore(request({ overrides: { config: { max_msgs: 10 } } }));
-    assert.match(plan.streams[0]?.warnings.join() ?? '', /max_msgs is 10/);
+    assert.match(plan.streams[0]?.warnings.map(textOfWarning).join() ?? '', /max_msgs is 10/);
     assert.equal(plan.streams[0]?.trimmed, true);
     assert.equal(result.streams[0]?.outcome, 'restored');
     assert.equal(result.streams[0].actual?.messages, 10);
@@ -219,8 +220,8 @@ eachServer('a restore plan', (server, version) => {
     const planAndAssertWarning = async (source: string) => {
       const plan = (await finishRun((ctx) => planRestore({ ...request(), source }, ctx))).result;
       assert.equal(plan.streams.length, 1);
-      assert.equal(plan.streams[0]?.warnings.length, 1, plan.streams[0]?.warnings.join('\n'));
-      assert.match(plan.streams[0].warnings[0] ?? '', damagedManifestWarning);
+      assert.equal(plan.streams[0]?.warnings.length, 1, plan.streams[0]?.warnings.map(textOfWarning).join('\n'));
+      assert.match(plan.streams[0].warnings.map(textOfWarning)[0] ?? '', damagedManifestWarning);
       assert.equal(plan.streams[0].trimmed, false);
       return plan.streams[0];
     };

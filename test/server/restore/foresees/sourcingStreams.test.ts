@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, RetentionPolicy, StorageType, type StreamConfig } from 'nats';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { useTempDir } from '../../../support/disk/tempDir';
@@ -199,7 +200,7 @@ eachServer('a restored sourcing stream', (server, version) => {
     const set = await backUp('ALL');
     await deleteAllStreams();
     const { streams } = (await finishRun((ctx) => planRestore(restoreRequest(settings(), set), ctx))).result;
-    const warnings = streams[0]?.warnings.join() ?? '';
+    const warnings = streams[0]?.warnings.map(textOfWarning).join() ?? '';
     if (!hasArchiveV2(version)) return assert.equal(warnings, '');
     assert.match(warnings, /^ALL reads ORDERS, which does not exist yet\. Restore ORDERS before or together with ALL/);
   });

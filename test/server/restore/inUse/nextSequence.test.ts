@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { parseNextSequence } from '../../../../src/engine/jobs/restore/rewrite/nextSequence';
 import { useApplicationTool } from '../../../support/application/useApplicationTool';
 import { backUpForReplace, readPayloads } from '../../../support/engine/replaceRun';
@@ -34,7 +35,7 @@ eachServerTiered('the next sequence of a restored stream', (server) => {
     await publish(50);
     const { compared, expected, replaced } = await run();
     assert.deepEqual([compared, expected.messages, replaced?.reusedSequences], ['equal', 100, undefined]);
-    assert.match((await plan()).planned.warnings[0] ?? '', /None is newer than the backup/);
+    assert.match((await plan()).planned.warnings.map(textOfWarning)[0] ?? '', /None is newer than the backup/);
     assert.equal(await publish(1), 151);
   });
 

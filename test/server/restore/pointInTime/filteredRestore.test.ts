@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { discardRestorePlan, planRestore, type RestoreRequest, type RestoreResult } from '../../../../src/engine';
 import { finishRun, plainSettings, restoreRequest, runRestore } from '../../../support/engine/engineRun';
 import { backUpStream, planReplace, runReplace } from '../../../support/engine/replaceRun';
@@ -65,7 +66,7 @@ eachServerTiered('a filtered restore', (server) => {
     await deleteStream(server().url, 'ORDERS');
     const { result: plan } = await finishRun((ctx) => planRestore(request({ filter: { subjects: ['none'] } }), ctx));
     assert.match(
-      plan.streams[0]?.warnings.join('\n') ?? '',
+      plan.streams[0]?.warnings.map(textOfWarning).join('\n') ?? '',
       /No message matches the filter.* The stream's subjects are orders\.\*/,
     );
     const temporaryFolder = dirname(plan.streams[0]?.upload?.rewritten?.path ?? '');

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { deleteLostStream } from '../../../../src/engine/jobs/safety/deleteLostStream';
 import { promoteInPlace } from '../../../../src/engine/jobs/recovery/promote/promoteMirror';
 import { connectForRun } from '../../../../src/engine/jobs/server/connectForRun';
@@ -70,7 +71,7 @@ describe('replacing a stream that is listed as missing', () => {
       leader.signal('SIGKILL');
       const { planned, run } = await plan();
       assert.equal(planned.unanswered, undefined);
-      assert.match(planned.warnings[0] ?? '', /up to 90 messages that are newer than the backup/);
+      assert.match(planned.warnings.map(textOfWarning)[0] ?? '', /up to 90 messages that are newer than the backup/);
       // The cluster may place a stream on the killed server for minutes, which is not the subject of this test.
       registerForCleanUp(await leader.restart());
       const source = (await run()).replaced?.savedIn ?? '';

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import type { Resolution } from '../../../../src/engine/jobs/journal/resolutionsOf';
 import { dismissOperation } from '../../../../src/engine/jobs/recovery/interrupted/dismissOperation';
 import { planResolution } from '../../../../src/engine/jobs/recovery/interrupted/planResolution';
@@ -90,7 +91,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     await killReplace('DELETE');
     const [operation] = await listOperations();
     assert.deepEqual([operation?.stream, operation?.isRunning], ['ORDERS', false]);
-    const [warning = ''] = (await plan()).plan.streams[0]?.warnings ?? [];
+    const [warning = ''] = (await plan()).plan.streams[0]?.warnings.map(textOfWarning) ?? [];
     assert.match(warning, /replacement of stream ORDERS .* did not finish/);
     assert.ok(warning.includes(operation?.original?.savedIn ?? '?'));
     await resolveFirstOperation('rollBack', []);

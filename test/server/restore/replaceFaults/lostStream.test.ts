@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import type { ConnectionSettings, StreamInfo } from '../../../../src/engine/model';
 import { connectForRun } from '../../../../src/engine/jobs/server/connectForRun';
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
@@ -75,7 +76,10 @@ describe('a stream whose only server is lost', () => {
         withOriginalPlacement.plan.streams[0]?.error?.message ?? '',
         /not be deleted, because the restore may fail.*tags n3/,
       );
-      assert.match(accepted.streams[0]?.warnings[0] ?? '', /will be deleted without a safety backup/);
+      assert.match(
+        accepted.streams[0]?.warnings.map(textOfWarning)[0] ?? '',
+        /will be deleted without a safety backup/,
+      );
       const replaceOptions = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };
       const { result } = await finishRun((ctx) => restore({ ...request, ...replaceOptions }, accepted, ctx));
       const [stream] = result.streams;

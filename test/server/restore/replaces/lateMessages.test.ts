@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, RetentionPolicy, type StreamConfig } from 'nats';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import { removeFromStreams } from '../../../../src/engine/jobs/delete/removeFromStreams';
 import { useTempDir } from '../../../support/disk/tempDir';
@@ -84,7 +85,7 @@ function itLosesNoMessage(url: () => string, stream: ReturnType<typeof useRelaye
     assert.equal(result.outcome, 'restored', result.error?.message);
     assert.equal(await isAcknowledged, false);
     assert.match(
-      planned.plan.streams[0]?.warnings.join(' ') ?? '',
+      planned.plan.streams[0]?.warnings.map(textOfWarning).join(' ') ?? '',
       /Publishers get errors while the stream is being replaced/,
     );
     assert.equal(result.replaced?.warnings, undefined);
@@ -165,7 +166,10 @@ eachServerTiered(
       const [warning = ''] = replaced?.warnings ?? [];
       assert.match(warning, /may be lost/);
       assert.match(warning, reason);
-      assert.ok(planned.plan.streams[0]?.warnings.includes(warning), 'the plan has the same warning');
+      assert.ok(
+        planned.plan.streams[0]?.warnings.map(textOfWarning).includes(warning),
+        'the plan has the same warning',
+      );
     };
 
     it('is reported as possibly lost if the user may not update the stream', async () => {

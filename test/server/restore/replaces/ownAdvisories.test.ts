@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { hasOnlyOwnAdvisories } from '../../../../src/engine/jobs/safety/ownAdvisories';
 import { removeFromStreams } from '../../../../src/engine/jobs/delete/removeFromStreams';
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
@@ -32,7 +33,7 @@ eachServer('a stream that receives messages because of our own requests', (serve
     if (isOld) this.skip();
     await createStream('$JS.EVENT.>');
     const { planned, run } = await (await backUpForReplace(server().url, 'AUDIT', temp()))();
-    assert.match(planned.warnings.join(), /may lack the advisories that the backup itself causes/);
+    assert.match(planned.warnings.map(textOfWarning).join(), /may lack the advisories that the backup itself causes/);
     const { outcome, compared, error } = await run();
     assert.deepEqual([outcome, compared], ['restored', 'equal'], error?.message);
   });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { AckPolicy } from 'nats';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { deleteStreamIfUnchanged } from '../../../../src/engine/jobs/safety/deleteStreamIfUnchanged';
 import { IntakePause } from '../../../../src/engine/jobs/safety/intakePause';
 import { readFingerprint, type StreamFingerprint } from '../../../../src/engine/jobs/safety/streamFingerprint';
@@ -75,7 +76,11 @@ const defineReplaceTests = (server: () => NatsServer) => {
     const { result } = await finishRun((ctx) => restore(request, plan, ctx), signal);
     const [stream] = result.streams;
     assert.ok(stream);
-    return { warnings: plan.streams[0]?.warnings ?? [], target: describeKnownServer(plan.server), result: stream };
+    return {
+      warnings: plan.streams[0]?.warnings.map(textOfWarning) ?? [],
+      target: describeKnownServer(plan.server),
+      result: stream,
+    };
   };
   const stepsOf = ({ replaced }: StreamRestoreResult) =>
     replaced?.steps.map(({ step, error }) => (error === undefined ? step : `${step}: ${error.code}`));

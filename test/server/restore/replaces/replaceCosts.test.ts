@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backUpForReplace, backUpStream, planReplace } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
@@ -39,9 +40,10 @@ eachServerTiered('the plan of a replace', (server) => {
     await deleteStream(server().url, 'ORDERS');
     await createOrdersStream(server().url);
     await publish(server().url, 200);
-    const { warnings, replaces } = (await plan()).planned;
+    const { planned } = await plan();
+    const warnings = planned.warnings.map(textOfWarning);
     const [messages, consumer] = warnings;
-    assert.deepEqual([replaces?.changedConsumers, replaces?.rewoundConsumers], [1, 0]);
+    assert.deepEqual([planned.replaces?.changedConsumers, planned.replaces?.rewoundConsumers], [1, 0]);
     assert.match(messages ?? '', /up to 200 messages that are newer than the backup.*recreated or rewound/);
     assert.match(consumer ?? '', /BILLING is reset from ack floor 0 to 150: up to 150 messages/);
   });
@@ -61,7 +63,10 @@ eachServerTiered('the plan of a replace', (server) => {
     const planNewer = await backUp();
     assert.equal((await (await planOlder()).run()).outcome, 'restored');
     await publish(server().url, 130);
-    assert.match((await planNewer()).planned.warnings[0] ?? '', /its 430 messages, including up to 130 messages/);
+    assert.match(
+      (await planNewer()).planned.warnings.map(textOfWarning)[0] ?? '',
+      /its 430 messages, including up to 130 messages/,
+    );
   });
 
   it('reports a consumer whose ack floor moves back and a consumer that is deleted', async () => {
@@ -70,7 +75,7 @@ eachServerTiered('the plan of a replace', (server) => {
     await withClient(server().url, (_, jsm) =>
       jsm.consumers.add('ORDERS', { durable_name: 'NEW', ack_policy: AckPolicy.Explicit }),
     );
-    assert.deepEqual((await plan()).planned.warnings.slice(0, 3), [
+    assert.deepEqual((await plan()).planned.warnings.map(textOfWarning).slice(0, 3), [
       'The existing stream will be deleted with its 300 messages. None is newer than the backup.',
       'Consumer BILLING moves back from ack floor 250 to 150: up to 100 acknowledged messages will be delivered again.',
       'Consumers that are not in the backup will be deleted: NEW.',
@@ -87,9 +92,10 @@ eachServerTiered('the plan of a replace', (server) => {
         if (message.seq > 1) await message.ackAck();
       }
     });
-    const { warnings, replaces } = (await plan()).planned;
+    const { planned } = await plan();
+    const warnings = planned.warnings.map(textOfWarning);
     assert.match(warnings[1] ?? '', /STUCK keeps ack floor 0, but up to 20 acknowledged messages above it/);
-    assert.deepEqual([replaces?.changedConsumers, replaces?.rewoundConsumers], [1, 1]);
+    assert.deepEqual([planned.replaces?.changedConsumers, planned.replaces?.rewoundConsumers], [1, 1]);
   });
 
   it('does not count a consumer that moves forward or is deleted as rewound', async () => {
@@ -99,9 +105,10 @@ eachServerTiered('the plan of a replace', (server) => {
       for (const name of ['BILLING', 'NEW'])
         await jsm.consumers.add('ORDERS', { durable_name: name, ack_policy: AckPolicy.Explicit });
     });
-    const { warnings, replaces } = (await plan()).planned;
+    const { planned } = await plan();
+    const warnings = planned.warnings.map(textOfWarning);
     assert.match(warnings[1] ?? '', /BILLING moves forward from ack floor 0 to 150/);
-    assert.deepEqual([replaces?.changedConsumers, replaces?.rewoundConsumers], [2, 0]);
+    assert.deepEqual([planned.replaces?.changedConsumers, planned.replaces?.rewoundConsumers], [2, 0]);
   });
 
   it('warns that the existing stream is a different one if the backup is of an unrelated stream with the same name', async () => {
@@ -111,13 +118,13 @@ eachServerTiered('the plan of a replace', (server) => {
       const source = await backUpStream(url, 'ORDERS', temp('other'));
       return (await planReplace(server().url, 'ORDERS', { source, safetyFolder: temp('safe') })).plan;
     });
-    assert.match(plan.streams[0]?.warnings[0] ?? '', /its 300 messages\. It is a different stream/);
+    assert.match(plan.streams[0]?.warnings.map(textOfWarning)[0] ?? '', /its 300 messages\. It is a different stream/);
   });
 
   it('does not mention a consumer that keeps its position', async () => {
     const plan = await backUp();
     await publish(server().url, 1);
-    const warnings = (await plan()).planned.warnings.join(' ');
+    const warnings = (await plan()).planned.warnings.map(textOfWarning).join(' ');
     assert.match(warnings, /including 1 message that is newer than the backup/);
     assert.doesNotMatch(warnings, /BILLING|rewound/);
   });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { AckPolicy, nanos, type JetStreamManager, type StreamConfig } from 'nats';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import type { Resolution } from '../../../../src/engine/jobs/journal/resolutionsOf';
 import { copyStreams } from '../../../../src/engine/jobs/restore/copyStreams';
 import { planResolution } from '../../../../src/engine/jobs/recovery/interrupted/planResolution';
@@ -180,7 +181,7 @@ eachServerTiered(
       const added = ['A', 'B', 'C', 'D', 'E', 'F'];
       for (const consumer of added) await stream.addConsumer(consumer);
       const { planned } = await stream.plan();
-      const text = planned.warnings.join('\n');
+      const text = planned.warnings.map(textOfWarning).join('\n');
       assert.match(text, /never held a message.* without a safety backup/);
       assert.match(text, /^Settings .*description: "from the controller" → .*max_age: 1 h/m);
       assert.match(text, /^Settings of consumer SAVED .*max_deliver: 7/m);
@@ -190,7 +191,7 @@ eachServerTiered(
 
     it('has no losses listed if it matches the backup', async () => {
       await stream.addConsumer('SAVED');
-      assert.doesNotMatch((await stream.plan()).planned.warnings.join('\n'), /Settings|Consumers/);
+      assert.doesNotMatch((await stream.plan()).planned.warnings.map(textOfWarning).join('\n'), /Settings|Consumers/);
     });
 
     it('is replaced if it starts at a configured first_seq', async function () {

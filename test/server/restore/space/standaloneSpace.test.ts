@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { planPointInTime } from '../../../../src/engine/jobs/restore/planPointInTime';
 import { isServerVersionAtLeast } from '../../../../src/engine/util/serverVersion';
 import {
@@ -34,7 +35,10 @@ for (const version of smallStoreVersions) {
       await store.create(12, 5);
       const settings = { ...plainSettings(store.url()), readOnly: true };
       const [planned] = (await store.plan(await store.backUp(), { settings })).plan.streams;
-      assert.equal(/uploaded with max_bytes -1/.test(planned?.warnings.join() ?? ''), countsArchive(version));
+      assert.equal(
+        /uploaded with max_bytes -1/.test(planned?.warnings.map(textOfWarning).join() ?? ''),
+        countsArchive(version),
+      );
       await store.assertHolds(12, 5);
     });
 
@@ -64,7 +68,7 @@ for (const version of smallStoreVersions) {
       assertRestored(await store.restore(source, { ...store.asUser('no_create'), confirmedDeletions: [] }));
       await store.assertHolds(12, 5);
       assert.match(
-        (await store.plan(source, store.asUser('no_create'))).plan.streams[0]?.warnings.join() ?? '',
+        (await store.plan(source, store.asUser('no_create'))).plan.streams[0]?.warnings.map(textOfWarning).join() ?? '',
         /free storage was not checked/,
       );
     });

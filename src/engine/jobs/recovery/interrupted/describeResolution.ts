@@ -1,3 +1,4 @@
+import { textOfWarning } from '../../run/planNotes';
 import { describeOperation } from '../../journal/operationWarnings';
 import { describeRestorePlan } from '../../restore/assessRestore';
 import { describeKnownServer } from '../../server/knownServer';
@@ -10,7 +11,7 @@ export function describeResolution(
 ): string[] {
   // The server and the account must be those of the record, but their address may have changed.
   const server = { ...operation.server, addresses, isUnlisted: true as const };
-  const shown = restore?.plan?.streams.flatMap((stream) => stream.warnings) ?? [];
+  const shown = restore?.plan?.streams.flatMap((stream) => stream.warnings.map(textOfWarning)) ?? [];
   return [
     describeOperation(operation),
     ...(restore?.plan === undefined ? [`Plan for ${operation.context} (${describeKnownServer(server)}):`] : []),

@@ -169,7 +169,7 @@ async function planSteps(
     restore: { request: restore, plan },
     deletesStream: planned?.action === 'replace',
     warnings: [
-      ...(planned?.warnings ?? []),
+      ...(planned?.warnings.map(textOfWarning) ?? []),
       ...warnings,
       ...deleted.warnings,
       ...warnOfDeletedSequences(restore, plan),

@@ -17,12 +17,12 @@ import { buildRenameWarnings, type StreamRenames } from './newNames';
 import type { Declarations } from './recreatedStreams';
 import type { PlannedStream, PlannedUpload, RestoreRequest, RewrittenUpload } from './restorePlan';
 import type { SourceVerification } from './verifySources';
-import { toDetail, toWarningFields, type PlanWarning } from '../../run/planNotes';
+import { toDetail, type PlanWarning } from '../../run/planNotes';
 
 /** A stream and the upload that is prepared for it. */
 export interface PreparedUpload extends Pick<
   PlannedStream,
-  'outputs' | 'filtered' | 'nextSequence' | 'consumersInUse' | 'merge' | 'warnings' | 'notes' | 'advice'
+  'outputs' | 'filtered' | 'nextSequence' | 'consumersInUse' | 'merge' | 'warnings' | 'advice'
 > {
   name: string;
   renamedFrom?: string;
@@ -81,7 +81,7 @@ export function prepareUpload(
     ...(request.nextSequence && { nextSequence: request.nextSequence }),
     // Clients may still be waiting for a stream that is missing from its own context.
     ...(isOwnBackup && name === from && { consumersInUse: [] }),
-    ...toWarningFields([
+    warnings: [
       ...describeNextSequence(upload, request),
       ...(source.manifestEntry?.salvage?.problems ?? []).map((text) => `Salvaged from a store directory: ${text}`),
       ...planned.warnings,
@@ -99,7 +99,7 @@ export function prepareUpload(
             ...describeDisplacedConsumers(rewritten),
           ]),
       ...warnings,
-    ]),
+    ],
   };
 }
 

@@ -14,7 +14,7 @@ import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/j
 import { createCorrectedStep } from '../../../nextStep';
 import { inParallel } from '../../../util/async/inParallel';
 import { countOf, joinNames } from '../../../util/text/format';
-import { hasNote, toWarningFields, warningsOf, type PlanNote } from '../../run/planNotes';
+import { hasNote, type PlanNote } from '../../run/planNotes';
 import { withAdvice, type PlannedStream, type RestoreRequest } from './restorePlan';
 
 const keptBackupPause: PlanNote = {
@@ -89,7 +89,7 @@ export function withRepairDetails(
   );
   return {
     ...described,
-    ...toWarningFields([...texts, ...(hasNote(described, 'pause') ? [] : [keptBackupPause]), ...warningsOf(described)]),
+    warnings: [...texts, ...(hasNote(described, 'pause') ? [] : [keptBackupPause]), ...described.warnings],
     keptBackups: keptBackups.map(({ directory }) => directory),
   };
 }

@@ -14,7 +14,7 @@ import { describeConsumerChanges } from './effects/consumerChanges';
 import { countOlderMessages, describeMessagesLost, findNewerMessages } from './effects/messagesLost';
 import { planEmptyReplacement } from './emptyReplacement';
 import { rejectPlannedStream, type PlannedStream, type PlannedUpload, type RestoreRequest } from './restorePlan';
-import { hasNote, toDetail, toWarningFields, warningsOf, type PlanNote } from '../../run/planNotes';
+import { hasNote, toDetail, type PlanNote } from '../../run/planNotes';
 
 /** Splits the listed streams into those that a backup replaces and those that are kept. */
 export function partitionReplacedStreams(
@@ -93,10 +93,10 @@ export async function planReplacement(
       hasNote(planned, 'owed') ||
       planned.merge.report.redelivered > 0 ||
       listed.some(({ config }) => originStreamNamesOf(config).includes(planned.name));
-    const warnings = warningsOf(planned).map((each) =>
+    const warnings = planned.warnings.map((each) =>
       !hasReaders && typeof each !== 'string' && each.kind === 'renumbered' ? toDetail(each.text) : each,
     );
-    return { ...replacement, action: 'merge', ...toWarningFields([...warnings, ...publisherWarnings]) };
+    return { ...replacement, action: 'merge', warnings: [...warnings, ...publisherWarnings] };
   }
   if (isRecreation) return replacement;
   if (isEmpty) {
@@ -110,7 +110,7 @@ export async function planReplacement(
     return {
       ...replacement,
       ...empty,
-      ...toWarningFields([...empty.warnings, ...publisherWarnings, ...warningsOf(planned)]),
+      warnings: [...empty.warnings, ...publisherWarnings, ...planned.warnings],
     };
   }
   const newerMessages = await findNewerMessages(api, live, upload);
@@ -129,13 +129,13 @@ export async function planReplacement(
       changedConsumers: consumerChanges.count,
       rewoundConsumers: consumerChanges.rewoundCount,
     },
-    ...toWarningFields([
+    warnings: [
       ...deletionWarnings,
       ...consumerChanges.warnings,
       ...sequenceWarnings,
       ...publisherWarnings,
-      ...warningsOf(planned),
-    ]),
+      ...planned.warnings,
+    ],
   };
 }
 

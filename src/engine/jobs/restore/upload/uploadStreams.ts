@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { textOfWarning } from '../../run/planNotes';
 import { BackupError, isBackupError, messageOf, toPlainError } from '../../../errors';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
@@ -122,7 +123,7 @@ async function restoreAll(
       const uploaded = await restoreIfReachable(planned, server, ctx.emit, restoreStream).finally(() => lock.release());
       const result = await deleteStaleConsumers(api, planned, uploaded, ctx.signal);
       for (const text of result.nextSteps ?? []) ctx.emit({ kind: 'message', level: 'warning', text });
-      const warnings = [...new Set([...planned.warnings, ...(result.warnings ?? [])])];
+      const warnings = [...new Set([...planned.warnings.map(textOfWarning), ...(result.warnings ?? [])])];
       const { consumersInUse } = planned;
       const advice = { ...(warnings.length > 0 && { warnings }), ...(consumersInUse && { consumersInUse }) };
       recordResult(result.outcome === 'restored' ? { ...result, ...advice } : result);

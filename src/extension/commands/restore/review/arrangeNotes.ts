@@ -3,7 +3,6 @@ import {
   isShownInFull,
   needsWarningSign,
   noteSummaries,
-  warningsOf,
   type PlanWarning,
 } from '../../../../engine';
 import { groupBy, withFinalPeriod } from '../../../../engine/helpers';
@@ -105,7 +104,7 @@ function listNotes(review: RestoreReview, choice: RowChoice): RowNote[] {
   const warnings: PlanWarning[] = [
     ...advice.map(({ kind, text }) => (kind === 'copyStore' ? { kind, text } : withFinalPeriod(text))),
     ...(planned && (isRestorable(planned) || planned.merge !== undefined)
-      ? warningsOf(planned)
+      ? planned.warnings
       : (planned?.unfinished ?? review.target.unfinished.get(targetOf(row)) ?? [])),
     ...describeSkip(review, choice),
   ];

@@ -25,7 +25,7 @@ import { checkSource, verifySources, type VerifiedSource } from '../verifySource
 import { describeBucketMerge, describeMergeSource, describeStreamMerge, describeUnusedOptions } from './describeMerge';
 import { findBucket, findMissingEntries, type MergePlanning } from './mergePlanning';
 import { writeMergedArchive } from './writeMergedArchive';
-import { toWarningFields, type PlanWarning, type WarningFields } from '../../../run/planNotes';
+import { type PlanWarning, type WarningFields } from '../../../run/planNotes';
 
 /** A merged archive that still has to be checked against the server, like that of a replace. */
 interface MergedStream {
@@ -211,7 +211,7 @@ function withoutUpload(action: 'merge' | 'skip', merge: PlannedMerge, warnings: 
     trimmed: false,
     expected,
     merge,
-    ...toWarningFields([...warnings, ...describeUnusedOptions(merge)]),
+    warnings: [...warnings, ...describeUnusedOptions(merge)],
   };
 }
 
@@ -226,5 +226,5 @@ export function prepareMergedUpload(
     merge.options.overrides,
     server,
   );
-  return { name: config.name, merge, upload: { ...upload, config }, ...toWarningFields([...warnings, ...changes]) };
+  return { name: config.name, merge, upload: { ...upload, config }, warnings: [...warnings, ...changes] };
 }
