@@ -59,13 +59,23 @@ export function describeDataLoss(
     good.length === 0
       ? t('The backups from before the loss are damaged or unverified.')
       : t('The last good backups from before the loss have {0}.', messages);
-const names = formatFirstNames(backups.map(({ stream }) => stream), maxNames);
-const loss = findCommonMismatch(backups) ? describeContextLosses(context, backups) : t('{0} in {1}: {2}.', formatLostCount(backups.length), context, names);
+  const names = formatFirstNames(
+    backups.flatMap(({ stream, mismatch }) => (mismatch ? [] : stream)),
+    maxNames,
+  );
+  const loss = findCommonMismatch(backups)
+    ? describeContextLosses(context, backups)
+    : t('{0} in {1}: {2}.', formatLosses(backups), context, names);
   return `${withProblemCount(loss, otherProblems)} ${conclusion ?? findCommonMismatch(backups)?.text ?? remedy}`;
 }
 
 /** Returns the sentences that announce the data loss that a backup of one account has found. */
 export function describeFoundLoss(context: string, resets: readonly FoundReset[], outcome?: BackupOutcome): string {
-  const backups = resets.map(({ stream, messages, isVerified, mismatch }) => ({ stream, messages, mismatch, isDamaged: !isVerified }));
+  const backups = resets.map(({ stream, messages, isVerified, mismatch }) => ({
+    stream,
+    messages,
+    mismatch,
+    isDamaged: !isVerified,
+  }));
   return describeDataLoss(context, backups, outcome);
 }

@@ -171,7 +171,11 @@ export class DataLosses implements Disposable {
     const isNew = lost.some(({ name, loss }) => !loss?.isOld && !tracked.lost.has(name));
     this.publish(context, tracked, lost, startedAt);
     if (!isNew || tracked.isHidden || !hasTrigger('listing') || hasTrigger('backup')) return;
-    const backups = lost.map(({ name, backup, mismatch }) => ({ ...(backup ?? { messages: 0, isDamaged: true }), stream: name, mismatch }));
+    const backups = lost.map(({ name, backup, mismatch }) => ({
+      ...(backup ?? { messages: 0, isDamaged: true }),
+      stream: name,
+      mismatch,
+    }));
     notifier.warn(describeDataLoss(context, backups), ...createAlarmActions(context, lost, notifier));
   }
 

@@ -209,9 +209,8 @@ export class ContextRow extends Row {
 
   /** Names the lost streams that no longer exist, and therefore have no row of their own. */
   private createMissingRow(): Row[] {
-    const missing = [...(this.services.losses?.of(this.context).keys() ?? [])].filter(
-      (name) => this.streamRow(name) === undefined,
-    );
+    const lost = [...(this.services.losses?.of(this.context).values() ?? [])];
+    const missing = lost.flatMap(({ name, mismatch }) => (mismatch || this.streamRow(name) ? [] : name));
     const text = t('Missing: {0}', formatFirstNames(missing, maxMissingNames));
     return missing.length === 0 ? [] : [new InfoRow(this, text, 'circle-slash')];
   }
