@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, RetentionPolicy } from 'nats';
+import { CatalogReader, listDeletionBackups } from '../../../src/engine';
 import { removeFromStreams, type RemoveRequest } from '../../../src/engine/jobs/delete/removeFromStreams';
 import type { RemovedFrom } from '../../../src/engine/results/runResults';
+import { createBackup } from '../../support/disk/backupSetFixtures';
 import { useTempDir } from '../../support/disk/tempDir';
 import { finishRun, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { withFault } from '../../support/faults/withFault';
@@ -63,6 +65,15 @@ eachServerTiered('removeFromStreams @quick', (server, version) => {
       await jsm.streams.add({ name: 'LOG', subjects: ['log.*'], retention });
       await jsm.consumers.add('LOG', { durable_name: 'READER', ack_policy: AckPolicy.Explicit });
     });
+
+it('recommends the safety backup of a deleted stream that is newer than its backup @full', async () => {
+const { context } = settings();
+await createBackup(server().url, context, temp('safe'));
+await withClient(server().url, publishLateMessage);
+const { savedIn } = await remove({ kind: 'stream' });
+const catalog = await new CatalogReader().read([temp('safe', context)], context, {});
+assert.deepEqual(listDeletionBackups(catalog).map(({ set }) => set.directory), [savedIn]);
+});
 
   it('does not purge a message published after the safety backup of an empty stream', async () => {
     await recreateStream();

@@ -36,6 +36,8 @@ export interface StreamHistory {
   unsavedRepairs: PartialLoss[];
   /** Time at which a backup first missed the stream, in milliseconds since 1970. Undefined if it has existed since. */
   missingSince: number | undefined;
+  /** Whether the last change of the stream was a deletion that the user confirmed. */
+  isDeletionConfirmed: boolean;
   /** The stream's last known state, if that is not the state in {@link latest}. */
   baseline: StreamSample | undefined;
 }
@@ -83,6 +85,7 @@ export function buildHistory(replay: StreamReplay, input: HistoryInput): StreamH
     partialLosses: partialLosses.filter(({ restoredAt }) => restoredAt === undefined),
     unsavedRepairs: partialLosses.filter(({ restoredAt }) => restoredAt !== undefined && !isSavedSince(restoredAt)),
     missingSince: replay.missingSince,
+    isDeletionConfirmed: replay.isDeletionConfirmed,
     baseline: replay.tip?.sample === latest?.sample ? undefined : replay.tip?.sample,
   };
 }

@@ -1,6 +1,6 @@
 import type { Catalog } from '../catalog';
 import { findPointWithNewerMessages } from '../judgement/findPointWithNewerMessages';
-import { isDeleted, type StreamHistory } from '../judgement/streamHistory';
+import type { StreamHistory } from '../judgement/streamHistory';
 import { isDataRestorePoint, isSalvaged, type DataRestorePoint } from '../restorePoint';
 
 /** Returns the good safety backup with the newest messages between a restore point and the next regular one. */
@@ -17,7 +17,7 @@ export function findNewerSafetyBackup(
 
 /** Returns the safety backup of each stream that is missing since its deletion, if it has newer messages than the latest backup. */
 export function listDeletionBackups(catalog: Catalog): DataRestorePoint[] {
-  return [...catalog.histories.values()].filter(isDeleted).flatMap((history) => {
+  return [...catalog.histories.values()].filter(({ isDeletionConfirmed }) => isDeletionConfirmed).flatMap((history) => {
     const point = history.latest && findNewerSafetyBackup(catalog, history, history.latest);
     return point?.set.safety === 'delete' ? point : [];
   });

@@ -21,7 +21,6 @@ import { findMergeObstacle } from './findMergeObstacle';
 import { listKeptPoints, listOffers, toKeptOffer } from './listOffers';
 import type { RepairChoice } from './selectRepairPoint';
 import { canFetchAgain, markUsedFollowers } from './usedFollowers';
-import { wasDeletedByUser } from '../../catalog/queries/storedFiles';
 
 /**
  * Decides which backup and which action each stream needs. Lists the selected streams that are lost, deleted,
@@ -178,7 +177,7 @@ function listCautions(
       action === 'restore' &&
         !point.sample.isInMemory &&
         !foreignSet &&
-        !wasDeletedByUser(catalog, point.stream) &&
+        !history.isDeletionConfirmed &&
         copyStoreAdvice,
     ],
     ['otherServer', [serverChange ?? foreignSet, ...doubts].filter(Boolean).join(' ')],

@@ -20,7 +20,6 @@ import type { OpenedBackup } from '../source/openBackup';
 import { planRestore } from './plan/planRestore';
 import { planRestoreFromSources } from './plan/planRestoreFromSources';
 import { createRejectedStream, type RestorePlan, type RestoreRequest } from './plan/restorePlan';
-import { wasDeletedByUser } from '../../catalog/queries/storedFiles';
 
 /** The streams to restore, and the backups that they can come from. */
 interface RestoreSelection extends StreamSelection {
@@ -79,7 +78,7 @@ export async function planSelectedStreams(
   const plan = await planRestoreFromSources({ ...request, sources, manifests }, ctx);
   const rejected = [...unavailable].map(([stream, error]) => createRejectedStream(stream, error));
   const streams = plan.streams.map((each) =>
-    wasDeletedByUser(catalog, each.name) ? { ...each, hasNoStoredFiles: true as const } : each,
+    catalog.histories.get(each.name)?.isDeletionConfirmed ? { ...each, hasNoStoredFiles: true as const } : each,
   );
   return {
     plan: { ...plan, streams: [...streams, ...rejected] },

@@ -63,7 +63,7 @@ import { planServerOwnedObjects } from './serverOwnedObjects';
 import { planRollbackSpace, planServerSpace } from './space/planSpace';
 import { planUpdates } from './updateExisting';
 import { verifySources, type FindChanges } from './verifySources';
-import { mayKeepFilesOf } from '../../../catalog/queries/storedFiles';
+import { mayKeepFilesOf } from '../../../catalog/queries/mayKeepFilesOf';
 
 /** A restore request whose source may be open already. */
 export type PlanRequest = Omit<RestoreRequest, 'source'> & { source: string | OpenedBackup };
