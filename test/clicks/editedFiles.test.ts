@@ -57,7 +57,7 @@ describe("a team's own configuration files, with Git turned off", () => {
     await vscode.treeRow('Contexts', /^Configuration filesin sync/);
     await vscode.treeRow('Contexts', /^pod-20 pending/);
     renameSync(folder('workspace', 'nats'), folder('workspace', 'moved'));
-    await vscode.runCommand('NATS JetStream: Save Configuration…');
+    await vscode.runCommand('NATS JetStream: Export Configuration (Save as Files)…');
     await vscode.page.getByPlaceholder('nats does not exist').waitFor();
     await vscode.screenshot('missing-folder');
     await vscode.page.getByText('create it').click();
@@ -69,7 +69,11 @@ describe("a team's own configuration files, with Git turned off", () => {
     write('nats/all.json', { ...all, max_msgs: 10 });
     await vscode.openFile('all.json');
     await vscode.page.locator('.tab').filter({ hasText: 'all.json' }).dblclick();
-    await vscode.runContextMenuEntry('Contexts', /^Configuration files1 differs/, 'Apply Configuration…');
+    await vscode.runContextMenuEntry(
+      'Contexts',
+      /^Configuration files1 differs/,
+      'Apply Configuration (Create or Update)…',
+    );
     await locatePageButton(vscode, 'Apply (1)').waitFor();
     write('nats/all.json', { ...all, sources: [{ name: 'US', filter_subject: 'us.new' }, { name: 'ASIA' }] });
     await waitForLine(/removed\sEU/);

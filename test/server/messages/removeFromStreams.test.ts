@@ -66,14 +66,17 @@ eachServerTiered('removeFromStreams @quick', (server, version) => {
       await jsm.consumers.add('LOG', { durable_name: 'READER', ack_policy: AckPolicy.Explicit });
     });
 
-it('recommends the safety backup of a deleted stream that is newer than its backup @full', async () => {
-const { context } = settings();
-await createBackup(server().url, context, temp('safe'));
-await withClient(server().url, publishLateMessage);
-const { savedIn } = await remove({ kind: 'stream' });
-const catalog = await new CatalogReader().read([temp('safe', context)], context, {});
-assert.deepEqual(listDeletionBackups(catalog).map(({ set }) => set.directory), [savedIn]);
-});
+  it('recommends the safety backup of a deleted stream that is newer than its backup @full', async () => {
+    const { context } = settings();
+    await createBackup(server().url, context, temp('safe'));
+    await withClient(server().url, publishLateMessage);
+    const { savedIn } = await remove({ kind: 'stream' });
+    const catalog = await new CatalogReader().read([temp('safe', context)], context, {});
+    assert.deepEqual(
+      listDeletionBackups(catalog).map(({ set }) => set.directory),
+      [savedIn],
+    );
+  });
 
   it('does not purge a message published after the safety backup of an empty stream', async () => {
     await recreateStream();

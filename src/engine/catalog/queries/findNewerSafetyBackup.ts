@@ -17,8 +17,10 @@ export function findNewerSafetyBackup(
 
 /** Returns the safety backup of each stream that is missing since its deletion, if it has newer messages than the latest backup. */
 export function listDeletionBackups(catalog: Catalog): DataRestorePoint[] {
-  return [...catalog.histories.values()].filter(({ isDeletionConfirmed }) => isDeletionConfirmed).flatMap((history) => {
-    const point = history.latest && findNewerSafetyBackup(catalog, history, history.latest);
-    return point?.set.safety === 'delete' ? point : [];
-  });
+  return [...catalog.histories.values()]
+    .filter(({ isDeletionConfirmed }) => isDeletionConfirmed)
+    .flatMap((history) => {
+      const point = history.latest && findNewerSafetyBackup(catalog, history, history.latest);
+      return point?.set.safety === 'delete' ? point : [];
+    });
 }

@@ -1,5 +1,12 @@
 import { dirname } from 'node:path';
-import { afterReview, assessRestore, needsAttention, noteSummaries, type Finding, type RestoreResult } from '../../../engine';
+import {
+  afterReview,
+  assessRestore,
+  needsAttention,
+  noteSummaries,
+  type Finding,
+  type RestoreResult,
+} from '../../../engine';
 import { groupBy } from '../../../engine/helpers';
 import { buildHeadline, countProblems, describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
 import { countMerged, countOf, formatStreamCount, formatStreamNameOrCount, joinWithAnd } from '../../ui/format';
@@ -45,9 +52,11 @@ export function summarizeRestore(
     match,
     ...describeFindings(findings.filter(({ kind }) => kind === 'loss')),
     canceled && t('The restores of {0} were canceled.', canceled),
-    ...describeFindings(findings.filter(({ kind }) => kind !== 'loss' && kind !== 'merged' && !groupedKinds.includes(kind))),
-...describeFindings(findings.filter(({ kind, isPlanned }) => kind === 'merged' && !isPlanned)),
-result.streams.some(({ merged }) => merged?.renumbered) && noteSummaries.renumbered,
+    ...describeFindings(
+      findings.filter(({ kind }) => kind !== 'loss' && kind !== 'merged' && !groupedKinds.includes(kind)),
+    ),
+    ...describeFindings(findings.filter(({ kind, isPlanned }) => kind === 'merged' && !isPlanned)),
+    result.streams.some(({ merged }) => merged?.renumbered) && noteSummaries.renumbered,
     emptied && t('Replaced {0}, which had never held a message.', emptied),
     safetyBackups,
   ]);

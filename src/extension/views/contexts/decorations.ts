@@ -99,7 +99,7 @@ const nextSteps: Readonly<Record<DriftMarkKind, string>> = {
   differs: t('Run Diff Configuration with Server to see the differences, or Export Configuration to update the file.'),
   withoutFile: t('Run Export Configuration to create the file.'),
   onlyInFiles: t('Run Apply Configuration to create it.'),
-  unreadable: t('Fix the file, or delete it and run Save Configuration to recreate it.'),
+  unreadable: t('Fix the file, or delete it and run Export Configuration to recreate it.'),
 };
 
 /** Returns a sentence that explains how to resolve the drift. */
