@@ -104,7 +104,7 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
   const result = await applyConfiguration(applyRequest, plan, ctx);
   const report = assessApply(result);
   const details = isBrief(invocation)
-    ? new Set(report.findings.map(({ brief, text }) => brief ?? text))
+    ? new Set(report.findings.map(({ brief, text }) => brief ?? text).filter((line) => line !== ''))
     : report.details;
   // Without changes, no plan was printed. The report has the reasons for refused items.
   const items = plan.items.filter(({ change }) => change.action !== 'refused');

@@ -35,7 +35,10 @@ export function describeUndo(result: RestoreConfigurationResult): Finding[] {
   const isUseful = steps.length > 0 || failed.some(({ action }) => action === 'update');
   return [
     ...toFindings('note', permanent),
-    ...toFindings('note', isUseful ? [`The previous configuration is in ${saved}`] : [], { steps }),
+    ...toFindings('note', isUseful ? [`The previous configuration is in ${saved}`] : [], {
+      steps,
+      ...(steps.length > 0 && { brief: '' }),
+    }),
     ...losses,
   ];
 }
