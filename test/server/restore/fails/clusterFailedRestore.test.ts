@@ -8,6 +8,7 @@ import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/upload
 import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { RunEvent } from '../../../../src/engine/progress';
 import type { RestoreResult } from '../../../../src/engine/results/runResults';
+import { planReplace, runReplace } from '../../../support/engine/replaceRun';
 import { createBigStream } from '../../../support/streams/bigStream';
 import { eachCluster } from '../../../support/servers/cluster';
 import {
@@ -107,35 +108,38 @@ eachCluster('a restore that fails', (cluster, version) => {
 
   type FailingRestore = (confirmedDeletions: string[]) => Promise<RestoreResult>;
 
-  async function assertReportsLeftovers(runFailingRestore: FailingRestore, code: ErrorCode): Promise<void> {
-    const [stream] = (await runFailingRestore([])).streams;
-    assert.equal(stream?.error?.code, code, stream?.error?.message);
-    if (code === 'cancelled') {
-      // The server is notified of a cancellation immediately. On 2.9.10 and 2.14.9, it releases the stream name if the
-      // restore is only a few seconds old.
-      if (stream.leftBehind === 'nothing') assert.deepEqual(await listStreamNames(), []);
-    } else {
-      // The empty stream may or may not exist yet when the server is queried.
-      assert.match(stream.leftBehind, /^(name|partial)$/);
-      assert.deepEqual(await listStreamNames(), ['BIG']);
-      // The result may be a timeout instead of `streamExists` while the empty stream elects a leader.
-      const [retryResult] = (await runRestore(request())).result.streams;
-      assert.match(retryResult?.error?.code ?? '', /^(streamExists|timeout)$/, retryResult?.error?.message);
-    }
-    await deleteBigStream();
-    await assertRestoreSucceeds();
-  }
-
-  async function assertCleanedUp(runFailingRestore: FailingRestore, code: ErrorCode): Promise<void> {
-    const [stream] = (await runFailingRestore(['BIG'])).streams;
+  async function assertCleanedUp(
+    runFailingRestore: FailingRestore,
+    code: ErrorCode,
+    confirmed = ['BIG'],
+  ): Promise<void> {
+    const [stream] = (await runFailingRestore(confirmed)).streams;
     assert.equal(stream?.error?.code, code, stream?.error?.message);
     assert.equal(stream.leftBehind, 'nothing');
     assert.deepEqual(await listStreamNames(), []);
     await assertRestoreSucceeds();
   }
 
-  it('because it was canceled reports its leftovers and can be repeated after a delete', () =>
-    assertReportsLeftovers(cancelMidUpload, 'cancelled'));
+  it('because it was canceled reports its leftovers and can be repeated after a delete', async () => {
+    const [stream] = (await cancelMidUpload([])).streams;
+    assert.equal(stream?.error?.code, 'cancelled', stream?.error?.message);
+    // The election of the leftover's leader can outlast the grace period of a cancellation.
+    if (stream.leftBehind === 'nothing') assert.deepEqual(await listStreamNames(), []);
+    await deleteBigStream();
+    await assertRestoreSucceeds();
+  });
+
+  it('with one replica and no further connection returns the step that completes it', async () => {
+    const link = await startThrottledRelay(slowBytesPerSecond);
+    void link.waitForBytes(bytesBeforeFault).then(() => link.cut());
+    const overrides = { replicas: 1 };
+    const [failed] = (await runRestore(request({ overrides, settings: plainSettings(link.url) }))).result.streams;
+    const [step] = failed?.steps ?? [];
+    assert.ok(step?.kind === 'restore' && step.existing === 'replace');
+    const folders = { source: step.source!, safetyFolder: folder };
+    const replace = await planReplace(cluster().url, 'BIG', folders, { overrides, assumeLost: step.assumeLost! });
+    assert.equal((await runReplace(replace)).compared, 'equal');
+  });
 
   it('because it was canceled is cleaned up if requested @quick', () => assertCleanedUp(cancelMidUpload, 'cancelled'));
 
@@ -144,11 +148,10 @@ eachCluster('a restore that fails', (cluster, version) => {
 
   // 2.9.10 sometimes stops responding for tens of seconds after these failures.
   if (version !== natsServerVersions[0]) {
-    it('because it stalled reports its leftovers and can be repeated after a delete', () =>
-      assertReportsLeftovers(stallUpload, 'stalled'));
+    it('because it stalled is cleaned up without a confirmation', () => assertCleanedUp(stallUpload, 'stalled', []));
 
-    it('because the connection was lost reports its leftovers and can be repeated after a delete', () =>
-      assertReportsLeftovers(disconnectMidUpload, 'connectionLost'));
+    it('because the connection was lost is cleaned up without a confirmation', () =>
+      assertCleanedUp(disconnectMidUpload, 'connectionLost', []));
 
     it('because the connection was lost is cleaned up if requested', () =>
       assertCleanedUp(disconnectMidUpload, 'connectionLost'));

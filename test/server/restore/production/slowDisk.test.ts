@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { AckPolicy, StoreCompression, type StreamConfig } from 'nats';
+import { AckPolicy, RetentionPolicy, StoreCompression, type StreamConfig } from 'nats';
 import { inParallel } from '../../../../src/engine/util/async/inParallel';
 import { drainConsumer } from '../../../support/application/checkAftermath';
 import { assertReceived } from '../../../support/application/ledger';
@@ -126,6 +126,14 @@ describe(`a restore with sync_interval always on a slow disk, on nats-server ${v
     await start({ stream: { max_bytes: 2e6 }, config: createReservedAccount(2e6, 1).config });
     assert.match(await run(0, ...replace), /Retrying in small blocks/);
     await assertRestored();
+  });
+
+  it('never converts an interest stream, and reports that its clients may see repeats', async () => {
+    await start({ stream: { retention: RetentionPolicy.Interest } });
+    const output = await run(0, ...replace);
+    assert.match(output, /Retrying in small blocks/);
+    assert.match(output, /some messages twice/);
+    assert.equal((await readInfo()).state.messages, payloads.length);
   });
 
   it('prints the command that completes a stalled stream which a publisher has used', async () => {

@@ -4,8 +4,8 @@ import type { StreamConfig } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import { formatBytes } from '../../../util/text/format';
 import { listUploadVariants, reservedBytesOf, type UploadVariant } from './listUploadVariants';
-import { computeStoredBytes, type SizedStream } from './storedBytes';
-import type { TargetServer } from './targetServer';
+import { computeStoredBytes, estimateGapBytes, type SizedStream } from './storedBytes';
+import type { StreamToRestore, TargetServer } from './targetServer';
 
 /** Allowance for the files of a V1 archive that hold no messages. */
 const v1MetadataBytes = 16 * 1024;
@@ -62,10 +62,13 @@ export function checkQuota(stream: SizedStream, server: TargetServer): UploadVar
 }
 
 /** Returns the ways to upload a V1 copy of a V2 archive that the account allows. The size of the copy is an estimate. */
-export function listV1Variants(stream: SizedStream, server: TargetServer): UploadVariant[] {
+export function listV1Variants(stream: StreamToRestore, server: TargetServer): UploadVariant[] {
   const { config, summary } = stream;
   if (summary.format !== 'v2' || config.storage === 'memory') return [];
-  const uncompressedBytes = Math.max(summary.uncompressedBytes, summary.bytes) + v1MetadataBytes;
+  // A standalone server starts a V1 upload before it has loaded all consumers, so it can remove the messages of the last ones.
+  if (config.retention === 'interest' && !server.clustered) return [];
+  const uncompressedBytes =
+    Math.max(summary.uncompressedBytes, summary.bytes) + estimateGapBytes(summary) + v1MetadataBytes;
   try {
     return checkQuota({ ...stream, summary: { ...summary, format: 'v1', uncompressedBytes } }, server);
   } catch {

@@ -1,5 +1,5 @@
 import { tierNameOf } from '../../../config/verdict/server/accountRules';
-import type { StreamConfig, StreamState } from '../../../model';
+import type { ArchiveSummary, StreamConfig, StreamState } from '../../../model';
 import type { ArchiveSize } from './limitRemovals';
 import type { StoredBytes } from './targetServer';
 
@@ -30,4 +30,10 @@ export function addStoredBytes(a: StoredBytes, b: StoredBytes): StoredBytes {
   for (const [tier, { file, memory }] of Object.entries(b.byTier ?? {}))
     byTier[tier] = { file: file + (byTier[tier]?.file ?? 0), memory: memory + (byTier[tier]?.memory ?? 0) };
   return { file: a.file + b.file, memory: a.memory + b.memory, byTier };
+}
+
+/** Returns an upper bound for the erased records with which a V1 copy fills the gaps of up to 1,000 sequences between its messages. */
+export function estimateGapBytes({ firstSeq, lastSeq, messages }: ArchiveSummary): number {
+  const erasedRecordBytes = 30;
+  return erasedRecordBytes * Math.min(Number(lastSeq - firstSeq) + 1 - messages, 1000 * messages);
 }

@@ -3,11 +3,9 @@ import { BackupError, toPlainError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import { isAccountLimit } from '../../../nats/api/apiRequest';
 import type { StreamRestoreResult } from '../../../results/runResults';
-import { neverAborted } from '../../../util/async/abort';
 import type { OperationContext } from '../../run/operationContext';
 import type { SwapGuard } from '../../safety/swapGuard';
 import { ServerMismatchError } from '../../server/knownServer';
-import { withApi } from '../../server/withApi';
 import { findSingleReplicaNeeds } from '../plan/planClosedSwap';
 import {
   createFailedResult,
@@ -106,12 +104,8 @@ async function uploadAndOpen(
       closed,
       compared === 'equal' ? { state: actual, observations: observe?.(result) } : undefined,
     );
-    // The stream is open, so nothing may fail its restore now. The server ends a hold automatically later.
-    const unreleased =
-      hadSingleReplica &&
-      config.retention === 'interest' &&
-      (await withApi(guard.target, neverAborted, (api) => releaseHeldMessages(api, upload)).catch(() => undefined));
-    const opened = unreleased ? withShortfall(followed, unreleased) : followed;
+    const mayHold = hadSingleReplica && config.retention === 'interest';
+    const opened = mayHold ? withShortfall(followed, await releaseHeldMessages(guard.target, upload)) : followed;
     return { result: await fillLastSequence(guard.target, planned, opened, ctx.emit), hadSingleReplica };
   } catch (thrown) {
     ctx.emit({ kind: 'message', level: 'error', text: toPlainError(thrown).message });

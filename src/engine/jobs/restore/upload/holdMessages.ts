@@ -1,5 +1,9 @@
+import { toBackupError } from '../../../errors';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { neverAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
+import { retryRequest } from '../../server/retryRequest';
+import { withApi, type ServerTarget } from '../../server/withApi';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
 import { groupPollIntervalMs, hasAllReplicas, readGroups, replicaStallTimeoutMs, type Group } from './readGroups';
@@ -30,18 +34,28 @@ export async function holdMessages(api: JetStreamApi, stream: string, replicas: 
   }
 }
 
-/** Deletes the consumer of {@link holdMessages} from an open stream, if it has one, once its other consumers are replicated. */
-export async function releaseHeldMessages(api: JetStreamApi, upload: PlannedUpload): Promise<Shortfall> {
+/** Deletes the consumer of {@link holdMessages} from an open stream, if it has one, once its other consumers are replicated. Never throws. */
+export async function releaseHeldMessages(target: ServerTarget, upload: PlannedUpload): Promise<Shortfall> {
   const { name, num_replicas: replicas = 1 } = upload.config;
-  if ((await api.findConsumer(name, holderName)) !== undefined) {
-    if (!(await awaitGroups(() => readGroups(api, upload, replicas))))
-      return {
-        differences: diffValues('replicas of its consumers', replicas, 'fewer'),
-        nextSteps: [describeUnreplicatedInterest(name)],
-      };
+  const release = async (api: JetStreamApi) => {
+    if ((await api.findConsumer(name, holderName)) === undefined) return true;
+    if (!(await awaitGroups(() => readGroups(api, upload, replicas)))) return false;
     await api.deleteConsumer(name, holderName);
-  }
-  return { differences: [], nextSteps: [] };
+    return true;
+  };
+  const isReleased = await withApi(
+    target,
+    neverAborted,
+    (api) => retryRequest(api.connection, `Reading stream ${name}`, neverAborted, () => release(api)),
+    // A user who may not read consumers has not created this one.
+  ).catch((error: unknown) => toBackupError(error).code === 'permissionDenied');
+  if (isReleased) return { differences: [], nextSteps: [] };
+  return {
+    differences: diffValues('replicas of its consumers', replicas, 'unconfirmed'),
+    nextSteps: [
+      `${describeUnreplicatedInterest(name)} The consumer ${holderName} keeps all messages for up to 10 minutes.`,
+    ],
+  };
 }
 
 /** Returns whether all groups get their replicas in time. */

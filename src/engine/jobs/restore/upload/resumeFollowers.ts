@@ -17,9 +17,10 @@ import { Semaphore } from '../../../util/async/semaphore';
 import { maxBigint, minBigint } from '../../../util/bigintBounds';
 import { findStreamWithLeader } from '../../safety/intakePause';
 import { retryRequest } from '../../server/retryRequest';
+import type { UploadedStream } from '../plan/copyUpload';
 import { findSourcesReadingOrigin, readResumePosition } from '../plan/effects/restoredReaders';
 import { findSourcingConsumers } from '../plan/effects/sourcingConsumers';
-import type { PlannedStream, PlannedUpload } from '../plan/restorePlan';
+import type { PlannedUpload } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
 import { withShortfall, type Shortfall } from './withShortfall';
 
@@ -32,11 +33,11 @@ const updates = new Semaphore(1);
  */
 export async function restoreWithFollowerStarts(
   api: JetStreamApi,
-  planned: PlannedStream,
-  restoreStream: (planned: PlannedStream) => Promise<StreamRestoreResult>,
+  planned: UploadedStream,
+  restoreStream: (planned: UploadedStream) => Promise<StreamRestoreResult>,
 ): Promise<StreamRestoreResult> {
   const { name, upload, resumedFollowers } = planned;
-  if (upload === undefined || resumedFollowers === undefined) return await restoreStream(planned);
+  if (resumedFollowers === undefined) return await restoreStream(planned);
   const followerPositions = new Map<string, bigint>();
   const shortfall: Shortfall = { differences: [], nextSteps: [] };
   const originals: StreamConfig[] = [];
@@ -62,7 +63,8 @@ export async function restoreWithFollowerStarts(
     actual: 'set',
     because,
   }));
-  return withShortfall({ ...result, explained: [...result.explained, ...explained] }, shortfall);
+  const others = result.explained.filter(({ what }) => !explained.some((each) => each.what === what));
+  return withShortfall({ ...result, explained: [...others, ...explained] }, shortfall);
 }
 
 /** Undoes the starts after a failed upload, because they would skip the first messages of an origin that a client creates. */
@@ -86,7 +88,7 @@ async function withdrawStarts(
       `If you do not restore ${origin}, remove opt_start_seq from that source of ${original.name}, which would otherwise skip new messages.`,
     );
   }
-  return { ...result, ...(nextSteps.length > 0 && { nextSteps }) };
+  return { ...result, ...(nextSteps.length > 0 && { nextSteps: [...new Set(nextSteps)] }) };
 }
 
 /**

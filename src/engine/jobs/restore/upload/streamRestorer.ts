@@ -15,6 +15,7 @@ import type {
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { onAbort, throwIfAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
+import { Semaphore } from '../../../util/async/semaphore';
 import { countOf, formatBytes, withFinalPeriod } from '../../../util/text/format';
 import { TakenOverError } from '../../journal/takeover';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
@@ -52,6 +53,7 @@ import { UploadAttempts } from './attempts/uploadAttempts';
 import type { RestoreSuccessReply } from './compareRestoredStream';
 import { RestoreFinisher } from './restoreFinisher';
 import { isSmallUpload } from './restoreScheduler';
+import { restoreWithFollowerStarts } from './resumeFollowers';
 import { TemporaryLimits } from './temporaryLimits';
 
 /** Grace period after cancellation for querying the stream's state on the server. */
@@ -70,6 +72,8 @@ export class StreamRestorer {
   private readonly querySignal: AbortSignal;
   private readonly cleanupSignal: AbortSignal;
   private readonly finisher: RestoreFinisher;
+  /** Each conversion needs a thread of its own, and a run can upload dozens of small streams concurrently. */
+  private readonly conversions = new Semaphore(1);
 
   constructor(
     private readonly api: JetStreamApi,
@@ -108,10 +112,19 @@ export class StreamRestorer {
     const progress = { stream: upload.config.name, bytes: 0, total: upload.summary.archiveBytes };
     reportProgress(ctx, this.meter.report({ ...progress, phase: 'verify', archiveBytes: 0, chunks: 0 }));
     const emit: Emit = (event) => void (event.kind !== 'progress' && ctx.emit(event));
-    return await convertUpload(this.plan, upload, { ...ctx, emit, sharedPool: this.pool });
+    return await this.conversions.run(() => convertUpload(this.plan, upload, { ...ctx, emit, sharedPool: this.pool }));
   }
 
-  private async attempt(
+  /** Sets the starts of the followers for each attempt, because they may have read from the previous one. */
+  private attempt(
+    planned: UploadedStream,
+    attempts: UploadAttempts,
+    lock: ServerLockHandle,
+  ): Promise<StreamRestoreResult> {
+    return restoreWithFollowerStarts(this.api, planned, (adjusted) => this.uploadAndFinish(adjusted, attempts, lock));
+  }
+
+  private async uploadAndFinish(
     planned: UploadedStream,
     attempts: UploadAttempts,
     lock: ServerLockHandle,
@@ -201,7 +214,7 @@ export class StreamRestorer {
     const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
     // A swap has its own ways to deal with a leftover.
     const isKept = leftBehind !== 'nothing' && this.request.assertOwner === undefined;
-    const steps = isKept ? listCompletionSteps(this.api, this.plan, planned, failure) : [];
+    const steps = isKept ? listCompletionSteps(this.api, this.plan, planned, { ...failure, leftBehind }) : [];
     return { ...notRestored, outcome, leftBehind, error, ...stepsFieldOf([{ steps }]) };
   }
 

@@ -28,7 +28,6 @@ import {
 import { isSpaceTight, selectFittingVariant } from '../plan/space/uploadSpace';
 import { buildUpdateResult } from '../plan/updateExisting';
 import { RestoreScheduler } from './restoreScheduler';
-import { restoreWithFollowerStarts } from './resumeFollowers';
 import { restoreWithSourceStarts } from './sourceStarts';
 import { StreamRestorer } from './streamRestorer';
 
@@ -116,9 +115,7 @@ async function restoreAll(
       const lock = locks.createHandle(`The restore of stream ${stream}`, onWait);
       const restoreStream = async () => {
         const fitted = isTight ? await selectFittingVariant(api, planned) : planned;
-        return await restoreWithSourceStarts(api, fitted, (withOwnStarts) =>
-          restoreWithFollowerStarts(api, withOwnStarts, (adjusted) => restorer.restore(adjusted, lock)),
-        );
+        return await restoreWithSourceStarts(api, fitted, (adjusted) => restorer.restore(adjusted, lock));
       };
       const uploaded = await restoreIfReachable(planned, server, ctx.emit, restoreStream).finally(() => lock.release());
       const result = await deleteStaleConsumers(api, planned, uploaded, ctx.signal);

@@ -61,21 +61,23 @@ export function listCompletionSteps(
   { clustered }: JetStreamApi,
   plan: RestorePlan,
   { name, upload, renamedFrom, filtered }: UploadedStream,
-  failure: RestoreTaskFailure,
+  failure: RestoreTaskFailure & { leftBehind: LeftBehind },
 ): NextStep[] {
   if (renamedFrom !== undefined || filtered !== undefined) return [];
   const { config, summary } = upload;
   // A cluster never starts the leftover of a single replica, so it can neither receive a message nor be backed up.
   const isStopped =
     clustered && (config.num_replicas ?? 1) === 1 && classifyLeftover(failure, summary.format, clustered) === 'part';
+  // A merge needs the pause that was impossible for a `partial` leftover.
+  const canMerge = !isStopped && failure.leftBehind !== 'partial' && mirrorAndSourcesOf(config).length === 0;
   return [
     {
       kind: 'restore',
       source: findBackupPath(plan, upload),
       streams: [name],
-      existing: isStopped || mirrorAndSourcesOf(config).length > 0 ? 'replace' : 'merge',
+      existing: canMerge ? 'merge' : 'replace',
       ...(isStopped && { assumeLost: [name] }),
-      goal: `complete the restore of ${name}`,
+      goal: `complete ${name}${failure.leftBehind === 'unknown' ? ' if it came from this restore' : ''}`,
     },
   ];
 }
@@ -86,7 +88,7 @@ export function describeLeftBehind(stream: string, leftover: LeftBehind): string
     case 'nothing':
       return 'The upload left no partial stream on the server.';
     case 'partial':
-      return `The server has an incomplete copy of stream ${stream}. It could not be deleted safely.`;
+      return `The server has an incomplete copy of stream ${stream}. Replace it, or delete it before you restore it again.`;
     case 'name':
       return `The name ${stream} is still assigned in the cluster. Delete that stream before you restore it again, even if it does not appear to exist.`;
     case 'unknown':

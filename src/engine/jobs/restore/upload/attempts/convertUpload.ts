@@ -6,19 +6,20 @@
 import { tmpdir } from 'node:os';
 import { readFreeDiskBytes } from '../../../../disk/freeSpace';
 import { BackupError, messageOf } from '../../../../errors';
-import { Semaphore } from '../../../../util/async/semaphore';
 import { joinFirstNames } from '../../../../util/text/format';
 import type { OperationContext } from '../../../run/operationContext';
+import { estimateGapBytes } from '../../checks/storedBytes';
 import { copyUpload, type UploadedStream } from '../../plan/copyUpload';
 import type { PlannedUpload, RestorePlan } from '../../plan/restorePlan';
 import type { RewrittenArchive } from '../../rewrite/rewriteArchive';
 
-/** Each conversion needs a thread of its own, and a run can upload dozens of small streams concurrently. */
-const conversions = new Semaphore(1);
+/** Growth on the server's disk that is acceptable for a stream of any size. */
+const minorGapBytes = 16 * 1024 * 1024;
 
 /** Returns whether a V1 copy would fit with the stream's own `max_bytes`, and restore the same stream as its V2 archive. */
 export function hasEquivalentV1({ upload, v1Variants }: UploadedStream): boolean {
-  return v1Variants?.[0]?.limits.length === 0 && describeConversion(upload).length === 0;
+  const isSparse = estimateGapBytes(upload.summary) > Math.max(minorGapBytes, upload.summary.bytes);
+  return !isSparse && v1Variants?.[0]?.limits.length === 0 && describeConversion(upload).length === 0;
 }
 
 /** Returns what a stream loses if it is uploaded as V1. */
@@ -49,12 +50,10 @@ export async function convertUpload(
 ): Promise<RewrittenArchive | undefined> {
   const { lastSeq, archiveBytes } = upload.summary;
   try {
-    return await conversions.run(async () => {
-      // The server may share the disk, and needs at least as much space as the copy.
-      if ((await readFreeDiskBytes(tmpdir())) < 2 * archiveBytes)
-        throw new BackupError('diskFull', `${tmpdir()} has too little free space.`);
-      return await copyUpload(plan, upload, { format: 'v1', lastSeq, isNewStream: true }, ctx);
-    });
+    // The server may share the disk, and needs at least as much space as the copy.
+    if ((await readFreeDiskBytes(tmpdir())) < 2 * archiveBytes)
+      throw new BackupError('diskFull', `${tmpdir()} has too little free space.`);
+    return await copyUpload(plan, upload, { format: 'v1', lastSeq, isNewStream: true }, ctx);
   } catch (error) {
     const text = `Stream ${upload.config.name} was not converted to a V1 archive. ${messageOf(error)}`;
     ctx.emit({ kind: 'message', level: 'info', text, brief: '' });

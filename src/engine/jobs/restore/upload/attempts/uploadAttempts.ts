@@ -38,10 +38,11 @@ export class UploadAttempts {
   async chooseFirst(): Promise<UploadedStream> {
     const { api, planned } = this;
     const { upload, v1Variants = [] } = planned;
-    const isAtRisk = this.followsDeletion || (api.clustered && listDurableConsumers(upload).length > 0);
-    // Only a closed upload is known to allow the update that sets a relaxed `max_age` back.
-    const needsUpdate = !upload.openConfig && mayIgnoreTtls({ ...upload.summary, format: 'v1' }, upload.config);
-    if (!isAtRisk || needsUpdate || !hasEquivalentV1(planned)) return planned;
+    // Only the upload shows whether a cluster has room on top of `max_bytes`, and an open leftover may block the next attempt.
+    const canTryInCluster = upload.openConfig !== undefined || reservedBytesOf(upload.config) === 0;
+    const isAtRisk =
+      this.followsDeletion || (api.clustered && canTryInCluster && listDurableConsumers(upload).length > 0);
+    if (!isAtRisk || !hasEquivalentV1(planned)) return planned;
     return (await this.convertIfFitting(v1Variants.slice(0, 1))) ?? planned;
   }
 
@@ -71,7 +72,13 @@ export class UploadAttempts {
   describeChanges(restored: UploadedStream): string[] {
     const changes = this.isConverted(restored) ? describeConversion(this.planned.upload) : [];
     const cause = "It was uploaded as a V1 archive, because the server's disk was too slow for V2.";
-    return changes.length === 0 ? [] : [[cause, ...changes].join(' ')];
+    const mayRepeat = (this.hasStalled || this.hasLostConsumers) && restored.expected.consumers > 0;
+    return [
+      ...(changes.length > 0 ? [[cause, ...changes].join(' ')] : []),
+      ...(mayRepeat
+        ? ['It was uploaded again, so clients that were reading it may have received some messages twice.']
+        : []),
+    ];
   }
 
   async dispose(): Promise<void> {
@@ -91,7 +98,10 @@ export class UploadAttempts {
 
   private async convertIfFitting(candidates: readonly UploadVariant[]): Promise<UploadedStream | undefined> {
     const { planned } = this;
-    const { preparedV1, summary } = planned.upload;
+    const { preparedV1, summary, config, openConfig } = planned.upload;
+    // Only a closed upload is known to allow the update that sets a relaxed `max_age` back.
+    if (!openConfig && Number(config.max_age) > 0 && mayIgnoreTtls({ ...summary, format: 'v1' }, config))
+      return undefined;
     const variants = await this.skipOversized(candidates);
     if (variants.length === 0) return undefined;
     const prepared = preparedV1 && raiseEndDuringUpload(withCopy(planned, preparedV1), summary.lastSeq);
@@ -123,7 +133,8 @@ export class UploadAttempts {
 }
 
 /** Returns false for the failures that any archive would meet, such as a taken name or a lost connection. */
-function mayDependOnArchive({ error: { code, serverCode }, step }: RestoreTaskFailure): boolean {
+function mayDependOnArchive({ error, step }: RestoreTaskFailure): boolean {
+  const { code, serverCode } = error;
   if (code !== 'serverError') return code === 'fileAccess' || code.startsWith('archive');
-  return step !== 'asked' && (isOutOfSpace(serverCode) || !isAccountLimit(serverCode));
+  return isOutOfSpace(serverCode) || isTooLargeToPlace(error) || (step !== 'asked' && !isAccountLimit(serverCode));
 }
