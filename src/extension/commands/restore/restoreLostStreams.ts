@@ -76,7 +76,9 @@ async function reviewRepair(
     const showHistory = createCommandAction(t('Show Backup History'), 'showBackupHistory', { context });
     return notifier.error('restoreLostStreams', new BackupError('archiveDamaged', unrestorable.join(' ')), showHistory);
   }
-  const mismatches = new Set(listed.flatMap(({ reason, why }) => (reason === 'mismatch' ? why : [])));
+  const mismatches = new Set(
+    listed.flatMap(({ reason, mismatch }) => (reason === 'mismatch' && mismatch ? mismatch.text : [])),
+  );
   let reviewed = comparison;
   const result = await restores.restoreInto(context, sources, {
     repair: { plan, planAgain: async () => (reviewed = await compare(true)).plan },

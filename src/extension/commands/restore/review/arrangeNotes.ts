@@ -123,6 +123,8 @@ function listNotes(review: RestoreReview, choice: RowChoice): RowNote[] {
 /** Returns the repair plan's reason for a row's default action, or else the effect of the user's own choice. */
 function describeRepair({ row: { repair }, action }: RowChoice): Omit<RowNote, 'severity'> {
   if (repair === undefined) return {};
+  // The review has one warning about a mismatch, whatever the rows' actions are.
+  if (action === 'skip' && repair.reason === 'mismatch') return {};
   if (action === repair.action) return { detail: repair.why };
   if (action === 'skip' && repair.action === 'none') return { text: repair.why };
   const staysOpen = repair.loss !== undefined && (action === 'rename' || !isUpload(action));
