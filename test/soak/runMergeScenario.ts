@@ -177,7 +177,9 @@ class MergeRunner {
       } else {
         await jsm.streams.delete(stream);
         await jsm.streams.add(config);
-        if (merge?.hasInterest) await jsm.consumers.add(stream, { ...workerConfig });
+        // A work queue without a worker removes each message that its followers have copied.
+        if (merge?.hasInterest || (merge?.hasFollowers && this.isQueue))
+          await jsm.consumers.add(stream, { ...workerConfig });
       }
     });
     await publishMoreMessages(this.deployment.url, streams);
