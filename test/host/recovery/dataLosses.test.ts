@@ -79,7 +79,7 @@ describe('the tracking of data loss @quick', () => {
     await list();
     await settle();
     assert.deepEqual(warnings, [
-      '1 stream lost data in test: ORDERS. The last good backups from before the loss have 500 messages.',
+      '1 stream lost data in test: A. The last good backups from before the loss have 500 messages.',
     ]);
   });
 
