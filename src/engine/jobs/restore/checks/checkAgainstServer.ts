@@ -46,7 +46,7 @@ export async function checkAgainstServer(
   assertNoPublishedCommands(config, consumers, server.apiPrefix);
   assertNoRollupRisk(config, consumers, server);
   checkReplicas(config, server);
-  checkSubjects(config, server.streams);
+  checkSubjects(config, server.streams, stream.isRepair);
   const variants = checkQuota(stream, server);
   checkMessages(stream, server);
   const configWarnings = await checkConfiguration(stream, server);

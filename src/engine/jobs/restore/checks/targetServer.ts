@@ -27,6 +27,7 @@ export interface StreamToRestore {
   missingConsumers: readonly ConsumerSnapshot[];
   /** Whether the archive holds the live stream's own messages. The plan of the edit counts what its limits remove. */
   isRecreation?: boolean;
+  isRepair?: boolean | undefined;
 }
 
 /** Information about the target server that the checks use before the upload starts. */

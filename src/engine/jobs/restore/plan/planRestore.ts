@@ -48,7 +48,7 @@ import { planClosedSwaps, withoutClosedUploads } from './planClosedSwap';
 import { prepareUpload, raiseToOriginLimits, type PreparedStream, type PreparedUpload } from './prepareUpload';
 import { probeReplacements } from './probeReplacements';
 import { readTarget } from './readTarget';
-import { assertSubjectsFree, Declarations, withRepairDetails } from './recreatedStreams';
+import { Declarations, withRepairDetails } from './recreatedStreams';
 import { partitionReplacedStreams, planReplacement, subtractStreamUsage } from './replacement';
 import {
   createRejectedStream,
@@ -350,8 +350,13 @@ async function planStream(
   try {
     if (live !== undefined && request.existing === 'replace-empty') throw streamNotEmptyError(live);
     if (exists) throw new BackupError('streamExists', `Stream ${name} already exists`, { serverCode: 10058 });
-    if (request.isRepair) assertSubjectsFree(config, server.streams);
-    const toRestore = { config, summary, state: toStreamState(source.state), missingConsumers };
+    const toRestore = {
+      config,
+      summary,
+      state: toStreamState(source.state),
+      missingConsumers,
+      isRepair: request.isRepair,
+    };
     const check = await checkAgainstServer({ ...toRestore, isRecreation: request.isRecreation === true }, server);
     checkMaxAge(config, source.config, summary, server.now.getTime());
     const savedErrorMessage = source.manifestEntry?.error?.message;

@@ -2,16 +2,13 @@
 import { formatChangedValues } from '../../../config/fields/describeField';
 import { withOverrides } from '../../../config/fields/overrides';
 import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
-import { effectiveSubjects, subjectsOverlap } from '../../../config/names/subjects';
+import { subjectsOverlap } from '../../../config/names/subjects';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { findEffectiveChanges } from '../../../config/verdict/formatToMatch';
 import type { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { isSubjectSubset } from '../../../config/verdict/server/subjectChecks';
-import { BackupError } from '../../../errors';
 import type { ConsumerConfig, ConsumerSnapshot, StreamConfig, StreamInfo } from '../../../model';
-import { serverCodes } from '../../../nats/api/apiRequest';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { createCorrectedStep } from '../../../nextStep';
 import { inParallel } from '../../../util/async/inParallel';
 import { countOf, joinNames } from '../../../util/text/format';
 import { hasNote, type PlanNote } from '../../run/planNotes';
@@ -130,23 +127,6 @@ export function compareSettings(
     list: changes.map((change) => `${change.field}: ${formatChangedValues('stream', change)}`).join('; '),
     canApply: changes.every(({ verdict }) => verdict !== 'refused'),
   };
-}
-
-/**
- * Rejects a missing stream if another one has taken some of its subjects. No declaration shows which subjects the
- * application still expects it to store, so the user must choose the correction.
- */
-export function assertSubjectsFree(config: StreamConfig, streams: AccountStreams): void {
-  const overlap = streams.overlapWith(config);
-  if (overlap === undefined) return;
-  const subjects = effectiveSubjects(streams.omitTakenSubjects(config));
-  const text =
-    `Stream ${config.name} uses subject ${overlap.subject}, which overlaps ${overlap.taken} of stream ${overlap.stream}. ` +
-    'Repair it with other subjects, or change that stream first. All its messages return either way.';
-  const steps = streams.overlapWith({ ...config, subjects })
-    ? []
-    : [createCorrectedStep(config.name, JSON.stringify({ subjects }))];
-  throw new BackupError('serverError', text, { serverCode: serverCodes.subjectsOverlap, steps });
 }
 
 function withTakenSubjects(
