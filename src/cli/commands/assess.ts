@@ -63,26 +63,29 @@ function formatStreamTable({ streams, onlyInBackups = [] }: RecoveryReport): str
     restorableBackupOf(backup)?.startedAt.replace(/\.\d+Z$/, 'Z') ?? 'none';
   const toRow = ({ name, current, replicas, lastVerifiedBackup, repair, ...status }: StreamRecovery) => [
     name,
-    formatStatus(status),
+    formatStatus(status, repair),
     `${current} of ${replicas}`,
     formatTime((repair?.loss && repair.backup) ?? lastVerifiedBackup),
   ];
   const savedRows = onlyInBackups.map((stream) => [
     stream.name,
-    riskOf(stream) === undefined ? 'only in backups' : 'data loss',
+    riskOf(stream) === undefined ? 'only in backups' : formatLossStatus(stream.repair),
     '0',
     formatTime(stream.repair?.backup ?? stream.lastVerifiedBackup),
   ]);
   return formatTable([['STREAM', 'STATUS', 'REPLICAS', 'LAST GOOD BACKUP'], ...streams.map(toRow), ...savedRows]);
 }
 
-function formatStatus({
-  verdict,
-  hasSingleCopy,
-  isOffline,
-}: Pick<StreamRecovery, 'verdict' | 'hasSingleCopy' | 'isOffline'>): string {
+function formatStatus(
+  { verdict, hasSingleCopy, isOffline }: Pick<StreamRecovery, 'verdict' | 'hasSingleCopy' | 'isOffline'>,
+  repair: StreamRecovery['repair'],
+): string {
   if (isOffline) return 'offline';
-  return hasSingleCopy ? `${verdict} (single copy)` : hasLostData({ verdict }) ? 'data loss' : verdict;
+  return hasSingleCopy ? `${verdict} (single copy)` : hasLostData({ verdict }) ? formatLossStatus(repair) : verdict;
+}
+
+function formatLossStatus(repair: StreamRecovery['repair']): string {
+  return repair?.mismatch ? 'backup mismatch' : 'data loss';
 }
 
 function describeServers({ servers }: RecoveryReport): string[] {

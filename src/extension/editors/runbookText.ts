@@ -10,7 +10,8 @@ import {
 } from '../../engine';
 import { groupDigits } from '../../engine/helpers';
 import type { RunbookPage } from '../services/recovery/runbooks';
-import { describeTime, formatLostCount, joinNames, withLocalTimes } from '../ui/format';
+import { formatLossHeading } from '../ui/dataLoss';
+import { describeTime, joinNames, withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
 import { toRunbookButton, toStepButtons } from '../ui/stepButtons';
 import { groupByRecoveryStatus } from '../ui/texts/recoveryStatusLabels';
@@ -144,7 +145,7 @@ function formatPhaseTitle(phase: RunbookPhase, steps: readonly RunbookStep[]): s
 
 function renderStatus(report: RecoveryReport): PageLine[] {
   const { servers, quorumOfMeta: meta } = report;
-  const lost = findDataLosses(report).map(({ name }) => name);
+  const lost = findDataLosses(report);
   const streams = report.streams.filter((stream) => !hasLostData(stream));
   const renderGroup = (title: string, isLost: boolean) => {
     const groups = groupByRecoveryStatus(streams.filter(({ verdict }) => lostStatuses.includes(verdict) === isLost));
@@ -161,7 +162,10 @@ function renderStatus(report: RecoveryReport): PageLine[] {
   return [
     ...(lost.length === 0
       ? []
-      : [styled('heading', formatLostCount(lost.length)), styled('error', `  ${formatNames(lost)}`)]),
+      : [
+          styled('heading', formatLossHeading(lost)),
+          styled('error', `  ${formatNames(lost.map(({ name }) => name))}`),
+        ]),
     ...renderGroup(t('Lost or unreachable'), true),
     ...renderGroup(t('Other streams'), false),
     styled('heading', t('Servers')),

@@ -28,9 +28,16 @@ export function findCommonMismatch(lost: readonly LostStream[]): StreamMismatch 
 export function formatLosses(lost: readonly LostStream[]): string {
   const mismatch = findCommonMismatch(lost);
   if (mismatch === undefined) return formatLostCount(lost.filter((each) => !each.mismatch).length);
-  return mismatch.kind === 'otherServer'
-    ? t('looks like another server')
-    : t('{0} with mismatched backups', countOf(lost.length, 'stream'));
+  return mismatch.kind === 'otherServer' ? t('looks like another server') : formatMismatchCount(lost.length);
+}
+
+/** Formats the heading above the losses of a recovery report. */
+export function formatLossHeading(lost: readonly { repair?: LostStream | undefined }[]): string {
+  return lost.every(({ repair }) => repair?.mismatch) ? formatMismatchCount(lost.length) : formatLostCount(lost.length);
+}
+
+function formatMismatchCount(count: number): string {
+  return t('{0} with mismatched backups', countOf(count, 'stream'));
 }
 
 /** Returns the sentence that announces a context's losses. */

@@ -1,4 +1,4 @@
-import { riskOf, type RecoveryVerdict, type StreamRecovery } from '../../../engine';
+import { hasLostData, riskOf, type RecoveryVerdict, type StreamRecovery } from '../../../engine';
 import { groupBy } from '../../../engine/helpers';
 import { t } from '../l10n';
 import { newestBackupOf } from './recoveryTexts';
@@ -20,16 +20,22 @@ export const recoveryStatusLabels: Readonly<Record<RecoveryVerdict, string>> = {
   healthy: t('healthy'),
 };
 
-type LabeledStream = Pick<StreamRecovery, 'verdict' | 'hasSingleCopy' | 'isOffline'>;
+type LabeledStream = Pick<StreamRecovery, 'verdict' | 'hasSingleCopy' | 'isOffline' | 'repair'>;
 
 const singleCopyLabel = t('single copy');
 const offlineLabel = t('offline');
 const offlineWithoutBackupLabel = t('offline, no backup');
 
 /** Returns the display text of a stream's status. A healthy stream with a single copy shows that risk instead. */
-export function formatRecoveryStatus({ verdict, hasSingleCopy, isOffline }: LabeledStream): string {
+export function formatRecoveryStatus({ verdict, hasSingleCopy, isOffline, repair }: LabeledStream): string {
   if (isOffline) return verdict === 'noWayBack' ? offlineWithoutBackupLabel : offlineLabel;
+  if (hasLostData({ verdict })) return formatLossStatus(repair);
   return hasSingleCopy ? singleCopyLabel : recoveryStatusLabels[verdict];
+}
+
+/** Returns the display text of the status of a stream with an open loss. */
+export function formatLossStatus(repair: StreamRecovery['repair']): string {
+  return repair?.mismatch ? t('backup mismatch') : recoveryStatusLabels.behindBackup;
 }
 
 /** Groups streams by the display text of their status, most severe first. */

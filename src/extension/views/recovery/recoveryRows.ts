@@ -14,7 +14,12 @@ import { createCommandTarget } from '../../ui/commandTarget';
 import { countOf, joinNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { formatBackupAge } from '../../ui/texts/formatBackupAge';
-import { formatRecoveryStatusCounts, streamComparators, type StreamOrder } from '../../ui/texts/recoveryStatusLabels';
+import {
+  formatLossStatus,
+  formatRecoveryStatusCounts,
+  streamComparators,
+  type StreamOrder,
+} from '../../ui/texts/recoveryStatusLabels';
 import {
   describeBackupOnlyStream,
   describeMetaGroup,
@@ -246,7 +251,11 @@ class BackupOnlyStreamRow extends Row {
     const item = new TreeItem(this.stream);
     const { takenAt, reset, isDamaged } = this.saved.lastVerifiedBackup;
     item.description =
-      reset !== undefined ? t('data loss') : isDamaged ? t('backup damaged') : formatBackupAge(takenAt);
+      reset !== undefined
+        ? formatLossStatus(this.saved.repair)
+        : isDamaged
+          ? t('backup damaged')
+          : formatBackupAge(takenAt);
     item.iconPath = reset === undefined ? new ThemeIcon('archive') : recoveryStatusIcons.behindBackup;
     item.contextValue = reset === undefined ? 'savedStream' : 'savedStream reset';
     return item;

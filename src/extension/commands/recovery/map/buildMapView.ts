@@ -3,7 +3,8 @@ import { groupDigits } from '../../../../engine/helpers';
 import type { Note } from '../../../../webview/protocol/note';
 import type { GridView, MapView, Mark, ServerView } from '../../../../webview/protocol/recoveryMap';
 import type { ContextRecovery, ShownRecovery } from '../../../services/recovery/contextRecovery';
-import { countOf, describeTimestamp, formatFirstNames, formatLostCount, joinWithDots } from '../../../ui/format';
+import { formatLossHeading } from '../../../ui/dataLoss';
+import { countOf, describeTimestamp, formatFirstNames, joinWithDots } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import type { ListState } from '../../../ui/listView';
 import { sanitizeName } from '../../../ui/sanitize';
@@ -143,10 +144,10 @@ function buildHeadline(report: RecoveryReport, isSimulated: boolean): Mark {
   const lostCount = report.onlyInBackups?.filter(riskOf).length ?? 0;
   const total = countOf(report.streams.length + lostCount, 'stream');
   const lacksQuorum = report.quorumOfMeta?.held === false;
-  const lossCount = isSimulated ? 0 : findDataLosses(report).length;
-  if (lossCount > 0) {
-    const loss = formatLostCount(lossCount);
-    const text = count > lossCount ? t('{0}, and {1} of {2} are at risk', loss, groupDigits(count), total) : loss;
+  const losses = isSimulated ? [] : findDataLosses(report);
+  if (losses.length > 0) {
+    const loss = formatLossHeading(losses);
+    const text = count > losses.length ? t('{0}, and {1} of {2} are at risk', loss, groupDigits(count), total) : loss;
     return { shape: 'error', text };
   }
   if (!isSimulated && report.closedStreams)

@@ -1,9 +1,10 @@
 import { hasLostData, riskOf, type RecoveryReport, type SavedStream, type StreamRecovery } from '../../../../engine';
+import { groupBy } from '../../../../engine/helpers';
 import type { ListView } from '../../../../webview/protocol/list';
 import type { Mark } from '../../../../webview/protocol/recoveryMap';
 import { t } from '../../../ui/l10n';
 import { paginate, unfilteredList, type ListState } from '../../../ui/listView';
-import { groupByRecoveryStatus, statusShapeOf } from '../../../ui/texts/recoveryStatusLabels';
+import { formatLossStatus, groupByRecoveryStatus, statusShapeOf } from '../../../ui/texts/recoveryStatusLabels';
 
 /** A row of the map: a stream of the account, or one that exists only in backups. */
 export type MapEntry = StreamRecovery | SavedStream;
@@ -42,7 +43,11 @@ function buildGroups({ streams, onlyInBackups = [] }: RecoveryReport): StatusGro
   const lost = [...onlyInBackups.filter(riskOf), ...streams.filter(hasLostData)];
   const deleted = onlyInBackups.filter((stream) => riskOf(stream) === undefined);
   const groups: StatusGroup[] = [
-    { status: { shape: 'error', text: t('data loss') }, isAtRisk: true, entries: lost },
+    ...[...groupBy(lost, ({ repair }) => formatLossStatus(repair))].map(([text, entries]): StatusGroup => ({
+      status: { shape: 'error', text },
+      isAtRisk: true,
+      entries,
+    })),
     ...live,
     // Most of these were deleted on purpose.
     { status: { shape: 'unknown', text: t('only in backups') }, isAtRisk: false, entries: deleted },
