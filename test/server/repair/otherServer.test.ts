@@ -4,6 +4,7 @@ import { useCleanUp } from '../../support/disk/cleanUp';
 import { ToolSite } from '../../support/history/toolSite';
 import { startRelay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
+import { withClient } from '../../support/streams/sampleStreams';
 import { writeContextFiles } from '../../support/vscode/contextFiles';
 
 const repairAll = ['repair', '--yes', '--confirm', '*'];
@@ -82,6 +83,49 @@ describe('a context that leads to another server', () => {
     await own.run(3, ...repairAll);
     await own.run(0, ...repairAll, '--stream', 'ORDERS');
     assert.deepEqual(await other.countMessages(), { A: 30, ORDERS: 230 });
+  });
+
+  it('is not repaired if its stream starts before the first backed-up message', async () => {
+    const { own, other, connectTo } = await startSites();
+    await other.create('ORDERS', 20);
+    for (const name of ['ORDERS', 'OWN']) await own.create(name, 30);
+    await withClient(own.server.url, (_, jsm) => jsm.streams.purge('ORDERS', { keep: 20 }));
+    await own.backUp();
+    await other.publish('ORDERS', 180);
+    connectTo(other);
+    assert.match(await own.run(3, ...repairAll), /looks like another server/);
+    assert.deepEqual(await other.countMessages(), { ORDERS: 200 });
+    const { output } = await own.startTool('assess').ended;
+    assert.match(output, /ORDERS +backup mismatch.*\s+OWN +backup mismatch/);
+    await own.backUp();
+    connectTo(own);
+    await own.backUp();
+    await own.run(0, 'status');
+  });
+
+  it('leaves no loss behind if all its streams are newer than the earlier backup', async () => {
+    const { own, other, connectTo } = await startSites(['nats', 'nats']);
+    await own.create('ORDERS', 30);
+    await own.backUp();
+    for (const name of ['ORDERS', 'OTHER']) await other.create(name, 5);
+    for (const site of [other, own]) {
+      connectTo(site);
+      await own.backUp();
+    }
+    await own.run(0, 'status');
+  });
+
+  it('is not assumed for a stream that existed only between two wipes', async () => {
+    const site = await startSite(undefined, natsServerVersions[0]);
+    await site.create('ORDERS', 30);
+    site.copyFolder(await site.backUp(), 'second');
+    await site.wipe();
+    await site.create('BETWEEN', 5);
+    await site.backUp();
+    await site.wipe();
+    await site.run(0, 'restore', '--directory', 'second', '--yes');
+    await site.run(0, ...repairAll);
+    assert.deepEqual(await site.countMessages(), { BETWEEN: 5, ORDERS: 30 });
   });
 
   it('lists its streams as resets, which can be accepted', async () => {

@@ -177,7 +177,22 @@ export function existedSideBySide({ sample: backedUp, time }: TimedState, other:
   if (hasSameCreationTime(backedUp, other)) return false;
   // Two message times need no allowance: whatever inverted them, a merge would put the messages in the wrong order.
   const isEarlier = startsBeforeEndOf(backedUp, other) || Date.parse(other.firstTime ?? '') + clockSkewMs < time;
-  return isEarlier && startsOutside(backedUp, other);
+  return isEarlier && (startsOutside(backedUp, other) || hasSeparateStart(backedUp, other));
+}
+
+/**
+ * Returns whether a stream that starts at a lower sequence than a backup was created separately. Its first message alone
+ * would also fit an earlier state of the backed-up stream.
+ */
+function hasSeparateStart(backedUp: StreamSample, other: StreamSample): boolean {
+  const createdOf = ({ created = '' }: StreamSample) => Date.parse(created);
+  const startOf = ({ firstTime = '' }: StreamSample) => Date.parse(firstTime);
+  // A restore can give a stream a new creation time, which its other states do not have.
+  const wasRestored = (sample: StreamSample) => startOf(sample) < createdOf(sample);
+  if (wasRestored(backedUp) || BigInt(other.firstSeq) >= BigInt(backedUp.firstSeq)) return false;
+  if (startOf(other) < createdOf(backedUp)) return true;
+  // The replicas of one stream can have slightly different creation times.
+  return !wasRestored(other) && Math.abs(createdOf(other) - createdOf(backedUp)) > clockSkewMs;
 }
 
 /** Returns whether the first message of `newer` cannot have been published to a stream until its state `older`. */

@@ -1,7 +1,7 @@
 import { groupBy } from '../../util/groupBy';
 import { isStreamSelected } from '../../util/streamSelection';
 import { isDataRestorePoint } from '../restorePoint';
-import { hasSameCreationTime } from './compareStates';
+import { existedSideBySide, hasSameCreationTime } from './compareStates';
 import { mayBeSameDeployment } from './deployment';
 import type { Ending, Run, StreamReplay } from './streamReplay';
 
@@ -30,10 +30,13 @@ export function explainEndings(replays: readonly StreamReplay[], witnesses: read
     const isProvablyDeleted = createDeletionTest(witnesses, started);
     const isBack = group[0] !== undefined && isBackOnEarlierServer(witnesses, group[0].run);
     const interruptions = listInterruptions(witnesses, started);
+    const wasElsewhere = interruptions.some(wasEndedByOtherStream);
     const declared: Ending[] = [];
     for (const { replay, ending, run } of group) {
       const { kind, seenAt } = ending.findings[0];
-      const isForeign = (isBack && !wasReadBy(run, ending)) || existedOnlyDuring(interruptions, ending);
+      const isStray =
+        existedOnlyDuring(interruptions, ending) && (wasElsewhere || wasOnOtherServer(ending, interruptions, run));
+      const isForeign = isStray || (isBack && !wasReadBy(run, ending));
       if (kind === 'lost' && seenAt === replay.missingSince && (isForeign || isProvablyDeleted(ending)))
         explanations.deleted.add(ending);
       else if (kind === 'reset' && expectsResets(run, replay.stream)) declared.push(ending);
@@ -54,7 +57,7 @@ function isBackOnEarlierServer(replays: readonly StreamReplay[], run: Run): bool
 
 /**
  * Returns the resets during which backups did not see a stream that a run now finds again. Those backups read another
- * server, even if it had the same address.
+ * server, or a wiped one whose data was later restored with its creation times.
  *
  * @param started Start of the run.
  */
@@ -68,6 +71,21 @@ function listInterruptions(replays: readonly StreamReplay[], started: number): E
       return !wasOnlyEmptied && hasSameCreationTime(original, current);
     });
     return interruptions.some(({ restoredAt = 0 }) => restoredAt >= started) ? interruptions : [];
+  });
+}
+
+/** Returns whether the backup that revealed a reset saw a stream that had existed next to the backed-up one. */
+function wasEndedByOtherStream({ era, after }: Ending): boolean {
+  const original = era.points.findLast(isDataRestorePoint);
+  return original !== undefined && after?.sample !== undefined && existedSideBySide(original, after.sample);
+}
+
+/** Returns whether a run's server has the name or ID that it had before some resets, and a missing stream's server did not. */
+function wasOnOtherServer(missing: Ending, resets: readonly Ending[], { deployment }: Run): boolean {
+  return (['name', 'serverId'] as const).some((field) => {
+    const wasHere = ({ era }: Ending) =>
+      era.points.some(({ set }) => set.verdict?.deployment[field] === deployment?.[field]);
+    return !wasHere(missing) && resets.some(wasHere);
   });
 }
 

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { readCatalog } from '../../../../src/engine/catalog/catalogReader';
+import { existedSideBySide } from '../../../../src/engine/catalog/judgement/compareStates';
 import { toLiveAccount } from '../../../../src/engine/catalog/liveState';
+import { toLiveSample } from '../../../../src/engine/catalog/streamSample';
 import { planRepair } from '../../../../src/engine/jobs/repairPlan/planRepair';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { buildLiveInfo, dayMs, liveDeployment, writeSet, type FakeStream } from '../../catalog/catalogSets';
@@ -72,4 +74,25 @@ describe('the repair plan for a stream with other messages than its backup', () 
     for (const [at, A] of [own, older, own].entries()) await backUp({ A }, backupTime + at * 1000);
     assert.deepEqual(await listActions({ A: older }), ['A none otherServer']);
   });
+});
+
+describe('a stream that starts at a lower sequence and an earlier time than its backup', () => {
+  const toMs = (day: number) => Date.UTC(2026, 0, 1) + day * dayMs;
+  const toTime = (day: number) => new Date(toMs(day)).toISOString();
+  const buildSample = (first: number, createdDay: number, firstDay: number) => {
+    const state = { first_ts: toTime(firstDay), last_ts: toTime(9) };
+    return toLiveSample(buildLiveInfo('A', { first, last: 30, created: toMs(createdDay), state }));
+  };
+  const backedUp = buildSample(10, 3, 7);
+
+  for (const [condition, sample, live, isOther] of [
+    ['it is older than the backed-up stream', backedUp, buildSample(1, 1, 2), true],
+    ['it was created a day later', backedUp, buildSample(1, 4, 5), true],
+    ['the creation times differ by seconds', backedUp, buildSample(1, 3.0001, 5), false],
+    ['it was restored', backedUp, buildSample(1, 6, 5), false],
+    ['the backed-up stream was restored', buildSample(10, 8, 7), buildSample(1, 1, 2), false],
+  ] as const)
+    it(`is ${isOther ? 'another stream' : 'an earlier state'} if ${condition}`, () => {
+      assert.equal(existedSideBySide({ sample, time: toMs(10) }, live), isOther);
+    });
 });
