@@ -1,3 +1,4 @@
+import { StoreCompression } from 'nats';
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
@@ -101,8 +102,14 @@ describe('the rollback of a replace that left a partial stream on a standalone s
     beforeDeletion?: (url: string) => Promise<unknown>,
   ) {
     const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    // Only a V2 upload leaves a partial stream, and a compressed stream is not converted to V1.
     await withClient(url, (_, jsm) =>
-      jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], ...((meanwhile ?? beforeDeletion) && neverClosed) }),
+      jsm.streams.add({
+        name: 'ORDERS',
+        subjects: ['orders'],
+        compression: StoreCompression.S2,
+        ...((meanwhile ?? beforeDeletion) && neverClosed),
+      }),
     );
     for (let count = 0; count < 40; count += 1) await publish(url, 'orders', randomBytes(150_000).toString('base64'));
     // The upload must relax this limit, so its failure advises setting the limit back.
