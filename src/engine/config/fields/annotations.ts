@@ -1,17 +1,12 @@
 /** An annotation is a field that a file has for its readers or its editor. It is never compared or sent to a server. */
 import type { JsonObject, JsonValue } from '../../model';
+import { groupBy } from '../../util/groupBy';
 import { isObject } from '../../util/isObject';
 import { memberFields } from './knownFields';
+import { sourceIdOf } from './sourceId';
 
 /** Matches the name of an annotation. A suffix lets an object have several comments. */
 export const annotationPattern = /^(\$schema$|[$_]comment|\/\/)/;
-
-/** Returns the annotations of an object, without those of nested objects. */
-export function annotationsOf(value: JsonValue | undefined): JsonObject {
-  return Object.fromEntries(
-    Object.entries(isObject(value) ? value : {}).filter(([name]) => annotationPattern.test(name)),
-  );
-}
 
 /** Removes the annotations of a configuration and its nested objects. The keys of `metadata` are data, and are kept. */
 export function withoutAnnotations<T extends JsonValue | undefined>(value: T): T {
@@ -22,4 +17,37 @@ export function withoutAnnotations<T extends JsonValue | undefined>(value: T): T
       .filter(([name]) => !annotationPattern.test(name))
       .map(([name, member]) => [name, Object.hasOwn(memberFields, name) ? withoutAnnotations(member) : member]),
   ) as T;
+}
+
+/** Gives a value and its nested objects the annotations of the value that it replaces. */
+export function keepAnnotations<T extends JsonValue | undefined>(value: T, previous: JsonValue | undefined): T {
+  if (Array.isArray(value) && Array.isArray(previous)) {
+    const pairs = pairEntries(value.filter(isObject), previous.filter(isObject));
+    return value.map((each) => keepAnnotations(each, pairs.get(each))) as T;
+  }
+  if (!isObject(value) || !isObject(previous)) return value;
+  const kept: JsonObject = { ...value };
+  for (const [name, member] of Object.entries(previous)) {
+    if (annotationPattern.test(name)) kept[name] = member;
+    else if (Object.hasOwn(memberFields, name) && name in kept) kept[name] = keepAnnotations(kept[name], member);
+  }
+  return kept as T;
+}
+
+/** Maps sources or subject transforms to their previous versions. Several sources can have the same name. */
+function pairEntries(entries: JsonObject[], previous: JsonObject[]): Map<JsonValue, JsonObject> {
+  const pairs = new Map<JsonValue, JsonObject>();
+  const unpaired = new Set(previous);
+  const exactKeyOf = (entry: JsonObject) => JSON.stringify(entry['src'] ?? sourceIdOf(entry));
+  const looseKeyOf = (entry: JsonObject) => JSON.stringify(entry['dest'] ?? entry['name']);
+  for (const keyOf of [exactKeyOf, looseKeyOf]) {
+    const candidates = groupBy([...unpaired], keyOf);
+    for (const entry of entries.filter((each) => !pairs.has(each))) {
+      const match = candidates.get(keyOf(entry))?.shift();
+      if (match === undefined) continue;
+      pairs.set(entry, match);
+      unpaired.delete(match);
+    }
+  }
+  return pairs;
 }

@@ -1,7 +1,7 @@
 import { parseTree, type Node } from 'jsonc-parser';
 import type { JsonObject, JsonValue } from '../../model';
 import { parseJson } from '../../util/json/losslessJson';
-import { annotationsOf, withoutAnnotations } from '../fields/annotations';
+import { keepAnnotations } from '../fields/annotations';
 import { sortByFieldOrder } from './canonicalJson';
 import { isSameValue, unorderedFields } from '../fields/differences';
 import type { FieldOrder } from '../fields/fieldOrder';
@@ -126,27 +126,21 @@ class JsonTextEdit {
     const innerIndent = indent + this.style.indentUnit;
     const inlineElements = inline || existing.every(({ written: jsonText }) => !jsonText.includes('\n'));
     const renderElement = (value: JsonValue) =>
-      existing.find((each) => isSameValue('', withoutAnnotations(each.value), value))?.written ??
-      renderJson(sortByFieldOrder(keepAnnotations(value, old), fieldOrder), innerIndent, this.style, inlineElements);
+      existing.find((each) => isSameValue('', each.value, value))?.written ??
+      renderJson(sortByFieldOrder(value, fieldOrder), innerIndent, this.style, inlineElements);
     const containsValue = (list: JsonValue[], value: JsonValue) => list.some((each) => isSameValue('', each, value));
     const ordered = isUnordered
       ? [
           ...old.filter((value) => containsValue(values, value)),
           ...values.filter((value) => !containsValue(old, value)),
         ]
-      : values;
+      : keepAnnotations(values, old);
     return encloseInBrackets(ordered.map(renderElement), true, indent, this.style, inline);
   }
 
   private splice(begin: number, end: number, jsonText: string): string {
     return this.text.slice(0, begin) + jsonText + this.text.slice(end);
   }
-}
-
-/** Gives a changed array element the annotations of the previous element with its name. */
-function keepAnnotations(value: JsonValue, previous: readonly JsonValue[]): JsonValue {
-  if (!isObject(value) || value['name'] === undefined) return value;
-  return { ...value, ...annotationsOf(previous.find((each) => memberValue(each, 'name') === value['name'])) };
 }
 
 /**

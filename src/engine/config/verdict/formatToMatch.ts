@@ -1,7 +1,7 @@
 import type { ConfigurationKind, FieldChange } from '../../results/configurationResults';
 import type { ConsumerConfig, JsonObject, JsonValue, StreamConfig } from '../../model';
 import { parseJson } from '../../util/json/losslessJson';
-import { annotationsOf, withoutAnnotations } from '../fields/annotations';
+import { keepAnnotations, withoutAnnotations } from '../fields/annotations';
 import { diffConfigurations } from '../fields/differences';
 import { compareAllFields, compareWithServer } from './compareWithServer';
 import { formatConfiguration, toUserConfiguration } from '../text/canonicalJson';
@@ -44,7 +44,7 @@ export function formatToMatch(
     for (const path of changes.flatMap(({ field }) => findPathsToEdit(field, userConfig, file)))
       formatted = copyMemberIntoText(formatted, path, userConfig, order);
   }
-  return formatConfiguration(kind, { ...config, ...annotationsOf(tryParseConfiguration(kind, text)) });
+  return formatConfiguration(kind, keepAnnotations(config, tryParseConfiguration(kind, text)));
 }
 
 /** The server properties that determine default values. */

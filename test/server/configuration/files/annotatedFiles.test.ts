@@ -36,6 +36,22 @@ describe('configuration files with comments', () => {
     });
   });
 
+  it('keep the comments of subject transforms, and of sources with the same origin', async () => {
+    const paid = { name: 'EU', filter_subject: 'eu.paid' };
+    const sent = { name: 'EU', filter_subject: 'eu.sent' };
+    const transform = { src: 'us.>', dest: 'all.>' };
+    const annotate = (second: object, dest: string) => [
+      { ...paid, '//': 'Billing' },
+      { ...second, '//': 'Shipping' },
+      { name: 'US', subject_transforms: [{ ...transform, dest, '//': 'Legacy subjects' }] },
+    ];
+    write({ 'all.json': { ...all, sources: annotate({ ...sent, filter_subject: 'eu.old' }, 'old.>') } });
+    const sources = [paid, sent, { name: 'US', subject_transforms: [transform] }, { name: 'ASIA' }];
+    await withClient(url(), (_, jsm) => jsm.streams.add({ name: 'ALL', max_msgs: 10, sources }));
+    await run(0, 'export', 'nats');
+    assert.deepEqual(JSON.parse(read('all.json')), { ...all, sources: [...annotate(sent, 'all.>'), { name: 'ASIA' }] });
+  });
+
   it('are rejected with the advice to use a field if the comment is not JSON', async () => {
     write({ 'orders.json': '{\n  // All orders\n  "name": "ORDERS", "subjects": ["orders.*"]\n}' });
     assert.match(await apply(1), /line 2, .*Write the comment as a field, such as "\/\/"/);
