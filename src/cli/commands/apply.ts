@@ -109,9 +109,15 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
   // Without changes, no plan was printed. The report has the reasons for refused items.
   const items = plan.items.filter(({ change }) => change.action !== 'refused');
   const remarks = toApply.length > 0 ? [] : describePlan({ ...plan, items }, false, isBrief(invocation));
+  // A JSON result is read without the plan, so it keeps the plan's warnings.
+  const printed = new Set(
+    toApply.length === 0 || flags.json
+      ? []
+      : [...toApply.flatMap(({ warnings }) => warnings), ...(plan.warnings ?? []).map(({ text }) => text)],
+  );
   return {
     ...report,
-    details: [...remarks, ...details],
+    details: [...remarks, ...[...details].filter((line) => !printed.has(line))],
     steps: [...(report.steps ?? []), ...offerRecreation(plan, source)],
     result,
   };

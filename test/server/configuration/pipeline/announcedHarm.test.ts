@@ -201,4 +201,8 @@ describe('applying one folder to a cluster', () => {
     assert.doesNotMatch(dryRun, /free space/);
     assert.match((await runWithJson(0, 'apply', 'nats', '--update-streams', '--yes')).details.join(), warning);
   });
+
+  it('prints the warning of fewer replicas once', async () => {
+    assert.equal((await apply(0)).match(/With 1 replica instead of 3, stream ORDERS/g)?.length, 1);
+  });
 });
