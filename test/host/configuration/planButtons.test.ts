@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, renameSync } from 'node:fs';
+import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { AckPolicy } from 'nats';
 import { commands, Range, TabInputText, Uri, ViewColumn, window, workspace, WorkspaceEdit } from 'vscode';
 import { uriSchemes } from '../../../src/extension/ids';
@@ -123,6 +123,22 @@ describe('the buttons of a plan', () => {
       await waitForText(plan, /^(?![^]*out of date)/);
       await assertApplies(1000);
     });
+  });
+
+  it('send nothing if a file is added during the confirmation', async () => {
+    const warning = /^Applying this plan will delete messages/;
+    sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100');
+    void prompts.run('restoreConfiguration', { context, source: sample.path('config') });
+    const plan = await findDocument(uriSchemes.plan);
+    await waitForDiff(plan);
+    await pressPageButton('Apply (1)', plan);
+    await prompts.waitFor('dialog', warning);
+    writeFileSync(sample.path('config', 'stream_LATE.json'), JSON.stringify({ name: 'LATE', subjects: ['late'] }));
+    await prompts.answerDialog(warning, 'Back Up First');
+    await prompts.type(/ORDERS will lose 400 messages/, 'ORDERS');
+    await prompts.notification(/^Nothing was sent/);
+    await waitForText(plan, /Apply \(2\)/);
+    assert.equal((await sample.readOrders()).state.messages, 500);
   });
 
   it('are in one row', async () => {

@@ -31,3 +31,22 @@ describe('the document of an applied plan', () => {
     await window.tabGroups.close(tabsOf(page.uri));
   });
 });
+
+describe('applying only the creations of a plan', () => {
+  const pages = new PlanPages();
+  after(() => pages.dispose());
+  // These plans have no configurations for a diff.
+  pages.showWithDiffs = () => Promise.resolve();
+  const createPlan = () => {
+    const items = [{ change: { stream: 'ORDERS', action: 'create' } }];
+    return { context: 'local', updateStreams: false, items, sources: [{ path: '/nats' }] } as ConfigurationPlan;
+  };
+
+  it('needs another click if a new plan arrives after the first', async () => {
+    const { page, decision } = await pages.open(createPlan());
+    await Promise.all([pages.applyCreations(page), pages.revise(page, createPlan(), undefined)]);
+    assert.equal(page.state, 'open');
+    await pages.applyCreations(page);
+    assert.equal(await decision, 'apply');
+  });
+});

@@ -184,9 +184,13 @@ export class ConfigurationPrompts {
   ): Promise<RestoreConfigurationResult | undefined> {
     if (await refresher.refresh(page)) {
       const approval = await this.confirmPlan(page.plan, source, page.warning);
-      const result = approval && (await this.apply(approval.permit, approval.request, page.plan, page));
-      if (result === undefined || !isOutdated(result)) return result;
-      await refresher.replan(page);
+      if (approval === undefined) return undefined;
+      // The engine checks only the planned files, so it would miss one that was added during the confirmation.
+      if (await refresher.refresh(page)) {
+        const result = await this.apply(approval.permit, approval.request, page.plan, page);
+        if (result === undefined || !isOutdated(result)) return result;
+        await refresher.replan(page);
+      }
     }
     this.services.notifier.warn(
       page.refreshError ??

@@ -18,10 +18,7 @@ export function createPlanCommands(
     };
   return {
     applyPlan: createPageCommand((page) => pages.decide(page, 'apply')),
-    applyPlanCreations: createPageCommand(async (page) => {
-      await pages.setUpdateStreams(page, false);
-      pages.decide(page, 'apply');
-    }),
+    applyPlanCreations: createPageCommand((page) => pages.applyCreations(page)),
     planRecreation: createPageCommand((page) => pages.decide(page, 'recreate')),
     cancelPlan: createPageCommand((page) => pages.decide(page, 'cancel')),
     showPlanDifferences: createPageCommand((page) => pages.showWithDiffs(page)),

@@ -136,6 +136,14 @@ export class PlanPages implements Disposable {
     await this.showWithDiffs(page);
   }
 
+  /** Turns updates off and applies the plan, unless another plan replaces it while its diffs open. */
+  async applyCreations(page: PlanPage): Promise<void> {
+    const showing = this.setUpdateStreams(page, false);
+    const { plan } = page;
+    await showing;
+    if (page.plan === plan) this.decide(page, 'apply');
+  }
+
   /**
    * Records the user's decision. It is ignored if the plan is already decided, or if it is a decision to apply a plan
    * that has nothing to apply yet.
