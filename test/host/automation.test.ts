@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { commands, ConfigurationTarget, tasks, window, workspace } from 'vscode';
+import { AckPolicy } from 'nats';
+import { commands, ConfigurationTarget, Task, tasks, TaskScope, window, workspace } from 'vscode';
 import { findNewestSet } from '../../src/engine';
 import { useSuiteTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
@@ -61,14 +62,24 @@ describe('automation', () => {
       await commands.executeCommand('workbench.action.closePanel');
     });
 
-    async function runTaskForExitCode(action: string): Promise<number | undefined> {
+    async function runTaskForExitCode(action: string, options?: object): Promise<number | undefined> {
       const task = await eventually(async () => {
         const offered = await tasks.fetchTasks({ type: 'jetstream' });
         return offered.find(({ name }) => name === `${action} ${context}`) ?? assert.fail('the task is not offered');
       });
       const codes: (number | undefined)[] = [];
       const listener = tasks.onDidEndTaskProcess(({ exitCode }) => codes.push(exitCode));
-      await tasks.executeTask(task);
+      await tasks.executeTask(
+        options
+          ? new Task(
+              { type: 'jetstream', action, context, ...options },
+              TaskScope.Workspace,
+              action,
+              'jetstream',
+              task.execution,
+            )
+          : task,
+      );
       await eventually(() =>
         assert.ok(codes.length > 0 && tasks.taskExecutions.length === 0, 'the task has not ended'),
       );
@@ -104,6 +115,15 @@ describe('automation', () => {
         window.tabGroups.all.flatMap(({ tabs }) => tabs.map(({ label }) => label)),
         [],
       );
+    });
+
+    it('reports no drift for the consumers in excludeConsumers', async () => {
+      await commands.executeCommand('jetstream.backupConfiguration', { context });
+      await withClient(server.url, (_, jsm) =>
+        jsm.consumers.add('ORDERS', { durable_name: 'pod-1', ack_policy: AckPolicy.Explicit }),
+      );
+      assert.equal(await runTaskForExitCode('drift'), 5);
+      assert.equal(await runTaskForExitCode('drift', { excludeConsumers: ['pod-*'] }), 0);
     });
 
     it('is canceled by Ctrl-C', async () => {
