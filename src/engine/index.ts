@@ -54,6 +54,7 @@ export { listSourceEdits } from './config/fields/listSourceEdits';
 export type { RestoreOverrides } from './config/fields/overrides';
 export { parseDuration, parseSize } from './config/fields/parseFieldQuantity';
 export { isExcludedConsumer, isExcludedProblem, type ConsumerExclusion } from './config/names/consumerExclusion';
+export { entityKey, parseEntityKey, type EntityName } from './config/names/entityKey';
 export { findEntityNameProblem } from './config/names/entityName';
 export { originStreamNamesOf, relatedStreamName, selectNextBatch } from './config/names/origins';
 export { isServerOwnedConsumer, isUsersDurableConsumer } from './config/names/serverOwned';

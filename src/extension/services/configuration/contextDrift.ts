@@ -4,6 +4,7 @@ import {
   compareNames,
   compareWithServer,
   configurationFileName,
+  entityKey,
   isExcludedConsumer,
   isExcludedProblem,
   isServerOwnedConsumer,
@@ -11,6 +12,7 @@ import {
   type ConfigurationProblem,
   type ConsumerConfig,
   type ConsumerExclusion,
+  type EntityName,
   type FieldChange,
   type FolderConfigurations,
   type JsonObject,
@@ -30,12 +32,6 @@ export type DriftState =
   /** A file with the expected name exists but cannot be used. */
   | { kind: 'unreadable'; file: string };
 
-/** Identifies a stream or one of its consumers. */
-export interface DriftName {
-  stream: string;
-  consumer?: string;
-}
-
 /** The live streams and consumers of a context, as last listed by the tree. */
 export interface LiveListing {
   /** The server whose default values apply. */
@@ -49,7 +45,7 @@ export interface LiveListing {
 
 /** The result of comparing a context's configuration files with its listed streams and consumers. */
 export interface DriftReport {
-  /** States of the listed streams and consumers, keyed by {@link driftKeyOf}. */
+  /** States of the listed streams and consumers, keyed by {@link entityKey}. */
   states: ReadonlyMap<string, DriftState>;
   /** Files whose stream or consumer does not exist on the server. Streams come before their consumers. */
   onlyInFiles: readonly SourceConfiguration[];
@@ -67,15 +63,6 @@ export type ComparisonCache = WeakMap<
   JsonObject,
   { live: JsonObject; version: string; related?: StreamConfig | undefined; changes: FieldChange[] }
 >;
-
-export function driftKeyOf({ stream, consumer }: DriftName): string {
-  return consumer === undefined ? stream : `${stream}\0${consumer}`;
-}
-
-export function parseDriftKey(key: string): DriftName {
-  const [stream = '', consumer] = key.split('\0');
-  return { stream, ...(consumer === undefined ? {} : { consumer }) };
-}
 
 /**
  * Compares live configurations with their files, yielding to the event loop every few milliseconds. If two folders have
@@ -96,8 +83,8 @@ export async function compareDrift(
     if (each.kind === 'consumer' && isServerOwnedConsumer(each.config)) continue;
     if (isExcludedConsumer(each, exclusion)) continue;
     streamsWithFiles.add(each.stream);
-    const known = files.get(driftKeyOf(each));
-    if (known === undefined) files.set(driftKeyOf(each), [each]);
+    const known = files.get(entityKey(each));
+    if (known === undefined) files.set(entityKey(each), [each]);
     else known.push(each);
   }
   // Count before comparing, because more consumers can be recorded while this function yields.
@@ -108,15 +95,15 @@ export async function compareDrift(
   for (const { name, config } of liveConfigurations(live)) {
     if (isExcludedConsumer(name, exclusion)) continue;
     states.set(
-      driftKeyOf(name),
-      computeDriftState(name, config, files.get(driftKeyOf(name)) ?? [], { live, folders, cache }),
+      entityKey(name),
+      computeDriftState(name, config, files.get(entityKey(name)) ?? [], { live, folders, cache }),
     );
     await yielder.yieldIfDue();
   }
   const firstFilePerKey = [...files.values()].flatMap(([first]) => first ?? []);
   const onlyInFiles = firstFilePerKey
     .filter((each) => isOnlyInFile(each, live))
-    .sort((a, b) => compareNames(driftKeyOf(a), driftKeyOf(b)));
+    .sort((a, b) => compareNames(entityKey(a), entityKey(b)));
   const problems = folders.flatMap((each) => each.problems).filter((each) => !isExcludedProblem(each, exclusion));
   return {
     states,
@@ -128,7 +115,7 @@ export async function compareDrift(
   };
 }
 
-function* liveConfigurations({ streams, consumers }: LiveListing): Generator<{ name: DriftName; config: JsonObject }> {
+function* liveConfigurations({ streams, consumers }: LiveListing): Generator<{ name: EntityName; config: JsonObject }> {
   for (const [stream, config] of streams) yield { name: { stream }, config };
   for (const [stream, streamConsumers] of consumers) {
     for (const [consumer, config] of streamConsumers) yield { name: { stream, consumer }, config };
@@ -142,7 +129,7 @@ interface ComparisonInputs {
 }
 
 function computeDriftState(
-  name: DriftName,
+  name: EntityName,
   config: JsonObject,
   files: SourceConfiguration[],
   inputs: ComparisonInputs,
@@ -174,7 +161,10 @@ function findFieldChanges(
   return changes;
 }
 
-function stateWithoutUsableFile({ stream, consumer }: DriftName, folders: readonly FolderConfigurations[]): DriftState {
+function stateWithoutUsableFile(
+  { stream, consumer }: EntityName,
+  folders: readonly FolderConfigurations[],
+): DriftState {
   const name = configurationFileName(stream, consumer);
   const hasUnusableFile = folders.some(({ files }) => files.has(name));
   if (hasUnusableFile) return { kind: 'unreadable', file: name };

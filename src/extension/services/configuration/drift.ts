@@ -2,9 +2,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { EventEmitter, type Disposable, type Event } from 'vscode';
 import {
   ConfigurationReader,
+  entityKey,
   isUsersDurableConsumer,
+  parseEntityKey,
   type AccountInfo,
   type ConsumerInfo,
+  type EntityName,
   type FolderConfigurations,
   type JetStreamApi,
   type SourceConfiguration,
@@ -18,10 +21,7 @@ import type { ConfigurationFolders } from './configurationFolders';
 import { ConsumerScanner } from './consumerScanner';
 import {
   compareDrift,
-  driftKeyOf,
-  parseDriftKey,
   type ComparisonCache,
-  type DriftName,
   type DriftReport,
   type DriftState,
   type LiveListing,
@@ -34,7 +34,7 @@ import type { RefreshRequests } from '../refreshRequests';
 export interface DriftChange {
   context: string;
   /** Streams and consumers whose drift state has changed. */
-  names: readonly DriftName[];
+  names: readonly EntityName[];
   /** Whether the context's configuration folder has appeared, disappeared or been replaced. */
   hasFolderChanged: boolean;
 }
@@ -153,8 +153,8 @@ export class DriftTracker implements Disposable {
    * Returns the drift state of a stream or consumer, or undefined if the context has no files or has not been compared
    * yet.
    */
-  of(context: string, name: DriftName): DriftState | undefined {
-    return this.contexts.get(context)?.report?.states.get(driftKeyOf(name));
+  of(context: string, name: EntityName): DriftState | undefined {
+    return this.contexts.get(context)?.report?.states.get(entityKey(name));
   }
 
   /** Returns the drift report of a context, or undefined if it has no configuration folder. */
@@ -287,8 +287,11 @@ function recordConsumers(watched: WatchedContext, stream: string, consumers: rea
   watched.hasNewConsumers = true;
 }
 
-async function findChangedNames(before: DriftReport | undefined, after: DriftReport | undefined): Promise<DriftName[]> {
-  const [previous, current] = [before, after].map((report) => new Set(report?.onlyInFiles.map(driftKeyOf)));
+async function findChangedNames(
+  before: DriftReport | undefined,
+  after: DriftReport | undefined,
+): Promise<EntityName[]> {
+  const [previous, current] = [before, after].map((report) => new Set(report?.onlyInFiles.map(entityKey)));
   const keys = new Set<string>();
   for (const keyGroup of [before?.states.keys(), after?.states.keys(), previous, current]) {
     await mapYielding(keyGroup ?? [], (key) => {
@@ -297,7 +300,7 @@ async function findChangedNames(before: DriftReport | undefined, after: DriftRep
       if (!isSame) keys.add(key);
     });
   }
-  return await mapYielding(keys, parseDriftKey);
+  return await mapYielding(keys, parseEntityKey);
 }
 
 /**

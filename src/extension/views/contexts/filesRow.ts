@@ -1,14 +1,15 @@
 import { basename } from 'node:path';
 import { Range, ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, Uri, type MarkdownString } from 'vscode';
-import type { ConfigurationProblem, StreamRepair, SourceConfiguration } from '../../../engine';
+import {
+  parseEntityKey,
+  type ConfigurationProblem,
+  type EntityName,
+  type StreamRepair,
+  type SourceConfiguration,
+} from '../../../engine';
 import { groupDigits, isWithin } from '../../../engine/helpers';
 import { commandId } from '../../ids';
-import {
-  parseDriftKey,
-  type DriftName,
-  type DriftReport,
-  type DriftState,
-} from '../../services/configuration/contextDrift';
+import type { DriftReport, DriftState } from '../../services/configuration/contextDrift';
 import { countOf, formatFirstNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
@@ -82,7 +83,7 @@ export class ConfigurationFilesRow extends Row {
     const { report } = this;
     if (report === undefined) return [];
     const differing = [...report.states].flatMap(([key, state]) =>
-      state.kind === 'differs' ? [new DifferenceRow(this, this.context, parseDriftKey(key), state)] : [],
+      state.kind === 'differs' ? [new DifferenceRow(this, this.context, parseEntityKey(key), state)] : [],
     );
     const rows: Row[] = [
       ...differing.sort((a, b) => compareRows(a, b)),
@@ -118,7 +119,7 @@ class DifferenceRow extends Row {
   constructor(
     parent: Row,
     override readonly context: string,
-    name: DriftName,
+    name: EntityName,
     private readonly state: DifferingState,
   ) {
     super(parent);
@@ -307,7 +308,7 @@ function findFileOnlyConfigurations({ onlyInFiles }: DriftReport): SourceConfigu
  * (`DISPATCH of ORDERS`) is listed only if its stream has a file.
  */
 function findNamesWithoutFile({ states }: DriftReport): string[] {
-  const names = [...states].flatMap(([key, { kind }]) => (kind === 'withoutFile' ? [parseDriftKey(key)] : []));
+  const names = [...states].flatMap(([key, { kind }]) => (kind === 'withoutFile' ? [parseEntityKey(key)] : []));
   const streams = new Set(names.flatMap(({ stream, consumer }) => (consumer === undefined ? [stream] : [])));
   return names.flatMap(({ stream, consumer }) => {
     if (consumer === undefined) return [stream];
