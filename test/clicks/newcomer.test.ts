@@ -89,7 +89,9 @@ describe('a user who has not read the manual', () => {
     await vscode.review.close();
 
     await vscode.runCommand('NATS JetStream: Restore Streams…');
-    await vscode.quickInput.locator('.monaco-list-row.focused', { hasText: 'newest messages of ORDERS' }).waitFor();
+    await vscode.quickInput
+      .locator('.monaco-list-row.focused', { hasText: 'shop · newest messages of ORDERS' })
+      .waitFor();
     await vscode.screenshot('newcomer-default-backup');
     await vscode.page.keyboard.press('Enter');
     await vscode.review.press('Restore');

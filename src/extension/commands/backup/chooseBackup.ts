@@ -107,11 +107,12 @@ export function buildUnreadLocationChoice({ url, error }: UnreadLocation): Choic
 function buildBackupChoices(backup: ListedBackup, purpose: BackupPurpose, note = ''): Choice<string>[] {
   switch (backup.kind) {
     case 'set': {
-      const { context, outcomes, partial, safety } = backup.summary;
+      const { context, outcomes, partial, safety, safetyStream } = backup.summary;
       const description = joinWithDots(
         isSetFolderName(basename(backup.path)) ? '' : basename(backup.path),
         context,
-        countOf(outcomes.backedUp + outcomes.configurationOnly, 'stream'),
+        // The note of a safety backup names its stream, and would be cut off after the long safety label.
+        safetyStream ? note || safetyStream : countOf(outcomes.backedUp + outcomes.configurationOnly, 'stream'),
         outcomes.backedUp === 0 ? t('configuration only') : formatBytes(backup.summary.bytes),
         describeAge(backup.time, Date.now()),
         backup.condition.state === 'damaged' ? t('damaged') : '',
@@ -119,10 +120,9 @@ function buildBackupChoices(backup: ListedBackup, purpose: BackupPurpose, note =
         outcomes.failed + outcomes.cancelled + partial > 0 || backup.condition.gaps ? t('incomplete') : '',
         backup.summary.withoutConsumers ? t('without consumers') : '',
         backup.summary.encryption && t('encrypted'),
-        backup.summary.safetyStream,
         safetyLabel(safety),
         backup.summary.isAfterLoss && note === '' ? t('after data loss') : '',
-        note,
+        safetyStream ? '' : note,
       );
       return [{ label: describeTime(backup.time), description, detail: backup.path, value: backup.path }];
     }
