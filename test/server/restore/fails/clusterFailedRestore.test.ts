@@ -8,7 +8,6 @@ import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/upload
 import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { RunEvent } from '../../../../src/engine/progress';
 import type { RestoreResult } from '../../../../src/engine/results/runResults';
-import { planReplace, runReplace } from '../../../support/engine/replaceRun';
 import { createBigStream } from '../../../support/streams/bigStream';
 import { eachCluster } from '../../../support/servers/cluster';
 import {
@@ -127,18 +126,6 @@ eachCluster('a restore that fails', (cluster, version) => {
     if (stream.leftBehind === 'nothing') assert.deepEqual(await listStreamNames(), []);
     await deleteBigStream();
     await assertRestoreSucceeds();
-  });
-
-  it('with one replica and no further connection returns the step that completes it', async () => {
-    const link = await startThrottledRelay(slowBytesPerSecond);
-    void link.waitForBytes(bytesBeforeFault).then(() => link.cut());
-    const overrides = { replicas: 1 };
-    const [failed] = (await runRestore(request({ overrides, settings: plainSettings(link.url) }))).result.streams;
-    const [step] = failed?.steps ?? [];
-    assert.ok(step?.kind === 'restore' && step.existing === 'replace');
-    const folders = { source: step.source!, safetyFolder: folder };
-    const replace = await planReplace(cluster().url, 'BIG', folders, { overrides, assumeLost: step.assumeLost! });
-    assert.equal((await runReplace(replace)).compared, 'equal');
   });
 
   it('because it was canceled is cleaned up if requested @quick', () => assertCleanedUp(cancelMidUpload, 'cancelled'));

@@ -1,3 +1,4 @@
+import { StoreCompression } from 'nats';
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -137,6 +138,9 @@ eachServerTiered('an operation that is killed', (server, version) => {
   });
 
   it('can be rolled back if it was killed during the upload @versions', async () => {
+    // Only a V2 upload leaves a partial stream, and a compressed stream is not converted to V1.
+    if (version.startsWith('2.15.'))
+      await withClient(server().url, (_, jsm) => jsm.streams.update('ORDERS', { compression: StoreCompression.S2 }));
     for (let count = 0; count < 40; count += 1) await publish(randomBytes(150_000).toString('base64'));
     source = await backUpStream(server().url, 'ORDERS', temp('large'));
     await withClient(server().url, (_, jsm) => jsm.streams.purge('ORDERS'));
