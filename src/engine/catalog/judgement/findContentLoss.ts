@@ -3,6 +3,7 @@
  * and each excuse covers only the messages that it can have removed.
  */
 import { limitFields, limitOf, type LimitField } from '../../config/fields/streamLimits';
+import { isSourcingConsumerName } from '../../config/names/serverOwned';
 import { numberOf } from '../../nats/api/replies';
 import { clockSkewMs } from '../../util/serverTime';
 import { countOf, groupDigits } from '../../util/text/format';
@@ -147,6 +148,10 @@ function countConsumed({ sample: older, time, consumers }: ContentBaseline, newe
       ? lasting.reduce((sum, { deliveries }) => sum + deliveries, 0)
       : 0;
   }
+  // A follower's consumer counts from zero again whenever the follower reconnects, so only the others are evidence then.
+  for (const [name, each] of before)
+    if (isSourcingConsumerName(name) && !isSameConsumer(each, after.get(name), time) && after.delete(name))
+      before.delete(name);
   if (before.size === 0 || [...before].some(([name, each]) => !isSameConsumer(each, after.get(name), time))) return 0;
   return Math.min(countDelivered(older, newer, before, after), countPassedBySlowest(older, newer, before, after));
 }

@@ -7,7 +7,11 @@ import type { JsonObject } from '../../model';
  */
 export function isSourcingConsumer(config: JsonObject): boolean {
   const name = config['durable_name'] ?? config['name'];
-  return config['sourcing'] === true && typeof name === 'string' && /^JS_(SRC|MIRROR)_/.test(name);
+  return config['sourcing'] === true && typeof name === 'string' && isSourcingConsumerName(name);
+}
+
+export function isSourcingConsumerName(name: string): boolean {
+  return /^JS_(SRC|MIRROR)_/.test(name);
 }
 
 /**
