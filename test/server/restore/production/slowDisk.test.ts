@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { AckPolicy, RetentionPolicy, StoreCompression, type StreamConfig } from 'nats';
+import { AckPolicy, RetentionPolicy, StoreCompression } from 'nats';
 import { inParallel } from '../../../../src/engine/util/async/inParallel';
 import { drainConsumer } from '../../../support/application/checkAftermath';
 import { assertReceived } from '../../../support/application/ledger';
@@ -47,7 +47,7 @@ describe(`a restore with sync_interval always on a slow disk, on nats-server ${v
   });
 
   /** Fills and backs up ORDERS while the disk is still fast. */
-  async function start({ count = 6000, size = 200, stream = {} as Partial<StreamConfig>, config = '' } = {}) {
+  async function start({ count = 6000, size = 200, stream = {}, config = '' } = {}) {
     servers = [await startNatsServer({ version, config })];
     relay = await startRelay({ target: new URL(url()).host, hold: (bytes) => hold?.(bytes) });
     tool.select(relay.url);

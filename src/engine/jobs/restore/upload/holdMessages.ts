@@ -1,5 +1,5 @@
 import { toBackupError } from '../../../errors';
-import { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { neverAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
 import { retryRequest } from '../../server/retryRequest';

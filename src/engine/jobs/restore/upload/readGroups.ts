@@ -1,6 +1,6 @@
 import { toBackupError } from '../../../errors';
 import type { ClusterInfo } from '../../../model';
-import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { numberOf } from '../../../nats/api/replies';
 import { inParallel } from '../../../util/async/inParallel';
 import { listDurableConsumers } from '../plan/planClosedSwap';

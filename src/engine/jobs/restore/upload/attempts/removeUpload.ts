@@ -1,7 +1,7 @@
 import { isClosedUpload } from '../../../../config/names/pausedSubject';
 import { BackupError, isBackupError, toBackupError } from '../../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../../model';
-import { JetStreamApi } from '../../../../nats/api/jetstreamApi';
+import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../../nats/api/orDenial';
 import { neverAborted } from '../../../../util/async/abort';
 import { poll } from '../../../../util/async/retry';

@@ -1,5 +1,5 @@
 import { isAccountLimit, isOutOfSpace } from '../../../../nats/api/apiRequest';
-import { JetStreamApi } from '../../../../nats/api/jetstreamApi';
+import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { isStalledRestore, isTooLargeToPlace } from '../../../../nats/api/serverTexts';
 import type { StreamRestoreResult } from '../../../../results/runResults';
 import type { RestoreTaskFailure } from '../../../../transfer/threads/transferTasks';
