@@ -94,13 +94,9 @@ describe('configuration drift in the Contexts tree', () => {
   const backUp = () => commands.executeCommand('jetstream.backupConfiguration', { context: 'drifting' });
 
   it('is shown only while the context has a configuration folder', async () => {
-    assert.deepEqual(await tree.readDecoratedLabels(), [
-      'Account',
-      'Configuration files',
-      'EVENTS',
-      'KV_settings',
-      'ORDERS',
-    ]);
+    const assertOffersExport = async () =>
+      assert.equal((await tree.row('Configuration files')).item().description, 'click to export');
+    await assertOffersExport();
     await backUp();
     await eventually(async () => assert.equal(await tree.readFilesSummary(), 'in sync'));
     assert.deepEqual(await tree.readDecoratedLabels(), [
@@ -112,15 +108,7 @@ describe('configuration drift in the Contexts tree', () => {
     ]);
     assert.deepEqual(await tree.readDecoratedLabels('Configuration files'), ['No differences']);
     rmSync(config, { recursive: true });
-    await eventually(async () =>
-      assert.deepEqual(await tree.readDecoratedLabels(), [
-        'Account',
-        'Configuration files',
-        'EVENTS',
-        'KV_settings',
-        'ORDERS',
-      ]),
-    );
+    await eventually(assertOffersExport);
   });
 
   it('updates when files are changed, added or deleted, without querying the server', async () => {
