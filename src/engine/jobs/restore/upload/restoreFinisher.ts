@@ -149,14 +149,14 @@ export class RestoreFinisher {
     const first = await compare();
     const { name, num_replicas: replicas = 1 } = upload.openConfig ?? upload.config;
     if (replicas === (upload.config.num_replicas ?? 1)) return { ...first, nextSteps: [] };
-    const canClientsDisturb = !this.api.rules.scalesDeclaredConsumers;
     // The consumers of a queue also affect its messages.
-    const countsMessages = canClientsDisturb && (upload.config.retention ?? 'limits') !== 'limits';
+    const countsMessages =
+      !this.api.rules.scalesDeclaredConsumers && (upload.config.retention ?? 'limits') !== 'limits';
     const isDisturbed = ({ differences, lost }: RestoreComparison) =>
       !lost &&
       !this.ctx.signal.aborted &&
       differences.some(({ what }) => countsMessages || what.startsWith('consumer'));
-    if (canClientsDisturb && isDisturbed(first)) rejectDisturbedUpload(upload);
+    if (isDisturbed(first)) rejectDisturbedUpload(upload);
     const text = `Replicating stream ${name} to ${replicas} servers`;
     this.ctx.emit({ kind: 'message', level: 'info', text, brief: text });
     await this.assertOwner?.(this.api);
