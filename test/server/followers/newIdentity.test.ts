@@ -39,18 +39,25 @@ describe('a stream that sources a restored origin on a cluster of nats-server 2.
 
 describe('a stream that sources a restored origin on nats-server 2.15.2', () => {
   const site = useFollowedStream('2.15.2', 1);
+  const deleteWorker = () => withClient(site.url(), (_, jsm) => jsm.consumers.delete('ORDERS', 'worker'));
+  const runWithLostWorker = (command: string[]) =>
+    site.start(command, (step) => (step === 'directly after the upload' ? deleteWorker() : undefined)).ended;
 
   it('repeats nothing after the rollback of a merge', async () => {
     await site.create(RetentionPolicy.Interest);
     const command = await site.prepare('merge');
-    const deleteWorker = () => withClient(site.url(), (_, jsm) => jsm.consumers.delete('ORDERS', 'worker'));
-    const { out } = await site.start(command, (step) =>
-      step === 'directly after the upload' ? deleteWorker() : undefined,
-    ).ended;
-    assert.match(out, /rolled back to/);
+    assert.match((await runWithLostWorker(command)).out, /rolled back to/);
     await site.assertContinued();
     await site.run(0, ...command);
     await site.checkAftermath();
+  });
+
+  it('continues after the sequences of a merge that was rolled back, which it may have read', async () => {
+    await site.create(RetentionPolicy.Interest);
+    const command = [...(await site.prepare('merge')), '--next-sequence', '1001'];
+    assert.match((await runWithLostWorker(command)).out, /rolled back to/);
+    assert.equal((await site.readInfo()).state.last_seq, 1000);
+    await site.assertContinued();
   });
 
   it('keeps no start if the upload fails', async () => {

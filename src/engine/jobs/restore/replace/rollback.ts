@@ -1,5 +1,5 @@
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
-import { BackupError, toBackupError } from '../../../errors';
+import { BackupError, messageOf, toBackupError } from '../../../errors';
 import { offlineDetectionTimeoutMs } from '../../../nats/cluster/replicaHealth';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import { neverAborted } from '../../../util/async/abort';
@@ -12,7 +12,9 @@ import type { SwapGuard } from '../../safety/swapGuard';
 import { retryWhileUnavailable, type ServerTarget } from '../../server/withApi';
 import { planRestore } from '../plan/planRestore';
 import type { EmptyOriginal, PlannedStream, PlannedUpload, RestoreRequest } from '../plan/restorePlan';
+import { autoNextSequence } from '../rewrite/nextSequence';
 import { describeDifference } from '../upload/diffValues';
+import { continueSequences } from './continueSequences';
 import { uploadClosed } from './uploadClosed';
 
 /** Connection and upload options for a rollback. */
@@ -43,6 +45,8 @@ export async function assertRollbackPossible(
 export interface FailedUpload {
   /** Undefined if the upload left nothing. */
   upload: PlannedUpload | undefined;
+  /** The last sequence of the failed upload. Followers can read a stream while it is closed. */
+  lastSeq: bigint;
   removeLeftover: (upload: PlannedUpload) => Promise<void>;
 }
 
@@ -55,7 +59,7 @@ export interface FailedUpload {
 export async function rollBackStream(
   guard: SwapGuard,
   source: string,
-  { upload, removeLeftover }: FailedUpload,
+  { upload, lastSeq, removeLeftover }: FailedUpload,
   cancelableContext: OperationContext,
 ): Promise<string[]> {
   const ctx = withoutCancellation(cancelableContext);
@@ -67,9 +71,20 @@ export async function rollBackStream(
     if (unfinishedUpload !== undefined) await removeLeftover(unfinishedUpload);
     unfinishedUpload = undefined;
     const plan = await planRestore(restoreRequest, ctx);
-    const [planned] = plan.streams;
+    let [planned] = plan.streams;
+    const problems: string[] = [];
+    if (planned?.hasFollowers) {
+      try {
+        planned = await continueSequences(plan, { ...planned, nextSequence: autoNextSequence }, lastSeq, ctx);
+      } catch (error) {
+        problems.push(
+          `The streams that copy ${stream} may skip its new messages up to sequence ${lastSeq}. ${messageOf(error)}`,
+        );
+      }
+    }
     const result = planned && (await uploadClosed({ request: uploadRequest, plan, planned, guard }, ctx));
-    if (result?.outcome === 'restored') return listRollbackProblems(result);
+    await planned?.upload?.rewritten?.remove();
+    if (result?.outcome === 'restored') return [...problems, ...listRollbackProblems(result)];
     if (result?.leftBehind !== 'nothing') unfinishedUpload = planned?.upload;
     const { code = 'internal', message = `Stream ${stream} was not restored.` } = result?.error ?? {};
     throw new BackupError(code, message, result?.error);
