@@ -42,7 +42,7 @@ describe('the view model of the backup history', () => {
 
   it('shows a data loss, and selects the last backup from before it', async () => {
     const before = await writeSet(temp(), daysAgo(2), { A });
-    await writeSet(temp(), daysAgo(0.5), { A: recreated });
+    await writeSet(temp(), daysAgo(0.5), { A: { ...recreated, created: daysAgo(1) } });
     const { state, view } = await load();
     state.lost = await planRepair(await readCatalog(temp(), 'test'));
     const { loss, facts, notes, details } = view();
