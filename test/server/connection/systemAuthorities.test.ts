@@ -72,7 +72,9 @@ describe("the system's certificate authorities", () => {
   it('do not make a certificate valid for another name', async () => {
     const { url, ca } = await startServer();
     replace(process.env, 'SSL_CERT_FILE', ca);
-    await assert.rejects(routes.connect({ url: url.replace('127.0.0.1', 'localhost') }), { message: /another name/ });
+    await assert.rejects(routes.connect({ url: url.replace('127.0.0.1', 'localhost') }), {
+      message: /is for 127\.0\.0\.1, not/,
+    });
   });
 
   it('are reported in the error if a variable names an unusable path', async () => {

@@ -75,7 +75,7 @@ describe('a WebSocket connection', () => {
       [{ url: `ws://127.0.0.1:${wssPort}` }, /HTTP status 400\. If the port requires TLS, use wss:/],
       [{ url: `wss://127.0.0.1:${wsPort}`, ca }, /If it has no TLS, use ws:/],
       [{ url: `wss://127.0.0.1:${wssPort}` }, /certificate is not trusted/],
-      [{ url: `wss://localhost:${wssPort}`, ca }, /certificate is for another name/],
+      [{ url: `wss://localhost:${wssPort}`, ca }, /certificate is for 127\.0\.0\.1, not/],
     ] as const;
     for (const [file, message] of cases) await assert.rejects(routes.connect(file), { message });
     await assert.rejects(routes.connect({ url: `nats://127.0.0.1:${wsPort}` }, { timeoutMs: 200 }), {

@@ -55,7 +55,7 @@ for (const [version, replicas] of [
       afterBackup(async (app) => {
         const { result, details } = await tool.restore(site.url, '--existing', 'replace', '--next-sequence', 'auto');
         const [restart, ...repeated] = details.filter((line) => line.includes('restart the clients'));
-        assert.match(restart ?? '', /on KV_STATE.*worker on ORDERS/);
+        assert.match(restart ?? '', /or watch .*in use: worker on ORDERS/);
         assert.deepEqual(repeated, []);
         assert.match(details.join('\n'), /Publishers were rejected for up to [\d.]+ s per stream/);
         await app.work(20);
