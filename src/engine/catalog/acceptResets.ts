@@ -9,7 +9,7 @@ import type { Reset } from './judgement/streamHistory';
 import { encodeSample } from './streamSample';
 
 /**
- * Accepts all unaccepted resets (unexpected message losses or recreations) of the given streams, so that they are no
+ * Accepts all unaccepted resets (unexpected message losses or fresh starts) of the given streams, so that they are no
  * longer reported and no longer protect older backups from pruning.
  *
  * @param streams Live state of each stream by name, if known. It is recorded so that a loss that happened after the

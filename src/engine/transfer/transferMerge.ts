@@ -52,9 +52,9 @@ export async function transferMerge(
   const { layout, omitted } = await selectMessages(task, backup, live);
   const { returning, history, shifts } = layout;
   const hasOutlivedBackup = Date.parse(task.created) * 1e6 <= backup.endTime;
-  const isRecreated = (shifts.newer > 0 || !hasOutlivedBackup) && history.lastOlderSeq === 0;
+  const isFresh = (shifts.newer > 0 || !hasOutlivedBackup) && history.lastOlderSeq === 0;
   // A consumer that is missing from the same stream may have been deleted on purpose.
-  const restoresMissing = task.isDeletedOriginal || task.isRecreated || (isRecreated && returning.count > 0);
+  const restoresMissing = task.isDeletedOriginal || task.isFresh || (isFresh && returning.count > 0);
   const inputs = { backup: backup.consumers, live: live.consumers };
   const { consumers, effects, backupOnly } = await mergeConsumers(layout, sent, inputs, {
     restoresMissing,

@@ -47,10 +47,9 @@ export function findLoss(stream: string, older: StreamSample, state: TimedState)
   const loss = findRemoval(stream, older, state);
   if (newer.messages === 0 || BigInt(newer.firstSeq) >= BigInt(older.firstSeq)) return loss;
   const reason = `its first sequence moved back from ${older.firstSeq} to ${newer.firstSeq}`;
-  const isRecreated =
-    newer.created !== older.created && Date.parse(newer.created ?? '') > Date.parse(older.lastTime ?? '');
+  const isFresh = newer.created !== older.created && Date.parse(newer.created ?? '') > Date.parse(older.lastTime ?? '');
   // After a crash, a server revives messages that a per-subject limit or a bucket's purge marker had removed.
-  const mayBeRevived = isBucket(stream, newer) || (numberOf(older.config['max_msgs_per_subject']) > 0 && !isRecreated);
+  const mayBeRevived = isBucket(stream, newer) || (numberOf(older.config['max_msgs_per_subject']) > 0 && !isFresh);
   return mayBeRevived ? (loss ?? { kind: 'partialLoss', reason }) : { kind: 'reset', reason };
 }
 

@@ -27,8 +27,8 @@ export function findPointWithNewerMessages(
 function hasNewerMessages(sample: StreamSample, other: StreamSample): boolean {
   if (sample.messages === 0) return false;
   const lead = Date.parse(sample.lastTime ?? '') - Date.parse(other.lastTime ?? other.created ?? '');
-  const isRecreated = Math.abs(Date.parse(sample.created ?? '') - Date.parse(other.created ?? '')) > 0;
+  const hasOtherCreationTime = Math.abs(Date.parse(sample.created ?? '') - Date.parse(other.created ?? '')) > 0;
   // The sequences of a stream that was recreated or restored in between are not comparable.
-  if (isRecreated && !Number.isNaN(lead)) return lead > 0;
+  if (hasOtherCreationTime && !Number.isNaN(lead)) return lead > 0;
   return BigInt(sample.lastSeq) > BigInt(other.lastSeq) && !(lead < 0);
 }

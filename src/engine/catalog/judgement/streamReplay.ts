@@ -260,7 +260,7 @@ export class StreamReplay {
       return continues && findLoss(stream, original, { sample: backup, time }) === undefined;
     });
     const last = this.findLastDataPoint()?.sample;
-    // A recreated queue that has passed its old sequence has no reset, but its backlog now belongs to other consumers.
+    // A fresh queue that has passed its old sequence has no reset, but its backlog now belongs to other consumers.
     const isRefilled = last && backup && !hasLimitsRetention(last) && isRestoreOf(last, backup);
     if (repaired.length === 0 && !isRefilled) return;
     for (const ending of repaired) {
@@ -305,10 +305,10 @@ export class StreamReplay {
     if (this.pending.length === 0) return;
     const groups = groupBy(this.pending, ({ target }) => target?.serverId);
     const { sample: { created } = {}, time: seenAt = Infinity } = this.witness ?? {};
-    const isRecreated =
+    const hasNewCreationTime =
       created === undefined ? Date.parse(sample?.created ?? '') > seenAt : created !== sample?.created;
     const mayBeRestoredHere = ({ isRestored, target }: StreamObservation) =>
-      isRestored && target && (isRecreated || mayBeSameDeployment(target, run.deployment));
+      isRestored && target && (hasNewCreationTime || mayBeSameDeployment(target, run.deployment));
     if (this.pending.some(mayBeRestoredHere)) this.witness = undefined;
     const isJudged = this.isJudged(run, this.tip?.time ?? this.lastSeen);
     const undecided: StreamObservation[] = [];

@@ -20,7 +20,7 @@ import type { BackupResult, DeletedConsumers, FoundReset } from '../../results/r
 import { raceWithAbort } from '../../util/async/abort';
 import { EventLoopYielder, mapYielding } from '../../util/async/eventLoopYielder';
 import type { StreamSelection } from '../../util/streamSelection';
-import { hasStartedEmpty, listMissingConsumers } from '../repairPlan/findRecreation';
+import { hasStartedEmpty, listMissingConsumers } from '../repairPlan/findFreshStart';
 import { identifyDeployment } from '../server/knownServer';
 import { contextFolderOf, type StartedBackupRequest } from './backupRequest';
 import type { SelectedStreams } from './backupStreams';
@@ -237,8 +237,8 @@ async function findDeletedConsumers(
       (name) => !offlineConsumers.includes(name),
     );
     if (deleted.length === 0) continue;
-    const isRecreated = info && previous.sample && hasStartedEmpty(previous.sample, toLiveSample(info));
-    found.push({ stream, consumers: deleted.sort(), directory, ...(isRecreated && { isRecreated }) });
+    const isFresh = info && previous.sample && hasStartedEmpty(previous.sample, toLiveSample(info));
+    found.push({ stream, consumers: deleted.sort(), directory, ...(isFresh && { isRecreated: true }) });
   }
   return found;
 }

@@ -138,7 +138,7 @@ export class BucketClient {
    * Saves the values that a plan overwrites, then writes each entry that has not changed since the plan.
    *
    * @throws BackupError only if nothing was written, for example `readOnlyContext`, or `changedMeanwhile` for another
-   * server or a recreated bucket
+   * server or a fresh bucket
    */
   restore(plan: EntryRestorePlan, options: EntryRestoreOptions, ctx: OperationContext): Promise<EntryRestoreResult> {
     return this.start(plan.request, ctx, (run) => runEntryRestore(plan, options, run));

@@ -8,7 +8,7 @@ export interface KnownRevision extends BucketEntry {
   onServer?: 'current' | 'earlier';
 }
 
-/** Returns a key that is equal for all copies of a revision. A recreated bucket reuses numbers, but a restored one keeps the times. */
+/** Returns a key that is equal for all copies of a revision. A fresh bucket reuses numbers, but a restored one keeps the times. */
 export function keyOfRevision({ time, revision }: BucketEntry): string {
   return `${time} ${revision}`;
 }

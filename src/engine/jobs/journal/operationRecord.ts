@@ -81,7 +81,7 @@ export interface Replacement {
   subjects?: string[];
   /** The lowest sequence for the next message. Undefined if the stream keeps the backup's sequences. */
   nextSequence?: string;
-  /** Present if a repair merges the stream as a recreated one. */
+  /** Present if a repair merges the stream as a fresh one. */
   isRecreated?: true;
   /** The consumer configurations that take the place of the backup's. */
   consumers?: ConsumerConfig[];

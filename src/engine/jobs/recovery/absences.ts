@@ -20,10 +20,10 @@ import { groupBy } from '../../util/groupBy';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { countOf, joinFirstNames } from '../../util/text/format';
 import { isMqttStream } from '../repairPlan/decideMqttRepair';
-import { findRecreation, hasStartedEmpty, listMissingConsumers } from '../repairPlan/findRecreation';
+import { findFreshStart, hasStartedEmpty, listMissingConsumers } from '../repairPlan/findFreshStart';
 import { createConsumerStep } from '../repairPlan/listRepairSteps';
 import { planRestore } from '../restore/plan/planRestore';
-import { compareSettings } from '../restore/plan/recreatedStreams';
+import { compareSettings } from '../restore/plan/freshStreams';
 import { discardRestorePlan } from '../restore/plan/restorePlan';
 import type { OperationContext } from '../run/operationContext';
 import { openBackup } from '../source/openBackup';
@@ -46,11 +46,11 @@ export class MissingConsumers {
     this.streams = [...live.streams].flatMap(([name, info]) => (info && isStreamSelected(name, selection) ? info : []));
   }
 
-  /** Returns the names of the consumers that were lost with a recreated stream, by the stream's name. */
+  /** Returns the names of the consumers that were lost with a fresh stream, by the stream's name. */
   async findLost(): Promise<Map<string, string[]>> {
     const points = await mapYielding(
       this.streams,
-      ({ config }) => findRecreation(this.catalog, config.name, this.live)?.point ?? [],
+      ({ config }) => findFreshStart(this.catalog, config.name, this.live)?.point ?? [],
     );
     const find = async (point: DataRestorePoint): Promise<[string, string[]]> => [
       point.stream,
@@ -118,7 +118,7 @@ export class MissingConsumers {
 }
 
 /**
- * Lists the settings in which recreated streams differ from their backups, if they have lost nothing else. The others get
+ * Lists the settings in which fresh streams differ from their backups, if they have lost nothing else. The others get
  * that list from their repair.
  */
 export async function listLostSettings(
@@ -130,7 +130,7 @@ export async function listLostSettings(
   const planned = new Set(plan.flatMap(({ name, reason }) => (reason === 'intact' ? [] : name)));
   const points = await mapYielding(catalog.histories, ([name, history]) => {
     const isCompared = isStreamSelected(name, selection) && !planned.has(name) && !isMqttStream(name);
-    const point = isCompared ? findRecreation(catalog, name, live)?.point : undefined;
+    const point = isCompared ? findFreshStart(catalog, name, live)?.point : undefined;
     return point === undefined || expectsResets(name, history) ? [] : point;
   });
   const absences: Absence[] = [];

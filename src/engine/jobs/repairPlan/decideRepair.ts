@@ -12,7 +12,7 @@ import { countOf, joinFirstNames } from '../../util/text/format';
 import { isUnusedStream } from '../server/emptyStreams';
 import { describeKeptOffline } from '../server/findAssignedStream';
 import { findMergeObstacle } from './findMergeObstacle';
-import { findRecreation, hasStartedEmpty, type Recreation } from './findRecreation';
+import { findFreshStart, hasStartedEmpty, type FreshStart } from './findFreshStart';
 import { selectRepairPoint, type RepairChoice } from './selectRepairPoint';
 
 /** Age from which a loss counts as old if the stream is in use again. */
@@ -46,7 +46,7 @@ export interface RepairInput extends RepairOptions {
   latestLoss: number;
   /** The streams that do not seem to be the ones that were backed up, by name. */
   mismatches: ReadonlyMap<string, StreamMismatch>;
-  /** The durable consumers that each recreated stream lacks, by its name. Default: none are known. */
+  /** The durable consumers that each fresh stream lacks, by its name. Default: none are known. */
   lostConsumers?: ReadonlyMap<string, readonly string[]> | undefined;
 }
 
@@ -62,7 +62,7 @@ export interface Decision {
   evidence?: string | undefined;
   /** The reason why the stream is left out unless the user names it. */
   restraint?: Restraint | undefined;
-  isRecreated?: boolean;
+  isFresh?: boolean;
 }
 
 /** Decides which backup and which action one stream needs. */
@@ -79,8 +79,8 @@ function decideByLoss(name: string, history: StreamHistory, input: RepairInput):
   const presence = live === undefined ? findRecordedPresence(history) : findLivePresence(name, live);
   const isAvailable = presence.kind === 'used' || presence.kind === 'unused';
   const stream = { name, history, presence };
-  const recreation = live && findRecreation(catalog, name, live);
-  const quietLoss = recreation && decideRecreation(stream, recreation, input);
+  const freshStart = live && findFreshStart(catalog, name, live);
+  const quietLoss = freshStart && decideFreshStart(stream, freshStart, input);
   if (quietLoss !== undefined) return quietLoss;
 
   const choice = selectRepairPoint(history, isAvailable);
@@ -105,7 +105,7 @@ function decideByLoss(name: string, history: StreamHistory, input: RepairInput):
     restraint: isExpected
       ? expectedPurge
       : (findRestraint(history, presence, loss) ?? (isUnconfirmed ? unconfirmedMerge : undefined)),
-    isRecreated: Boolean(loss && sample && choice.base && hasStartedEmpty(choice.base.sample, sample)),
+    isFresh: Boolean(loss && sample && choice.base && hasStartedEmpty(choice.base.sample, sample)),
   };
 }
 
@@ -115,10 +115,10 @@ const unconfirmedMerge: Restraint = {
 };
 const expectedPurge: Restraint = { reason: 'expectedReset', why: 'It was purged, which its backups expect.' };
 
-/** Returns the repair of a recreated stream that raises no alarm, if it has lost a backlog or durable consumers. */
-function decideRecreation(
+/** Returns the repair of a fresh stream that raises no alarm, if it has lost a backlog or durable consumers. */
+function decideFreshStart(
   stream: Pick<Decision, 'name' | 'history' | 'presence'>,
-  { point, isCertain }: Recreation,
+  { point, isCertain }: FreshStart,
   { lostConsumers, existing, canConfirm }: RepairInput,
 ): Decision | undefined {
   const { name, history, presence } = stream;
@@ -128,7 +128,7 @@ function decideRecreation(
   const lost =
     backlog > 0 ? `its backlog of ${countOf(backlog, 'message')}` : `these consumers: ${joinFirstNames(consumers, 10)}`;
   const remedy = chooseRemedy(presence, true, existing);
-  const decision = { ...stream, choice: { point, base: point }, remedy, isRecreated: true };
+  const decision = { ...stream, choice: { point, base: point }, remedy, isFresh: true };
   if (!isCertain || expectsResets(name, history)) {
     const why = `It was created again. Unless that was a restore or was intended, it has lost ${lost}.${backlog > 0 ? ' After a restore, a repair would repeat finished jobs.' : ''}`;
     return { ...decision, restraint: { reason: 'possibleLoss', why } };

@@ -85,14 +85,14 @@ function toStreamRepair(
   isNamed: boolean,
   { catalog, live, canConfirm, mismatches }: RepairInput,
 ): StreamRepair {
-  const { name, history, presence, choice, remedy, restraint, loss, isRecreated } = decision;
+  const { name, history, presence, choice, remedy, restraint, loss, isFresh } = decision;
   const info = live?.streams.get(name);
   const mismatch = restraint?.reason === 'mismatch' ? mismatches.get(name) : undefined;
   const foreignSet = describeForeignSet(choice.base?.set, live?.deployment);
   const isHeldBack = restraint !== undefined && !isNamed;
   const advice = isHeldBack && remedy.action !== 'none' ? 'It is repaired only if you select it by name.' : remedy.why;
   const isConfirmable = canConfirm?.(name) ?? true;
-  const isInPlace = isRecreated && remedy.action === 'merge' && bucketOf(name)?.kind === 'kv' && !isConfirmable;
+  const isInPlace = isFresh && remedy.action === 'merge' && bucketOf(name)?.kind === 'kv' && !isConfirmable;
   const isMerging = remedy.action !== 'none' && isConfirmable;
   const kept =
     remedy.action !== 'replace' && !isMqttStream(name)
@@ -130,7 +130,7 @@ function toStreamRepair(
     ...(mismatch && { mismatch }),
     ...(presence.kind === 'unresponsive' && presence.offlineReason !== undefined && { isKeptOffline: true }),
     ...(info && findMergeObstacle(info.config) !== undefined && { isUnmergeable: true }),
-    ...(isRecreated && { isRecreated }),
+    ...(isFresh && { isRecreated: true }),
     ...(isMerging && kept.length > 0 && { keptBackups: kept.map(toVerifiedBackup) }),
     cautions: isInPlace
       ? [...cautions, { kind: 'inPlace', text: describeMergeInPlace('its merge was not confirmed') }]
@@ -139,7 +139,7 @@ function toStreamRepair(
   };
 }
 
-/** Returns the warning for a recreated KV bucket that is not merged like a stream. `reason` continues "because". */
+/** Returns the warning for a fresh KV bucket that is not merged like a stream. `reason` continues "because". */
 export function describeMergeInPlace(reason: string): string {
   return `The recreated bucket gets its keys back without their history, and with lower revisions, because ${reason}.`;
 }

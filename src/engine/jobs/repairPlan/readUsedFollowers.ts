@@ -7,12 +7,12 @@ import type { FollowerRepair } from '../../results/recoveryResults';
 import { throwIfAborted } from '../../util/async/abort';
 import { groupBy } from '../../util/groupBy';
 import { openBackup } from '../source/openBackup';
-import { hasStartedEmpty } from './findRecreation';
+import { hasStartedEmpty } from './findFreshStart';
 import { planRepair } from './planRepair';
 import { markUsedFollowers } from './usedFollowers';
 
 /**
- * Finds the used followers among lost streams without a server. Reads the configurations of the recreated ones from their
+ * Finds the used followers among lost streams without a server. Reads the configurations of the fresh ones from their
  * latest backups. Omits those of an unreadable set, which a repair still finds on the server.
  *
  * @throws BackupError `cancelled`
@@ -22,7 +22,7 @@ export async function readUsedFollowers(
   lost: readonly string[],
   signal?: AbortSignal,
 ): Promise<FollowerRepair[]> {
-  const points = lost.flatMap((name) => findRecreatedPoint(catalog.histories.get(name)) ?? []);
+  const points = lost.flatMap((name) => findFreshPoint(catalog.histories.get(name)) ?? []);
   const configs: StreamConfig[] = [];
   for (const [directory, group] of groupBy(points, ({ set }) => set.directory)) {
     const names = new Set(group.map(({ stream }) => stream));
@@ -49,7 +49,7 @@ export async function readUsedFollowers(
 }
 
 /** Returns the latest restore point of a stream if it was created again in its last loss, and still exists. */
-function findRecreatedPoint(history: StreamHistory | undefined): RestorePoint | undefined {
+function findFreshPoint(history: StreamHistory | undefined): RestorePoint | undefined {
   if (history === undefined || history.missingSince !== undefined) return undefined;
   const before = history.resets.at(-1)?.before;
   const latest = history.points.findLast(isDataRestorePoint);

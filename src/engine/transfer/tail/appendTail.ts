@@ -93,7 +93,7 @@ async function reconcileAndCheckObjects(
 ): Promise<MessageSource> {
   const isOnServer = (subject: string): Promise<boolean> => hasSubject(connection, task.stream, subject);
   const { messages, inconsistent } = await reconcileObjects(merged, tail, isOnServer);
-  await assertNotRecreated(task, connection);
+  await assertSameStream(task, connection);
   if (inconsistent.length === 0) return messages;
   const text =
     `The chunks of ${countOf(inconsistent.length, 'changed object')} do not match the object metadata ` +
@@ -126,7 +126,7 @@ async function spoolTail(
   }
   writer.end();
   file.end();
-  await assertNotRecreated(task, connection);
+  await assertSameStream(task, connection);
   return last;
 }
 
@@ -135,7 +135,7 @@ async function spoolTail(
  *
  * @throws BackupError if the stream was deleted or recreated
  */
-async function assertNotRecreated({ stream, created }: TailTask, connection: ServerConnection): Promise<void> {
+async function assertSameStream({ stream, created }: TailTask, connection: ServerConnection): Promise<void> {
   const info = await apiRequest(connection, ['STREAM', 'INFO', stream], `Reading stream ${stream}`);
   if (info['created'] === created) return;
   throw new BackupError('changedMeanwhile', 'The stream was recreated during the backup. Back it up again.');

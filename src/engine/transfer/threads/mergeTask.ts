@@ -41,9 +41,9 @@ export interface MergeTask {
   created: string;
   /** See `RestoreRequest.isDeletedOriginal`. */
   isDeletedOriginal: boolean;
-  /** Whether a repair found the stream recreated. The backup's durable consumers then return, even if no message does. */
-  isRecreated: boolean;
-  /** Whether the stream is a recreated KV bucket. */
+  /** Whether a repair found a fresh start. The backup's durable consumers then return, even if no message does. */
+  isFresh: boolean;
+  /** Whether the stream is a fresh KV bucket. */
   isBucket: boolean;
   /** The configuration of the result. */
   sent: StreamConfig;

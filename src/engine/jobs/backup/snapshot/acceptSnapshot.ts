@@ -129,9 +129,9 @@ function isListingOutdated(
   { config }: Snapshot,
   live: StreamInfo | undefined,
 ): boolean {
-  const isRecreated = live !== undefined && live.created !== info.created;
+  const hasNewCreationTime = live !== undefined && live.created !== info.created;
   const isUpdated = formatConfiguration('stream', config) !== formatConfiguration('stream', info.config);
-  return isRecreated || isUpdated || offlineConsumers.length > 0 || listingDenial !== undefined;
+  return hasNewCreationTime || isUpdated || offlineConsumers.length > 0 || listingDenial !== undefined;
 }
 
 function updateComparisonAfterTail(

@@ -48,7 +48,7 @@ export function listStreamsNeedingAction({
   return [...new Set([...atRisk, ...closedStreams].map(({ name }) => name))];
 }
 
-/** Returns whether a stream has a loss that does not affect its verdict: a partial one, or the backlog of a recreated queue. */
+/** Returns whether a stream has a loss that does not affect its verdict: a partial one, or the backlog of a fresh queue. */
 export function hasQuietLoss(repair: StreamRepair | undefined): repair is StreamRepair {
   return repair !== undefined && (repair.reason === 'partialLoss' || (repair.action !== 'none' && !repair.loss));
 }

@@ -39,14 +39,14 @@ export function isFilledByRun({ config }: StreamInfo, run: readonly PlannedStrea
  * Plans the deletion of a stream that has never held a message. No safety backup keeps its settings and consumers, so
  * the warnings list all of those that the backup does not have.
  *
- * @param isRecreated Whether a repair names the stream's own settings instead.
+ * @param isFresh Whether a repair names the stream's own settings instead.
  */
 export async function planEmptyReplacement(
   api: JetStreamApi,
   live: StreamInfo,
   listing: ConsumerListing,
   { config, summary, source }: PlannedUpload,
-  isRecreated: boolean,
+  isFresh: boolean,
 ): Promise<Required<Pick<PlannedStream, 'replaces' | 'emptyOriginal'>> & { warnings: PlanWarning[] }> {
   const server = { version: api.rules.version, clustered: api.clustered };
   const saved = new Map([...summary.consumers, ...source.missingConsumers].map((each) => [each.name, each.config]));
@@ -74,9 +74,7 @@ export async function planEmptyReplacement(
     },
     warnings: [
       toDetail('The existing stream has never held a message. It will be deleted without a safety backup.'),
-      ...(isRecreated
-        ? []
-        : describeSettings('Settings of the existing stream', 'stream', live.config, config, server)),
+      ...(isFresh ? [] : describeSettings('Settings of the existing stream', 'stream', live.config, config, server)),
       ...consumerChanges,
       ...(deleted.length === 0
         ? []

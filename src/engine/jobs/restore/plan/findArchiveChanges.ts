@@ -9,7 +9,7 @@ import { exceedsMaxPayload } from '../../source/notRestorable';
 import { chooseLastSequence } from '../rewrite/nextSequence';
 import { findBucketRename } from '../rewrite/renameBucket';
 import { losesZeroOnReplica } from './effects/consumerRecreation';
-import type { Declarations } from './recreatedStreams';
+import type { Declarations } from './freshStreams';
 import type { RestoreRequest } from './restorePlan';
 
 /**

@@ -48,7 +48,7 @@ import { planClosedSwaps, withoutClosedUploads } from './planClosedSwap';
 import { prepareUpload, raiseToOriginLimits, type PreparedStream, type PreparedUpload } from './prepareUpload';
 import { probeReplacements } from './probeReplacements';
 import { readTarget } from './readTarget';
-import { Declarations, withRepairDetails } from './recreatedStreams';
+import { Declarations, withRepairDetails } from './freshStreams';
 import { partitionReplacedStreams, planReplacement, subtractStreamUsage } from './replacement';
 import {
   createRejectedStream,

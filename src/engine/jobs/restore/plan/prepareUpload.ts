@@ -14,7 +14,7 @@ import type { TargetServer } from '../checks/targetServer';
 import { renameBucketConfig, type BucketRename } from '../rewrite/renameBucket';
 import { planOutputs } from './effects/outputs';
 import { buildRenameWarnings, type StreamRenames } from './newNames';
-import type { Declarations } from './recreatedStreams';
+import type { Declarations } from './freshStreams';
 import type { PlannedStream, PlannedUpload, RestoreRequest, RewrittenUpload } from './restorePlan';
 import type { SourceVerification } from './verifySources';
 import { toDetail, type PlanWarning } from '../../run/planNotes';

@@ -199,7 +199,7 @@ export interface PlannedStream extends WarningFields {
   keptBackups?: string[];
   /** Present if a repair replaces a stream that can fetch each of its messages again. */
   holdsOnlyCopies?: true;
-  /** The configuration that a repair did not choose for a recreated stream. It is saved, so that the user can apply it. */
+  /** The configuration that a repair did not choose for a fresh stream. It is saved, so that the user can apply it. */
   displacedConfig?: StreamConfig;
   /** Set if an existing stream of the account mirrors or sources this one. */
   hasFollowers?: true;

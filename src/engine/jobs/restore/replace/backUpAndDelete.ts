@@ -171,7 +171,8 @@ class DeletionAttempts {
     const live = await withApi(guard.target, neverAborted, (api) => api.findStream(stream)).catch(
       () => 'unknown' as const,
     );
-    if (live !== 'unknown' && live !== undefined && !this.isRecreated(live)) return await this.removeOutdatedBackup();
+    if (live !== 'unknown' && live !== undefined && !this.hasNewCreationTime(live))
+      return await this.removeOutdatedBackup();
     report.savedIn = this.outdated;
     if (live === 'unknown') return;
     const text = `Another client deleted stream ${stream} during the ${losslessOperation}, so the messages that arrived after its safety backup are lost.`;
@@ -179,7 +180,7 @@ class DeletionAttempts {
   }
 
   /** The replicas of a restored stream report different creation times (2.15.2), so another time alone proves nothing. */
-  private isRecreated({ created }: StreamInfo): boolean {
+  private hasNewCreationTime({ created }: StreamInfo): boolean {
     const { saved } = this;
     if (saved === undefined || created === saved.created) return false;
     return Date.parse(created) >= Math.max(Date.parse(saved.created), Date.parse(saved.state.lastTime));
@@ -225,7 +226,7 @@ class DeletionAttempts {
     isPaused: boolean,
   ): Promise<{ replacement: Replacement | undefined } | undefined> {
     const { request, stream, kind, report, ctx } = this.deletion;
-    if (this.outdated !== undefined && this.isRecreated(info))
+    if (this.outdated !== undefined && this.hasNewCreationTime(info))
       throw new BackupError('changedMeanwhile', `Stream ${stream} was recreated after its safety backup.`);
     const configBeforePause = isPaused ? info.config : undefined;
     const reason = kind === 'delete' ? kind : 'replace';

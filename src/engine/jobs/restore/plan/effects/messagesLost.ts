@@ -22,7 +22,7 @@ interface NewerMessages {
 
 /**
  * Counts the messages of an existing stream that are newer than a backup, and detects reused sequences. Compares
- * timestamps, because a recreated stream reuses sequences.
+ * timestamps, because a fresh stream reuses sequences.
  */
 export async function findNewerMessages(
   api: JetStreamApi,

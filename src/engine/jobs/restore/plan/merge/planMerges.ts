@@ -160,7 +160,7 @@ async function planBucket(
   return await withLostConsumers(planned, [...found.summary.consumers, ...source.missingConsumers], planning);
 }
 
-/** Lists the durable consumers that a recreated bucket lacks. Its entries get new revisions, so their positions do not apply. */
+/** Lists the durable consumers that a fresh bucket lacks. Its entries get new revisions, so their positions do not apply. */
 async function withLostConsumers(
   planned: PlannedStream,
   saved: readonly ConsumerSnapshot[],

@@ -49,7 +49,7 @@ export async function writeMergedArchive(
       sent: withOverrides(config, request.overrides),
       filter,
       isDeletedOriginal,
-      isRecreated: request.repairs?.get(name)?.isRecreated === true,
+      isFresh: request.repairs?.get(name)?.isRecreated === true,
       isBucket: findBucket(config) !== undefined,
       nextSeq: Number(nextSeq),
       configOption: isDeletedOriginal ? 'an update of the stream' : optionName('config'),

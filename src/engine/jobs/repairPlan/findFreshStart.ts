@@ -16,8 +16,8 @@ import { dayMs } from '../../util/dayMs';
 /** Time within which an application is assumed to create all its streams. */
 const maxSetupMs = 60_000;
 
-/** A stream that was created again, and started empty. */
-export interface Recreation {
+/** A stream that an application has created again, and that started empty. */
+export interface FreshStart {
   /** The last good restore point of the stream's predecessor. */
   point: DataRestorePoint;
   /** False if a restore with another program, or a move, would look the same. */
@@ -38,10 +38,10 @@ function hasRewound(older: StreamSample, newer: StreamSample): boolean {
 }
 
 /**
- * Finds a recreation that raises no alarm, because the stream had no messages, or is a queue that has passed its old sequence.
+ * Finds a fresh start that raises no alarm, because the stream had no messages, or is a queue that has passed its old sequence.
  * Ignores one that a backup saw more than a day ago, and one after which the user has restored, changed or accepted the stream.
  */
-export function findRecreation(catalog: Catalog, stream: string, live: LiveAccount): Recreation | undefined {
+export function findFreshStart(catalog: Catalog, stream: string, live: LiveAccount): FreshStart | undefined {
   const history = catalog.histories.get(stream);
   const info = live.streams.get(stream);
   if (history === undefined || info === undefined || history.resets.length > 0) return undefined;

@@ -64,7 +64,7 @@ export class Declarations {
   }
 }
 
-/** Adds the safety backups that a repair merges too, and the settings in which a recreated stream differs from its backup. */
+/** Adds the safety backups that a repair merges too, and the settings in which a fresh stream differs from its backup. */
 export function withRepairDetails(
   planned: PlannedStream,
   live: StreamInfo | undefined,
