@@ -2,13 +2,12 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, type JetStreamManager } from 'nats';
-import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import { compareConfiguration } from '../../../src/engine/jobs/configuration/compare/compareLive';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { removeFromStreams, type Removal } from '../../../src/engine/jobs/delete/removeFromStreams';
 import { readLiveMessages } from '../../../src/engine/jobs/messages/liveMessages';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/risks/assessRecovery';
+import { applyConfiguration, planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
@@ -230,6 +229,20 @@ eachServer(
         await planReplace(server().url, stream, folders, { settings, askServer: true }),
       );
       assert.deepEqual([restored.outcome, restored.error], ['restored', undefined]);
+    });
+
+    itPermitsOperation('Recreate', async (settings) => {
+      const source = await backUpAsAdmin();
+      const overrides = { config: { retention: 'workqueue' } };
+      const request = { settings, source, overrides, updateStreams: true, recreate: true, askServer: true };
+      const plan = await planConfiguration(request, createContext());
+      const safety = { safetyFolder: tempDir('safety'), parallel: 1, toolVersion: 'test' };
+      const { recreated, failed } = await applyConfiguration(
+        { settings, confirmed: [stream], undoFolder: tempDir('undo'), safety },
+        plan,
+        createContext(),
+      );
+      assert.deepEqual([recreated?.map(({ error }) => error), failed], [[undefined], []]);
     });
 
     itPermitsOperation('Delete and purge', async (settings) => {
