@@ -61,7 +61,7 @@ describe('the names in the documentation', () => {
         .filter((line) => !line.startsWith('age '))
         .flatMap((line) => [...line.replace(/<\(.*/, '').matchAll(/--([\w-]+)/g)].map(([, name = '']) => name)),
     );
-    const flagsOfOtherPrograms = ['disable-wasm-trap-handler', 'restore-request'];
+    const flagsOfOtherPrograms = ['prefix', 'restore-request'];
     assert.ok(usedFlags.has('existing'));
     assert.deepEqual(
       [...usedFlags].filter((name) => !Object.hasOwn(flags, name) && !flagsOfOtherPrograms.includes(name)),
