@@ -1,7 +1,7 @@
 /** An annotation is a field that a file has for its readers or its editor. It is never compared or sent to a server. */
 import type { JsonObject, JsonValue } from '../../model';
-import { groupBy } from '../../util/groupBy';
 import { isObject } from '../../util/isObject';
+import { pairByKeys } from '../../util/pairByKeys';
 import { memberFields } from './knownFields';
 import { sourceIdOf } from './sourceId';
 
@@ -36,18 +36,7 @@ export function keepAnnotations<T extends JsonValue | undefined>(value: T, previ
 
 /** Maps sources or subject transforms to their previous versions. Several sources can have the same name. */
 function pairEntries(entries: JsonObject[], previous: JsonObject[]): Map<JsonValue, JsonObject> {
-  const pairs = new Map<JsonValue, JsonObject>();
-  const unpaired = new Set(previous);
   const exactKeyOf = (entry: JsonObject) => JSON.stringify(entry['src'] ?? sourceIdOf(entry));
   const looseKeyOf = (entry: JsonObject) => JSON.stringify(entry['dest'] ?? entry['name']);
-  for (const keyOf of [exactKeyOf, looseKeyOf]) {
-    const candidates = groupBy([...unpaired], keyOf);
-    for (const entry of entries.filter((each) => !pairs.has(each))) {
-      const match = candidates.get(keyOf(entry))?.shift();
-      if (match === undefined) continue;
-      pairs.set(entry, match);
-      unpaired.delete(match);
-    }
-  }
-  return pairs;
+  return pairByKeys(entries, previous, [exactKeyOf, looseKeyOf]);
 }

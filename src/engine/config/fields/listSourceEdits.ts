@@ -1,7 +1,7 @@
 import type { JsonObject, JsonValue } from '../../model';
 import type { ComparedField, PlainValue } from '../../results/configurationResults';
-import { groupBy } from '../../util/groupBy';
 import { isObject } from '../../util/isObject';
+import { pairByKeys } from '../../util/pairByKeys';
 import { diffConfigurations } from './differences';
 import { sourceIdOf } from './sourceId';
 
@@ -20,18 +20,13 @@ export function listSourceEdits({ field, from, to }: ComparedField): SourceEdit[
   if (removed === undefined || added === undefined) return [];
   const changed: SourceEdit[] = [];
   // A stream can have several sources with one origin, so those with the same filters are paired first.
-  for (const identify of [sourceIdOf, nameOf]) {
-    const candidates = groupBy([...added], identify);
-    for (const before of removed) {
-      const after = candidates.get(identify(before))?.shift();
-      if (after === undefined) continue;
-      removed.delete(before);
-      added.delete(after);
-      const changes = diffConfigurations(before, after).map(
-        (each) => `${each.field}: ${formatValue(each.from)} → ${formatValue(each.to)}`,
-      );
-      if (changes.length > 0) changed.push(createEdit('changed', before, changes));
-    }
+  for (const [before, after] of pairByKeys([...removed], [...added], [sourceIdOf, nameOf])) {
+    removed.delete(before);
+    added.delete(after);
+    const changes = diffConfigurations(before, after).map(
+      (each) => `${each.field}: ${formatValue(each.from)} → ${formatValue(each.to)}`,
+    );
+    if (changes.length > 0) changed.push(createEdit('changed', before, changes));
   }
   return [
     ...[...removed].map((source) => createEdit('removed', source, listSettings(source))),
