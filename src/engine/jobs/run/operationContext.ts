@@ -61,8 +61,13 @@ export async function runOperation<Result>(
   start: (ctx: OperationContext) => Promise<Result>,
 ): Promise<Result> {
   let hasEnded = false;
+  const emit: Emit = (event) => {
+    // A meter counts a canceled stream as finished. Work that continues, such as a rollback, is still reported.
+    const isCanceledWork = ctx.signal.aborted && event.kind === 'progress' && event.progress.active.length === 0;
+    if (!hasEnded && !isCanceledWork) ctx.emit(event);
+  };
   try {
-    return await start({ ...ctx, emit: (event) => void (hasEnded || ctx.emit(event)) });
+    return await start({ ...ctx, emit });
   } catch (error) {
     throw toBackupError(error);
   } finally {

@@ -95,6 +95,15 @@ eachServerTiered(
       assert.deepEqual([result.streams[0]?.leftBehind, await listStreamNames()], ['nothing', []]);
     });
 
+    itOnNewestServer('does not report a canceled upload as complete', async () => {
+      const cancel = new AbortController();
+      void relay.waitForBytes(bytesBeforeFault).then(() => cancel.abort());
+      const { events } = await runRestore(request(), cancel.signal);
+      const { phase, fraction = 1 } = events.findLast((event) => event.kind === 'progress')?.progress ?? {};
+      assert.equal(phase, 'upload');
+      assert.ok(fraction < 1);
+    });
+
     /** Fails the upload before its last chunk, without the time limits of a cancellation. */
     const failLate = async (url: string, user: string) => {
       const failing = { ...request(), settings: settings(url, user) };
