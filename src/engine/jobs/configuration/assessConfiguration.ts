@@ -242,7 +242,7 @@ export function assessApply(result: RestoreConfigurationResult): Assessment {
   if (different === 0) return createAssessment('ok', totals, findings);
   return createAssessment(
     'drifted',
-    `${totals} To update the ${different} that differ, use the option ${optionName('updateStreams')}.`,
+    `${totals} To update ${different === 1 ? 'the one that differs' : `the ${different} that differ`}, use the option ${optionName('updateStreams')}.`,
     findings,
   );
 }

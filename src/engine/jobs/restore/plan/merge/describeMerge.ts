@@ -23,8 +23,9 @@ const laterRepeats = 'If more messages arrive before the merge, those consumers 
 
 /** Returns the effect of a merge as a phrase, such as "brings back 200 messages and keeps 470". */
 export function describeMerge({ unit, returned, kept }: MergeReport): string {
-  const remainder = unit === 'message' ? `the ${groupDigits(kept)} on the server` : 'all newer values';
-  return `brings back ${countOf(returned, unit)} and keeps ${remainder}`;
+  const gain = `brings back ${countOf(returned, unit)}`;
+  if (unit !== 'message') return `${gain} and keeps all newer values`;
+  return kept === 0 ? gain : `${gain} and keeps the ${kept === 1 ? 'one' : groupDigits(kept)} on the server`;
 }
 
 /** Returns how many of the backup's values a client can no longer read after a merge, because newer ones win. */
