@@ -33,6 +33,7 @@ export { judgeLiveStream, toLiveAccount, type LiveAccount, type LiveReading } fr
 export type { Gap } from './catalog/logs/gapLog';
 export { findCommandNeeds, type CommandNeeds } from './catalog/queries/findCommandNeeds';
 export { findConsumerBackups, type ConsumerBackup, type KnownBackups } from './catalog/queries/findConsumerBackups';
+export { findMismatches, findStraySets } from './catalog/queries/findMismatches';
 export { fingerprintLosses } from './catalog/queries/fingerprintLosses';
 export {
   findDataLosses,
@@ -273,6 +274,7 @@ export { openBackup, OpenedBackup } from './jobs/source/openBackup';
 export type {
   BackupHistory,
   HistoryEvent,
+  ResetEvent,
   RestoreEvent,
   SetEvent,
   StreamPoint,

@@ -44,6 +44,24 @@ describe('Undo in the notification of a deletion', () => {
     for (const stream of streams) assert.deepEqual(await readPayloads(server.url, stream), payloads);
   });
 
+  it('is also available in the backup picker, which leaves out the safety backups of other streams', async () => {
+    const streams = ['LEFT', 'RIGHT'];
+    for (const stream of streams) await createNumberedStream(server.url, stream, 3);
+    const deletion = prompts.run('deleteStream', ...streams.map((stream) => ({ context, stream })));
+    await prompts.readQuickPickItems(/^Back up LEFT\b.*RIGHT in undone first/);
+    await prompts.pick('Back up first, then delete');
+    for (const stream of streams) await prompts.type(new RegExp(`Type ${stream} to confirm`), stream);
+    await deletion;
+    const restore = prompts.run('restoreStream', { context, stream: 'LEFT' });
+    const items = await prompts.readQuickPickItems(/^Restore LEFT from which backup/);
+    prompts.dismissAll();
+    await restore;
+    assert.deepEqual(
+      items.flatMap(({ description }) => description?.match(/LEFT|RIGHT/) ?? []),
+      ['LEFT'],
+    );
+  });
+
   it('restores a consumer at its position', async () => {
     await createConsumer(server.url, 'JOBS', 'worker');
     await consume(server.url, 'JOBS', 'worker', 2);

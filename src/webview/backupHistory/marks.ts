@@ -22,6 +22,7 @@ const paths: Readonly<Record<MarkName, [shape: string, lines: string]>> = {
   reset: ['', drop],
   acceptedReset: ['', `${drop}M11 4.5l1.5 1.5l2.5-3.5`],
   repairedReset: ['', 'M1.5 3.5h3v9.5H11V3M7.8 6L11 2.8L14.2 6'],
+  mismatch: ['', 'M2.5 6h11M2.5 10h11M10.5 2.5l-5 11'],
   restore: ['', undo],
   restoreElsewhere: ['', 'M6 3H2.5v10.5H13V10M7 9l7-7M9.5 2H14v4.5'],
   restoreFailed: ['', `${undo}M6.5 6.5l3 3m0-3l-3 3`],

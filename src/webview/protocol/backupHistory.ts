@@ -14,6 +14,7 @@ export type Mark =
   | 'reset'
   | 'acceptedReset'
   | 'repairedReset'
+  | 'mismatch'
   | 'restore'
   | 'restoreElsewhere'
   | 'restoreFailed'

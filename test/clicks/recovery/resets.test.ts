@@ -59,6 +59,22 @@ describe('Stream resets and pruning in the workbench', () => {
     await vscode.screenshot('other-server-review');
   });
 
+  it('marks the backup of another server in the backup picker, and offers no repair', async () => {
+    const production = await startScenario();
+    const local = await startScenario();
+    await production.create('ORDERS', 200);
+    await local.create('ORDERS', 30);
+    await local.backUp();
+    await production.backUp();
+    const vscode = await local.open();
+    await vscode.runContextMenuEntry('Contexts', /^ORDERS/, 'Restore Streams…');
+    await vscode.quickPickRow('The backups do not match. Choose one below.').waitFor();
+    const text = await vscode.quickInput.innerText();
+    assert.match(text, /· seems to be from another server.*before the mismatch of ORDERS/s);
+    assert.doesNotMatch(text, /lost data|data loss/);
+    await vscode.screenshot('other-server-picker');
+  });
+
   it('marks a stream as reset until the user restores it or accepts the reset', async () => {
     const { url, create: recreateStream, open: openWorkbench, backUp } = await startScenario();
     await recreateStream('ORDERS', 500);
@@ -162,7 +178,7 @@ describe('Stream resets and pruning in the workbench', () => {
     await vscode.expandTreeRow('Contexts', /^shop/);
     await eventually(async () => assert.ok((await vscode.readRowTooltip('Contexts', /^ORDERS/)).includes(intact)));
 
-    await vscode.runCommand('NATS JetStream: Prune Backups…');
+    await vscode.runTitleMenuEntry('Backups', 'Prune Backups…');
     await vscode.pickQuickPick('Other…');
     await vscode.typeInput('last 1');
     await vscode.page.getByText('Its date is in the future').waitFor();

@@ -224,7 +224,7 @@ eachServerTiered('a chain of increments', (server, version) => {
       (await list()).map(({ directory, missingAncestor }) => [directory, missingAncestor]),
       [[increment, basename(base)]],
     );
-    const { unavailable } = selectDefaultRestorePoints(await readLocation(folder('sets'), 'test', {}), {});
+    const { unavailable } = await selectDefaultRestorePoints(await readLocation(folder('sets'), 'test', {}), {});
     assert.match(unavailable.get('LOG')?.message ?? '', new RegExp(`${basename(base)}, is missing.*Put that set back`));
   });
 

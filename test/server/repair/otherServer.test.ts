@@ -72,6 +72,29 @@ describe('a context that leads to another server', () => {
     });
   }
 
+  it('is neither restored nor reported as a loss once the context leads to the right server again', async () => {
+    const { own, other, connectTo } = await startSites();
+    for (const name of ['ORDERS', 'IDLE', 'OTHER']) await other.create(name, 200);
+    for (const name of ['ORDERS', 'OWN']) await own.create(name, 30);
+    await own.create('IDLE');
+    await own.backUp();
+    connectTo(other);
+    await own.backUp();
+    connectTo(own);
+    await own.delete('OWN');
+    const refusal = await own.run(2, 'restore', '--yes');
+    assert.match(refusal, /seems to be from another server/);
+    const [, before = ''] = /jetstream-backup restore.* --before (\S+)/.exec(refusal) ?? [];
+    const restore = ['restore', '--existing', 'skip', '--yes'];
+    const outputs = [refusal, await own.run(0, ...restore, '--before', before)];
+    assert.deepEqual(await own.countMessages(), { IDLE: 0, ORDERS: 30, OWN: 30 });
+
+    await own.backUp();
+    outputs.push(await own.run(0, ...restore), await own.run(0, 'status'));
+    assert.match(outputs.at(-1) ?? '', /A backup of .* that seems to be from another server/);
+    assert.doesNotMatch(outputs.join('\n'), /\blost\b|\bloss\b|jetstream-backup repair|--existing merge/);
+  });
+
   it('repairs only the streams that are named', async () => {
     const { own, other, connectTo } = await startSites([], true, natsServerVersions[0]);
     await other.create('ORDERS', 200);

@@ -337,7 +337,7 @@ export class MemoryDriver implements HistoryDriver {
 
   async planDefaultRestore(name: LocationName, { before, exclude }: RestoreOptions = {}): Promise<RestoreOutcome> {
     try {
-      const { points, notes, omissions, alternatives, gaps, unavailable } = selectDefaultRestorePoints(
+      const { points, notes, omissions, alternatives, gaps, unavailable } = await selectDefaultRestorePoints(
         { catalog: await this.readCatalog(name), unreadableSets: [] },
         { before: before === undefined ? undefined : Date.parse(before), exclude },
       );

@@ -37,6 +37,8 @@ export interface SetOptions {
   isOldFormat?: boolean;
   /** Whether the set leaves the comparison to its readers, as a canceled backup of release 0.3.0 does. */
   isDeferred?: boolean;
+  /** Whether the samples record when their streams were created. */
+  hasCreationTimes?: boolean;
 }
 
 /** Returns the state that a server would report for the stream. */
@@ -97,6 +99,7 @@ export async function writeSet(
       set.addDataFile(name, await archive.finish('v1'));
       await set.uploadStream?.(name, () => undefined);
     }
+    const created = setOptions.hasCreationTimes && { created: buildLiveInfo(name, stream).created };
     entries.push({
       ...entry!,
       messages: state.messages,
@@ -107,7 +110,7 @@ export async function writeSet(
       takenAt: started,
       consumers: consumers ? 1 : 0,
       ...(stream.isPartial && { error: { code: 'timeout' as const, message: 'A consumer did not answer.' } }),
-      ...(!isOldFormat && { sample: encodeSample(config, state) }),
+      ...(!isOldFormat && { sample: { ...encodeSample(config, state), ...created } }),
     });
   }
   const options = { data, consumers, ...(safety && { streams: Object.keys(streams) }) };

@@ -29,7 +29,7 @@ describe('salvaged sets in the catalog', () => {
     writeSet(temp(), daysAgo(days), streams, { safety: 'salvage' });
   const read = () => readCatalog(temp(), 'test');
   const selectDefault = async (before?: number) =>
-    selectDefaultRestorePoints({ catalog: await read(), unreadableSets: [] }, { before });
+    await selectDefaultRestorePoints({ catalog: await read(), unreadableSets: [] }, { before });
 
   it('are not the latest backup, reveal no reset and do not satisfy a maximum age', async () => {
     const good = await backUp(10, { A: upTo(500) });

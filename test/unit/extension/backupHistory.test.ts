@@ -10,13 +10,13 @@ import { findPointBackup, toCommandArguments } from '../../../src/extension/comm
 import { parseSelection } from '../../../src/extension/commands/options/selection';
 import { describeSet } from '../../../src/extension/views/backups/describeBackup';
 import { useTempDir } from '../../support/disk/tempDir';
-import { dayMs, writeSet } from '../catalog/catalogSets';
+import { dayMs, writeSet, type FakeStream } from '../catalog/catalogSets';
 import { daysAgo, recordDrill, recordRun, truncateArchive } from '../jobs/history/historyFixtures';
 
 describe('the view model of the backup history', () => {
   const temp = useTempDir();
   const A = { first: 1, last: 50 };
-  const recreated = { first: 1, last: 2, created: Date.UTC(2026, 5, 1) };
+  const recreated = { first: 1, last: 2, created: daysAgo(4) };
 
   async function load(errors: string[] = [], maxAgeMs?: number) {
     const state = new HistoryState();
@@ -52,6 +52,33 @@ describe('the view model of the backup history', () => {
     );
     assert.deepEqual([facts[1]?.label, facts[1]?.event?.id], ['Last good backup before the loss', before]);
     assert.deepEqual([details?.point.event, details?.actions.some(({ isPrimary }) => isPrimary)], [before, false]);
+  });
+
+  describe('after a backup of another server', () => {
+    const own = { ...A, created: daysAgo(10) };
+    const backUp = (days: number, streams: Record<string, FakeStream>) =>
+      writeSet(temp(), daysAgo(days), streams, { isDeferred: true, hasCreationTimes: true });
+    const listMarks = async () => (await load()).view().timeline?.events.map(({ mark }) => mark);
+    beforeEach(async () => {
+      await backUp(0.75, { A: own, B: own });
+      await backUp(0.5, { A: { first: 1, last: 200, created: daysAgo(20) } });
+    });
+
+    it('shows a mismatch instead of a data loss', async () => {
+      const view = (await load()).view();
+      assert.equal(view.headline?.text, 'The last backup ran 12 h ago and seems to be from another server.');
+      assert.doesNotMatch(JSON.stringify(view), /lost data|data loss|the loss/i);
+    });
+
+    it('still shows a mismatch after a backup of the right server', async () => {
+      await backUp(0.25, { A: own, B: own });
+      assert.deepEqual(await listMarks(), ['good', 'mismatch', 'mismatch', 'good']);
+    });
+
+    it('shows a data loss if the right server lacks a stream too', async () => {
+      await backUp(0.25, { A: own });
+      assert.ok((await listMarks())?.includes('reset'));
+    });
   });
 
   it('does not count the drill of a safety backup as the last drill', async () => {
@@ -121,7 +148,8 @@ describe('the view model of the backup history', () => {
 
     it('passes the backup from before a reset to a command as selected rows', async () => {
       const before = await writeSet(temp(), daysAgo(2), { A, B: A, C: A });
-      await writeSet(temp(), daysAgo(1), { A: recreated, B: recreated, C: A });
+      const fresh = { ...recreated, created: daysAgo(1.5) };
+      await writeSet(temp(), daysAgo(1), { A: fresh, B: fresh, C: A });
       const { state } = await load();
       const readSources = () => {
         const backup = state.selected && findPointBackup(state.selected);

@@ -41,10 +41,23 @@ export function isStrayPoint(
   const original = earlier
     .filter(isDataRestorePoint)
     .findLast(({ sample }) => state && hasSameCreationTime(sample, state));
-  if (original && point.sample && existedSideBySide(original, point.sample)) return true;
+  if (original && isOtherStream(original, point)) return true;
   const isOwn = ({ set: { verdict } }: RestorePoint) =>
     verdict === undefined || mayBeSameDeployment(verdict.deployment, current);
   return current !== undefined && !isOwn(point) && earlier.some(isOwn);
+}
+
+/** Returns whether a restore point has a stream that existed next to the one in an earlier restore point. */
+function isOtherStream(original: DataRestorePoint, { sample, set }: RestorePoint): boolean {
+  if (sample === undefined || hasSameCreationTime(original.sample, sample)) return false;
+  if (existedSideBySide(original, sample)) return true;
+  if (original.sample.messages > 0) return false;
+  // An empty stream provides no evidence, but the other streams of the two sets can.
+  const samples = new Map(set.points.map((each) => [each.stream, each.sample]));
+  return original.set.points.filter(isDataRestorePoint).some((each) => {
+    const other = samples.get(each.stream);
+    return other !== undefined && existedSideBySide(each, other);
+  });
 }
 
 /**

@@ -4,7 +4,7 @@ import { formatSetFolderName } from '../../backupSet/layout/layout';
 import { createMissingParentError } from '../../backupSet/read/ancestorFinder';
 import { BackupError } from '../../errors';
 import type { NextStep } from '../../nextStep';
-import type { VerifiedBackup } from '../../results/recoveryResults';
+import type { StreamMismatch, VerifiedBackup } from '../../results/recoveryResults';
 import { groupBy } from '../../util/groupBy';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { countOf, joinFirstNames, joinNames } from '../../util/text/format';
@@ -88,6 +88,26 @@ export function describeCandidates(latest: DataRestorePoint, reset: Reset, reset
   return `Stream ${latest.stream} lost data: ${reset.reason}. ${candidates}`;
 }
 
+/** Returns the error for a stream whose backups hold two different streams. It offers no repair, which would mix them. */
+export function mismatchError(
+  { kind, text }: StreamMismatch,
+  latest: DataRestorePoint,
+  { stream, before, after, seenAt }: Reset,
+): BackupError {
+  const earlier = before === undefined ? '' : ` The earlier one is ${describePoint(before)}.`;
+  const candidates = `The latest backup of stream ${stream} is ${describePoint(latest)}.${earlier}`;
+  const step: NextStep = {
+    kind: 'restore',
+    ...(kind === 'otherStream' && { streams: [stream] }),
+    before: new Date(after?.set.started ?? seenAt).toISOString(),
+    isAlternative: true,
+    goal: 'restore the backups from before the mismatch',
+  };
+  const alternative = kind === 'otherServer' ? 'back up the right server again' : 'exclude the stream';
+  const advice = `Specify the backup to restore as the source, or ${alternative}.`;
+  return new BackupError('invalidOption', `${text} ${candidates} ${advice}`, { option: 'source', steps: [step] });
+}
+
 export function describeUnselected(streams: readonly string[]): string {
   return `These streams are not selected: ${joinFirstNames(streams, 20)}.`;
 }
@@ -98,14 +118,17 @@ interface Choice {
   point: DataRestorePoint;
   /** Time before which the restore point had to be taken, in milliseconds since 1970, or Infinity. */
   before: number;
+  mismatch: StreamMismatch | undefined;
 }
 
 /** Lists the newer restore points that a choice passes over, and the messages behind the stream's other resets. */
 export function explainChoice(choice: Choice, { notes, omissions, alternatives }: Explanation): void {
-  const { catalog, history, point, before } = choice;
+  const { catalog, history, point, before, mismatch } = choice;
   const { stream, time, sample } = point;
   const ownReset = history.resets.find(({ earlierPoints }) => earlierPoints.includes(point));
-  if (ownReset?.kind === 'lost') notes.push(`Stream ${stream} was lost, and is restored from before the loss.`);
+  if (mismatch !== undefined && ownReset === history.resets.at(-1)) {
+    if (!notes.includes(mismatch.text)) notes.push(mismatch.text);
+  } else if (ownReset?.kind === 'lost') notes.push(`Stream ${stream} was lost, and is restored from before the loss.`);
   else if (ownReset !== undefined)
     notes.push(`Stream ${stream} is restored from before it lost data: ${ownReset.reason}.`);
 
@@ -138,8 +161,8 @@ export function explainChoice(choice: Choice, { notes, omissions, alternatives }
     notes.push(
       `A safety backup has newer messages of stream ${stream}, up to sequence ${safety.sample.lastSeq}, and is not restored: ${describePoint(safety)}.`,
     );
-  for (const { reason, isEstimate, before: last, salvaged } of history.partialLosses)
-    if (salvaged === undefined && last.time < time) {
+  for (const { reason, isEstimate, isStray, before: last, salvaged } of history.partialLosses)
+    if (salvaged === undefined && last.time < time && !isStray) {
       notes.push(
         `Stream ${stream} ${isEstimate ? 'may have lost' : 'lost'} messages before this backup: ${reason}. ${isEstimate ? 'Any' : 'The'} lost messages are in ${last.set.directory}`,
       );

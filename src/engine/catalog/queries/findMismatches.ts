@@ -8,9 +8,10 @@ import { joinFirstNames } from '../../util/text/format';
 import type { Catalog } from '../catalog';
 import { existedSideBySide, hasMessageOf, hasSameCreationTime, hasSurvived } from '../judgement/compareStates';
 import { wouldContainStream } from '../judgement/evidence';
+import { isStrayPoint } from '../judgement/partialLosses';
 import type { StreamObservation } from '../judgement/records';
-import { listRegularPoints } from '../judgement/streamHistory';
-import { isDataRestorePoint, type DataRestorePoint } from '../restorePoint';
+import { listRegularPoints, type Reset } from '../judgement/streamHistory';
+import { isDataRestorePoint, type DataRestorePoint, type RestorePoint } from '../restorePoint';
 import { decodeSample, type StreamSample } from '../streamSample';
 
 const maxNames = 3;
@@ -53,6 +54,27 @@ export async function findMismatches(
       liveStateOf !== undefined || names.includes(name) || (resets[0]?.seenAt ?? 0) > latest.set.finished,
   );
   return new Map(affected.map(([name]) => [name, mismatch]));
+}
+
+/** Returns the directories of the sets that seem to be from another server, even if a later backup has ended the alarm. */
+export async function findStraySets(catalog: Catalog): Promise<Set<string>> {
+  const mismatches = await findMismatches(catalog);
+  const points = await mapYielding(catalog.histories, ([name, history]) => {
+    const { resets, repairedResets, latest } = history;
+    const listPointsLike = (stray: RestorePoint | undefined, { seenAt }: Reset) =>
+      listRegularPoints(history).filter(
+        ({ time, sample }) => time >= seenAt && stray?.sample && hasSameCreationTime(stray.sample, sample),
+      );
+    const open = mismatches.get(name)?.kind === 'otherServer' ? resets.slice(-1) : [];
+    const ended = repairedResets.filter(
+      ({ after }) => after && isStrayPoint(after, history.points, latest?.set.verdict?.deployment, latest?.sample),
+    );
+    return [
+      ...open.flatMap((reset) => listPointsLike(latest, reset)),
+      ...ended.flatMap((reset) => listPointsLike(reset.after, reset)),
+    ];
+  });
+  return new Set(points.flat().map(({ set }) => set.directory));
 }
 
 function describeEvidence(names: readonly string[]): string {

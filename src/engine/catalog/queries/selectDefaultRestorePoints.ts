@@ -1,6 +1,6 @@
 import { BackupError } from '../../errors';
 import { createRepairStep, type NextStep } from '../../nextStep';
-import type { VerifiedBackup } from '../../results/recoveryResults';
+import type { StreamMismatch, VerifiedBackup } from '../../results/recoveryResults';
 import { isStreamSelected, selectStreams, type StreamSelection } from '../../util/streamSelection';
 import type { Catalog } from '../catalog';
 import type { CatalogOptions } from '../catalogReader';
@@ -11,11 +11,13 @@ import {
   describeUnselected,
   explainChoice,
   explainExclusion,
+  mismatchError,
   noRestorePointError,
   offerSalvage,
   toMergeStep,
   type Explanation,
 } from './explainRestorePoints';
+import { findMismatches } from './findMismatches';
 import { listRegularPoints, selectReset, type StreamHistory } from '../judgement/streamHistory';
 import { selectLatestPoint } from '../judgement/streamReplay';
 import type { ContextBackups } from '../readLocation';
@@ -42,14 +44,15 @@ interface DefaultRestorePoints extends Explanation {
  *
  * @throws BackupError `invalidOption` if a stream has messages in restore points on both sides of an open reset.
  */
-export function selectDefaultRestorePoints(
+export async function selectDefaultRestorePoints(
   location: Pick<ContextBackups, 'catalog' | 'unreadableSets'>,
   request: DefaultRestoreRequest,
-): DefaultRestorePoints {
+): Promise<DefaultRestorePoints> {
   const { catalog } = location;
   const known = [...new Set([...catalog.histories.keys(), ...catalog.listFailedStreams()])].sort();
   const selected = selectStreams(known, request).sort();
-  if (request.before === undefined) assertUnambiguous(catalog, selected, request);
+  const mismatches = await findMismatches(catalog);
+  if (request.before === undefined) assertUnambiguous(catalog, selected, request, mismatches);
   const result: DefaultRestorePoints = {
     points: new Map(),
     notes: [],
@@ -69,7 +72,8 @@ export function selectDefaultRestorePoints(
       result.unavailable.set(stream, noRestorePointError(catalog, stream, request.before));
     } else {
       result.points.set(stream, toVerifiedBackup(point));
-      explainChoice({ catalog, history, point, before: request.before ?? Infinity }, result);
+      const before = request.before ?? Infinity;
+      explainChoice({ catalog, history, point, before, mismatch: mismatches.get(stream) }, result);
     }
     if (history !== undefined && (point === undefined || result.points.has(stream)))
       offerSalvage(history, point, request.before, result);
@@ -97,7 +101,7 @@ export async function readDefaultRestorePoints(
       ? []
       : [...catalog.histories.values()].flatMap((history) => selectPoint(catalog, history, before)?.set ?? []);
   const backups = await readBackups({ signal, selectsChecked });
-  return { ...backups, ...selectDefaultRestorePoints(backups, request) };
+  return { ...backups, ...(await selectDefaultRestorePoints(backups, request)) };
 }
 
 /** Returns a stream's default restore point, or its last good one before a time in milliseconds since 1970. */
@@ -107,13 +111,20 @@ export function selectPoint(catalog: Catalog, history: StreamHistory, before = I
   return selectLatestPoint(earlier.filter(({ isComplete }) => isComplete));
 }
 
-function assertUnambiguous(catalog: Catalog, streams: readonly string[], selection: StreamSelection): void {
+function assertUnambiguous(
+  catalog: Catalog,
+  streams: readonly string[],
+  selection: StreamSelection,
+  mismatches: ReadonlyMap<string, StreamMismatch>,
+): void {
   const choices = new Map<string, string>();
   const merges: NextStep[] = [];
   for (const stream of streams) {
     const history = catalog.histories.get(stream);
     const reset = history && selectReset(history);
     if (history?.latest === undefined || history.latest.sample.messages === 0 || reset === undefined) continue;
+    const mismatch = mismatches.get(stream);
+    if (mismatch !== undefined) throw mismatchError(mismatch, history.latest, reset);
     choices.set(stream, describeCandidates(history.latest, reset, history.resets));
     if (reset.before !== undefined) merges.push(toMergeStep(reset.before));
   }

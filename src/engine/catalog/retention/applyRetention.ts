@@ -20,6 +20,7 @@ export type KeepReason =
   | 'afterReset'
   | 'beforeKeyChange'
   | 'beforePartialLoss'
+  | 'stray'
   | 'deleted'
   | 'unverified'
   | 'onlyCopy'
@@ -41,6 +42,7 @@ const explanations: Readonly<Record<KeepReason, (streams: string, rule: Retentio
   weekly: (streams) => `The last backup of ${streams} in its week.`,
   monthly: (streams) => `The last backup of ${streams} in its month.`,
   lastReady: (streams) => `The newest backup of ${streams} that can be restored without a thaw.`,
+  stray: (streams) => `A backup of ${streams} that seems to be from another server. It is kept for 30 days.`,
   beforePartialLoss: (streams) => `The last good backup of ${streams} before a loss of messages in the last 30 days.`,
   deleted: (streams) => `The last backup of ${streams} before a deletion.`,
   afterReset: (streams) => `The backup of ${streams} that revealed a data loss that is still open.`,
@@ -159,7 +161,8 @@ function retainStream(
   for (const { after } of history.resets) keepToo(after, 'afterReset');
   keep(history.latest, wasDeleted ? 'deleted' : 'newest');
   for (const { before } of history.resets) keep(before, 'beforeReset');
-  for (const { before } of [...history.partialLosses, ...history.unsavedRepairs]) keepToo(before, 'beforePartialLoss');
+  for (const { before, isStray } of [...history.partialLosses, ...history.unsavedRepairs])
+    keepToo(before, isStray ? 'stray' : 'beforePartialLoss');
   for (const point of findPointsBeforeKeyChange(catalog, history)) keepToo(point, 'beforeKeyChange');
 }
 

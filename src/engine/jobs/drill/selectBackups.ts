@@ -71,7 +71,7 @@ async function selectLatest(
 ): Promise<BackupSelection> {
   const reader = new CatalogReader();
   const stored = await readLocation(location, context, { signal }, reader);
-  const found = selectDefaultRestorePoints(stored, selection);
+  const found = await selectDefaultRestorePoints(stored, selection);
   const advice = hasNoSoundSet(stored) ? suggestAsOf(location).trim() : '';
   if (advice !== '') found.notes.push(advice);
   const backups: SelectedBackup[] = [];

@@ -1,11 +1,14 @@
 import { basename } from 'node:path';
 import { commands } from 'vscode';
 import {
+  findMismatches,
   findSetBeforeLoss,
+  findStraySets,
   isSetFolderName,
   latestBackupOf,
   listBackupsBeforeResets,
   listDeletionBackups,
+  type StreamMismatch,
   type VerifiedBackup,
 } from '../../../engine';
 import { formatBytes, groupBy, isWithin } from '../../../engine/helpers';
@@ -44,12 +47,15 @@ interface BackupRecommendation {
 interface Warning {
   label: string;
   description?: string;
+  detail?: string;
   run?: () => unknown;
 }
 
 interface ChooseBackupOptions {
   /** The context whose backups are listed first. */
   context?: string | undefined;
+  /** The streams that are needed. The safety backups of other streams are not offered. Default: all streams. */
+  streams?: readonly string[] | undefined;
   /** A path that was already chosen. The backup that contains it is not offered again. */
   without?: string | undefined;
   recommendation?: BackupRecommendation;
@@ -66,7 +72,7 @@ export async function chooseBackup(
   sets: BackupSets,
   question: string,
   purpose: BackupPurpose,
-  { context, without, recommendation }: ChooseBackupOptions = {},
+  { context, streams, without, recommendation }: ChooseBackupOptions = {},
 ): Promise<string | undefined> {
   const contextRank = (backup: ListedBackup) => Number(backup.kind !== 'set' || backup.summary.context !== context);
   // A recommendation was made from a new listing.
@@ -77,7 +83,7 @@ export async function chooseBackup(
   const toChoices = (group: ListedBackup[]) =>
     group.flatMap((backup) => buildBackupChoices(backup, purpose, recommendation?.notes.get(backup.path)));
   const regular = toChoices(backups.filter((backup) => !isSafetyBackup(backup)));
-  const safety = toChoices(backups.filter(isSafetyBackup));
+  const safety = toChoices(backups.filter((backup) => isSafetyBackup(backup) && mayHoldAny(backup, streams)));
   if (regular.length + safety.length + unread.length === 0) return await chooseFolder(question, t('Choose'));
   // The first item is the default, and a safety backup must not become that by its position alone.
   const onlySafety =
@@ -97,6 +103,11 @@ export async function chooseBackup(
   while (chosen === null) chosen = await pickOne<PickedItem>(t('JetStream Backups'), question, allChoices, active);
   if (chosen === runWarningAction) return void (await run?.());
   return chosen === browse ? await chooseFolder(question, t('Choose')) : chosen;
+}
+
+function mayHoldAny(backup: ListedBackup, streams: readonly string[] | undefined): boolean {
+  const onlyStream = backup.kind === 'set' ? backup.summary.safetyStream : undefined;
+  return streams === undefined || onlyStream === undefined || streams.includes(onlyStream);
 }
 
 /** Returns a quick pick item that reports a location whose backups may be missing from the list. It selects nothing. */
@@ -165,6 +176,8 @@ export async function recommendSets(
     (await sets.listEverywhere()).backups.flatMap((each) => (each.kind === 'set' ? each.summary.context : [])),
   );
   const entries: [string, VerifiedBackup][] = [];
+  const mismatches = new Map<VerifiedBackup, StreamMismatch>();
+  const straySets: string[] = [];
   const beforeLosses: { directory: string; started: number }[] = [];
   const deletions: ReturnType<typeof listDeletionBackups> = [];
   // A context without backups of its own may be the restore target for any other context.
@@ -174,8 +187,14 @@ export async function recommendSets(
     if (beforeLoss !== undefined) beforeLosses.push(beforeLoss);
     if (isRestore)
       deletions.push(...listDeletionBackups(catalog).filter(({ stream }) => streams?.includes(stream) ?? true));
-    for (const entry of await catalog.selectRecoveryBackups())
-      if (streams?.includes(entry[0]) ?? true) entries.push(entry);
+    straySets.push(...(await findStraySets(catalog)));
+    const mismatchByStream = await findMismatches(catalog);
+    for (const [name, backup] of await catalog.selectRecoveryBackups()) {
+      if (streams?.includes(name) === false) continue;
+      entries.push([name, backup]);
+      const mismatch = mismatchByStream.get(name);
+      if (mismatch !== undefined) mismatches.set(backup, mismatch);
+    }
   }
   const notes = new Map<string, string>();
   const addNotes = (
@@ -198,21 +217,37 @@ export async function recommendSets(
   );
   addNotes((names) => t('latest backup of {0}', names), latestBackupOf);
   addNotes(
+    (names) => t('after the mismatch of {0}', names),
+    (backup) => mismatches.get(backup) && backup.reset?.latest,
+  );
+  addNotes(
+    (names) => t('before the mismatch of {0}', names),
+    (backup) => mismatches.get(backup) && listBackupsBeforeResets(backup),
+  );
+  addNotes(
     (names) => t('after the data loss of {0}', names),
-    ({ reset }) => reset?.latest,
+    (backup) => (mismatches.has(backup) ? undefined : backup.reset?.latest),
   );
   addNotes(
     (names) => t('damaged or unverified, before the data loss of {0}', names),
     (backup) => backup.isDamaged && backup,
   );
-  addNotes((names) => t('before the data loss of {0}', names), listBackupsBeforeResets);
+  addNotes(
+    (names) => t('before the data loss of {0}', names),
+    (backup) => (mismatches.has(backup) ? undefined : listBackupsBeforeResets(backup)),
+  );
+  for (const directory of straySets) notes.set(directory, t('seems to be from another server'));
   for (const { stream, set } of deletions) notes.set(set.directory, t('newest messages of {0}', stream));
-  const reset = entries.filter(([, backup]) => backup.reset !== undefined).map(([name]) => name);
+  const reset = entries.filter(([, backup]) => backup.reset !== undefined && !mismatches.has(backup));
   if (reset.length > 0 && isRestore) {
     const targets = (streams ?? [undefined]).map((stream) => createCommandTarget({ context, stream }));
     const run = () => commands.executeCommand(commandId('restoreLostStreams'), targets[0], targets);
     return { notes, warning: { label: t('Restore Lost Streams…'), description: formatLostCount(reset.length), run } };
   }
+  const [mismatch] = mismatches.values();
+  // Only the user knows which of the two servers or streams is the right one.
+  if (mismatch !== undefined && isRestore)
+    return { notes, warning: { label: t('The backups do not match. Choose one below.'), detail: mismatch.text } };
   const [beforeLoss] = beforeLosses.sort((a, b) => b.started - a.started);
   if (beforeLoss !== undefined) return { notes, preselected: beforeLoss.directory };
   const [newest] = entries

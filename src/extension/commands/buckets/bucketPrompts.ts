@@ -52,11 +52,9 @@ export class BucketPrompts {
 
   /** Prompts for a backup of a live bucket. Its latest good backup, or the last one before a loss, is preselected. */
   async chooseBackupOf(context: string, bucket: Bucket, question: string): Promise<string | undefined> {
-    const recommendation = await recommendSets(this.sets, context, [streamNameOf(bucket)]);
-    return await chooseBackup(this.sets, question, 'data', {
-      context,
-      recommendation,
-    });
+    const streams = [streamNameOf(bucket)];
+    const recommendation = await recommendSets(this.sets, context, streams);
+    return await chooseBackup(this.sets, question, 'data', { context, streams, recommendation });
   }
 
   /** Returns the target's context, or prompts for one and preselects the context that was backed up. */

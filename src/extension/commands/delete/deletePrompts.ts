@@ -12,7 +12,7 @@ import type { Services } from '../../createServices';
 import type { Connections } from '../../services/contexts/connections';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { BackupDestinations } from '../../services/runs/undoFolders';
-import { formatStreamNameOrCount } from '../../ui/format';
+import { formatFirstNames, formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import {
   createCommandAction,
@@ -51,7 +51,7 @@ export class DeletePrompts {
     const { context, streams, removal } = deletion;
     this.writes.assertWritable(context);
     const title = titleOfRemoval(removal);
-    const backUpFirst = await pickOne(title, t('Back up first?'), [
+    const backUpFirst = await pickOne(title, t('Back up {0} in {1} first?', formatFirstNames(streams, 3), context), [
       {
         label: t('Back up first, then delete'),
         detail: t('Creates a verified backup of the entire stream. Anything that cannot be backed up is not deleted.'),

@@ -1,7 +1,7 @@
 import type { BackupHistory, HistoryEvent, StreamTimeline } from '../../../engine';
 import type { FactView, HistoryView, Mark } from '../../../webview/protocol/backupHistory';
 import type { Note } from '../../../webview/protocol/note';
-import { formatLosses } from '../../ui/dataLoss';
+import { findCommonMismatch, formatLosses } from '../../ui/dataLoss';
 import {
   countOf,
   describeAge,
@@ -54,7 +54,7 @@ function describeLoss(lost: HistoryState['lost']): NonNullable<HistoryView['loss
   return {
     title: formatLosses(lost),
     streams: sanitizeLine(formatFirstNames(streams, maxLostNames)),
-    button: t('Restore Lost Streams…'),
+    button: findCommonMismatch(lost) ? t('Review Mismatched Backups…') : t('Restore Lost Streams…'),
   };
 }
 
@@ -87,7 +87,12 @@ function summarizeHistory(
     toFact(t('Last run'), lastRun),
     lastBackupBeforeLoss === undefined
       ? toFact(t('Last good backup'), lastGoodBackup)
-      : toFact(t('Last good backup before the loss'), lastBackupBeforeLoss),
+      : toFact(
+          hasOnlyMismatches(history)
+            ? t('Last good backup before the mismatch')
+            : t('Last good backup before the loss'),
+          lastBackupBeforeLoss,
+        ),
     toFact(t('Last drill'), lastDrill),
   ];
   return {
@@ -123,6 +128,11 @@ function describeOutcome(history: BackupHistory, hasUnreadLocation: boolean, now
   const namesIn = (state: StreamTimeline['state']) =>
     streams.flatMap((each) => (each.state === state ? each.name : []));
   if (status === 'damaged') return [status, t('The last backup succeeded {0}, but another backup is damaged.', age)];
+  if (mark === 'mismatch') return [mark, t('The last backup ran {0} and seems to be from another server.', age)];
+  if (hasOnlyMismatches(history)) {
+    const names = formatStreamNameOrCount(namesIn('reset'));
+    return ['mismatch', t('The last backup succeeded {0}, but the backups of {1} do not match.', age, names)];
+  }
   if (status === 'reset' && mark === 'afterLoss')
     return [mark, t('The last backup ran {0}, after the data loss.', age)];
   if (status === 'reset') {
@@ -139,6 +149,12 @@ function describeOutcome(history: BackupHistory, hasUnreadLocation: boolean, now
   if (mark === 'afterLoss' && history.lastBackupBeforeLoss !== undefined)
     return [mark, t('The last backup ran {0}, before the lost data was restored.', age)];
   return hasUnreadLocation ? unknown : ['good', describeSuccess(lastRun, age)];
+}
+
+/** Returns whether there are open resets, and a mismatch explains each of them. */
+function hasOnlyMismatches({ streams }: BackupHistory): boolean {
+  const reset = streams.filter(({ state }) => state === 'reset');
+  return reset.length > 0 && reset.every(({ hasMismatch }) => hasMismatch);
 }
 
 /** Describes a successful run, without implying that a limited run saved the messages of the whole account. */

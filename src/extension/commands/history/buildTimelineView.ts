@@ -83,8 +83,9 @@ function buildStreamView(stream: StreamTimeline, events: readonly HistoryEvent[]
   return { id: stream.name, name: sanitizeName(stream.name), ...(problem && { problem }), messages, cells };
 }
 
-function describeState({ state }: StreamTimeline): { mark: Mark; text: string } | undefined {
+function describeState({ state, hasMismatch }: StreamTimeline): { mark: Mark; text: string } | undefined {
   if (state === 'overdue') return { mark: 'incomplete', text: t('Overdue') };
+  if (state === 'reset' && hasMismatch) return { mark: 'mismatch', text: labelOf('mismatch') };
   return state === 'damaged' || state === 'reset' || state === 'failed'
     ? { mark: state, text: labelOf(state) }
     : undefined;

@@ -1,4 +1,4 @@
-import type { HistoryEvent, RestoreEvent, SetEvent, StreamPoint, StreamTimeline } from '../../../engine';
+import type { HistoryEvent, ResetEvent, RestoreEvent, SetEvent, StreamPoint, StreamTimeline } from '../../../engine';
 import { formatBytes, traitsOf } from '../../../engine/helpers';
 import type { DetailsView, Mark } from '../../../webview/protocol/backupHistory';
 import type { Note } from '../../../webview/protocol/note';
@@ -13,6 +13,7 @@ import { actions, findPointBackup } from './pointActions';
 /** Returns the symbol of an event, or of a stream's part in it. */
 export function markOf(event: HistoryEvent, point?: StreamPoint): Mark {
   if (event.kind === 'failure') return 'failed';
+  if (event.kind === 'reset' && event.isMismatch) return 'mismatch';
   if (event.kind === 'reset') return event.state === 'open' ? 'reset' : `${event.state}Reset`;
   if (event.kind === 'restore') {
     const hasFailed = point ? point.condition === 'failed' : event.streams.some(({ problem }) => problem !== undefined);
@@ -26,6 +27,7 @@ export function markOf(event: HistoryEvent, point?: StreamPoint): Mark {
   if (condition === 'future' || condition === 'archived') return 'unverified';
   if (condition !== 'good') return condition;
   if (event.safety !== undefined) return 'safety';
+  if (event.isStray) return 'mismatch';
   return event.isAfterLoss && point === undefined ? 'afterLoss' : 'good';
 }
 
@@ -41,6 +43,7 @@ export function labelOf(mark: Mark): string {
     reset: () => t('Data loss'),
     acceptedReset: () => t('Accepted data loss'),
     repairedReset: () => t('Repaired data loss'),
+    mismatch: () => t('Backup mismatch'),
     restore: () => t('Restore'),
     restoreElsewhere: () => t('Restore elsewhere'),
     restoreFailed: () => t('Unsuccessful restore'),
@@ -54,10 +57,20 @@ export function labelOf(mark: Mark): string {
 export function summarizeEvent(event: HistoryEvent): string {
   if (event.kind === 'failure') return event.problem;
   if (event.kind === 'drill' || event.kind === 'restore') return event.summary;
-  if (event.kind === 'reset') return t('{0} lost data.', formatStreamNameOrCount(event.streams));
+  if (event.kind === 'reset') return describeReset(event, formatStreamNameOrCount(event.streams));
   const [example] = event.affected.examples;
   const problem = example === undefined ? event.problems[0] : `${example.stream}: ${example.problem}`;
   return joinWithDots(describeContents(event), problem);
+}
+
+function describeReset({ isMismatch }: ResetEvent, streams: string): string {
+  return isMismatch ? t('The backups of {0} do not match.', streams) : t('{0} lost data.', streams);
+}
+
+function describeBackupBefore({ isMismatch }: ResetEvent, backup: string): string {
+  return isMismatch
+    ? t('Last good backup before the mismatch: {0}', backup)
+    : t('Last good backup before the loss: {0}', backup);
 }
 
 /** Describes what a set holds, such as `3 streams · 120 messages · 4 KiB · encrypted`. */
@@ -121,7 +134,7 @@ export function describeDetails(selected: SelectedPoint, hasLoss: boolean): Deta
     actions: (findPointBackup(selected)?.actions ?? []).map((each) => ({
       name: each,
       label: actions[each].label(),
-      isPrimary: !hasLoss && mark !== 'repairedReset' && each.startsWith('restore'),
+      isPrimary: !hasLoss && mark !== 'repairedReset' && mark !== 'mismatch' && each.startsWith('restore'),
     })),
   };
 }
@@ -136,9 +149,9 @@ function describeEvent(
   if (event.kind === 'reset') {
     const backup =
       event.before === undefined
-        ? t('Select a stream to see its last good backup from before the loss.')
-        : t('Last good backup before the loss: {0}', event.before);
-    return { lines: [t('{0} lost data.', formatFirstNames(event.streams, maxNames)), backup], problems: [] };
+        ? t('Select a stream to see its last good backup from before this event.')
+        : describeBackupBefore(event, event.before);
+    return { lines: [describeReset(event, formatFirstNames(event.streams, maxNames)), backup], problems: [] };
   }
   if (absentStream !== undefined) return { lines: [event.directory], problems: [] };
   const { count, examples } = event.affected;
@@ -146,6 +159,7 @@ function describeEvent(
   return {
     lines: [describeContents(event), event.directory],
     problems: [
+      ...(event.isStray ? [t('This backup seems to be from another server.')] : []),
       ...(event.isAfterLoss ? [t('This backup was taken after a data loss, so it lacks the lost messages.')] : []),
       ...examples.map(({ stream, problem }) => `${stream}: ${problem}`),
       ...(omittedCount > 0 ? [t('Not shown: {0}.', countOf(omittedCount, 'more problem'))] : []),
@@ -189,7 +203,7 @@ function describePoint(event: HistoryEvent, { directory, contents, problem }: St
           contents.messages === 0 ? '' : t('sequences {0} to {1}', contents.firstSeq, contents.lastSeq),
         );
   return {
-    lines: [event.kind === 'reset' ? t('Last good backup before the loss: {0}', facts) : facts, directory],
+    lines: [event.kind === 'reset' ? describeBackupBefore(event, facts) : facts, directory],
     problems,
   };
 }

@@ -59,7 +59,11 @@ export async function chooseRestoreSources(
       t('Reading the backups'),
       recommendSets(sets, targetContext?.context, targetContext?.streams, purpose === 'restore'),
     );
-    return await chooseBackup(sets, question, 'data', { context: targetContext?.context, recommendation });
+    return await chooseBackup(sets, question, 'data', {
+      context: targetContext?.context,
+      streams: targetContext?.streams,
+      recommendation,
+    });
   };
   const source = first?.source ?? (await pickBackup());
   if (source === undefined) return undefined;
@@ -89,7 +93,7 @@ async function findAdvisedSources(
 ): Promise<RestoreSource[]> {
   const backups = await withWaitingIndicator(t('Reading the backups'), sets.readForRestore(context));
   const request = { streams, exclude, before: before === undefined ? undefined : Date.parse(before) };
-  const { points, unavailable, gaps } = selectDefaultRestorePoints(backups, request);
+  const { points, unavailable, gaps } = await selectDefaultRestorePoints(backups, request);
   const [error] = unavailable.values();
   if (error !== undefined || points.size === 0)
     throw error ?? new BackupError('notABackup', t('No backup of {0} has the selected streams.', context));

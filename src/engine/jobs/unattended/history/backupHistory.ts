@@ -52,6 +52,8 @@ export interface SetEvent extends EventBase {
   safety?: SafetyReason;
   /** Present if the backup was taken after a data loss, so that it lacks the lost messages. */
   isAfterLoss?: true;
+  /** Present instead of `isAfterLoss` if the backup seems to be from another server. */
+  isStray?: true;
   /** Problems that belong to no single stream. */
   problems: string[];
   /** Number of streams that have a problem in this set, and the first few of them. */
@@ -70,6 +72,8 @@ export interface FailureEvent extends EventBase {
 export interface ResetEvent extends EventBase {
   kind: 'reset';
   state: 'open' | 'accepted' | 'repaired';
+  /** Present if a backup seems to have read other streams of the same names, or another server. */
+  isMismatch?: true;
   streams: string[];
   /** The set with the last good backup from before the reset, if it is the same for all of the streams. */
   before: string | undefined;
@@ -94,6 +98,8 @@ export interface StreamTimeline {
   name: string;
   /** Undefined if the stream has only safety backups. */
   state: StreamBackupState | undefined;
+  /** Present if its open reset is a mismatch. */
+  hasMismatch?: true;
   problems: string[];
   /** Number of messages in the latest good backup. Undefined if there is none. */
   messages: number | undefined;

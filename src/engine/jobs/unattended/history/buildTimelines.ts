@@ -5,6 +5,7 @@ import type { FailedRun } from '../../../catalog/jobs/failedRuns';
 import { mayBeSameDeployment } from '../../../catalog/judgement/deployment';
 import type { Reset } from '../../../catalog/judgement/streamHistory';
 import type { RestoreRecord } from '../../../catalog/logs/restoreLog';
+import { findMismatches } from '../../../catalog/queries/findMismatches';
 import type { UnreadableSet } from '../../../catalog/readLocation';
 import type { CatalogSet, RestorePoint } from '../../../catalog/restorePoint';
 import type { DrillRecord } from '../../../results/drillResults';
@@ -23,6 +24,7 @@ const resetPeriodMs = 60_000;
 export async function buildTimelines(
   catalog: Catalog,
   restores: readonly RestoreEvent[],
+  straySets: ReadonlySet<string>,
 ): Promise<{ pointsByStream: Map<string, StreamPoint[]>; resets: ResetEvent[] }> {
   const yielder = new EventLoopYielder();
   const pointsByStream = new Map<string, StreamPoint[]>();
@@ -42,19 +44,29 @@ export async function buildTimelines(
       addPoint(name, toPoint(id, problem === undefined ? 'good' : 'failed', undefined, problem));
   const resets = new Map<string, ResetEvent>();
   const setsByStart = new Map(catalog.regularSets.map((set) => [set.started, set]));
+  const mismatches = await findMismatches(catalog);
   for await (const { stream, state, reset } of findResets(catalog, yielder)) {
     const { before, after, seenAt, reason } = reset;
     // A missing stream has no restore point in the set that revealed its loss.
     const revealing = after?.set ?? setsByStart.get(seenAt);
-    const id = `reset ${state} ${revealing?.directory ?? Math.floor(seenAt / resetPeriodMs)}`;
+    // A reset that is still open after a backup of the right server is a loss, even if a stray set revealed it.
+    const isMismatch =
+      state === 'open'
+        ? mismatches.has(stream) && reset === catalog.histories.get(stream)?.resets.at(-1)
+        : revealing !== undefined && straySets.has(revealing.directory);
+    const id = `${isMismatch ? 'mismatch' : 'reset'} ${state} ${revealing?.directory ?? Math.floor(seenAt / resetPeriodMs)}`;
     const time = revealing?.started ?? seenAt;
     const directory = before?.set.directory;
     const event = resets.get(id) ?? { kind: 'reset', id, time, state, streams: [], before: directory };
+    if (isMismatch) event.isMismatch = true;
     if (event.before !== directory) event.before = undefined;
     // A stream can be repaired and lose its data again within one period.
     if (event.streams.at(-1) !== stream) event.streams.push(stream);
     resets.set(id, event);
-    addPoint(stream, toPoint(id, 'reset', before, `It lost data: ${reason}.`));
+    addPoint(
+      stream,
+      toPoint(id, 'reset', before, `${isMismatch ? 'Its backups do not match' : 'It lost data'}: ${reason}.`),
+    );
   }
   return { pointsByStream, resets: [...resets.values()] };
 }
@@ -112,9 +124,11 @@ const maxExamples = 3;
 const maxRecordDelayMs = 30_000;
 
 /** Lists the runs of one location. An incomplete run has both a set and a record, and is listed once. */
-export async function listRunEvents(location: LocationHistory): Promise<HistoryRun[]> {
+export async function listRunEvents(location: LocationHistory, straySets: ReadonlySet<string>): Promise<HistoryRun[]> {
   const { catalog, contextFolder: directory, unreadableSets, failures } = location;
-  const eventsBySet = new Map(await mapYielding(catalog.input.sets, (set) => [set, toSetEvent(catalog, set)] as const));
+  const eventsBySet = new Map(
+    await mapYielding(catalog.input.sets, (set) => [set, toSetEvent(catalog, set, straySets)] as const),
+  );
   const events: HistoryRun[] = [...eventsBySet.values(), ...unreadableSets.map(toUnreadableEvent)];
   const incompleteSets = new Set(catalog.regularSets.filter((set) => set.failures.size > 0 || set.mayLackStreams));
   for (const [ended, group] of groupBy(
@@ -161,7 +175,7 @@ function outcomeOf({ exitCode }: DrillRecord): DrillEvent['outcome'] {
   return exitCode === exitCodes.damaged ? 'failed' : 'inconclusive';
 }
 
-function toSetEvent(catalog: Catalog, set: CatalogSet): SetEvent {
+function toSetEvent(catalog: Catalog, set: CatalogSet, straySets: ReadonlySet<string>): SetEvent {
   const { directory, condition, streams, messages, isEncrypted, safety } = toListedSet(catalog, set);
   const bytes = set.points.reduce((sum, { sample }) => sum + (sample?.bytes ?? 0), 0);
   const problems = new Map<string, string>();
@@ -177,7 +191,7 @@ function toSetEvent(catalog: Catalog, set: CatalogSet): SetEvent {
     time: set.started,
     directory,
     ...(safety && { safety }),
-    ...(set.isAfterLoss && { isAfterLoss: true }),
+    ...(straySets.has(directory) ? { isStray: true } : set.isAfterLoss && { isAfterLoss: true }),
     condition: streams === 0 && set.failures.size > 0 ? 'failed' : condition,
     contents: { streams, messages, bytes, isEncrypted, hasMessages: set.scope.data },
     hasSelection: set.scope.streams !== undefined || set.scope.exclude !== undefined,

@@ -7,6 +7,7 @@ import { listJobFailures, readJobs } from '../../../catalog/jobs/jobLog';
 import { readDrillRecords } from '../../../catalog/logs/drillLog';
 import { readRestoreRecords } from '../../../catalog/logs/restoreLog';
 import { readLocation } from '../../../catalog/readLocation';
+import { findStraySets } from '../../../catalog/queries/findMismatches';
 import { isCancelled, toPlainError } from '../../../errors';
 import { EventLoopYielder, mapYielding } from '../../../util/async/eventLoopYielder';
 import { findSetBeforeLoss } from '../../repairPlan/findSetBeforeLoss';
@@ -136,8 +137,9 @@ async function buildBackupHistory(
   const catalog = await Catalog.merge(context, catalogs, Date.now());
   const status = await combineStatus(catalog, locations, maxAgeMs);
   const restores = listRestoreEvents(locations);
-  const { pointsByStream, resets } = await buildTimelines(catalog, restores);
-  const runs = sortByTime((await Promise.all(locations.map(listRunEvents))).flat());
+  const straySets = await findStraySets(catalog);
+  const { pointsByStream, resets } = await buildTimelines(catalog, restores, straySets);
+  const runs = sortByTime((await Promise.all(locations.map((each) => listRunEvents(each, straySets)))).flat());
   const drills = sortByTime(locations.flatMap(listDrillEvents));
   const regularRuns = runs.filter((run) => run.kind === 'failure' || (!run.safety && run.condition !== 'future'));
   const statusByName = new Map(status.streams.map((stream) => [stream.name, stream]));
@@ -152,8 +154,15 @@ async function buildBackupHistory(
     // The sort is stable, so a reset precedes the set that revealed it.
     events: sortByTime<HistoryEvent>([...resets, ...runs, ...restores, ...drills]),
     streams: await mapYielding(names, (name) => {
-      const { state, problems = [], messages } = statusByName.get(name) ?? {};
-      return { name, state, problems, messages, points: pointsByStream.get(name) ?? [] };
+      const { state, problems = [], messages, mismatch } = statusByName.get(name) ?? {};
+      return {
+        name,
+        state,
+        problems,
+        messages,
+        points: pointsByStream.get(name) ?? [],
+        ...(mismatch && { hasMismatch: true as const }),
+      };
     }),
     lastRun: findLastRun(regularRuns, catalog),
     lastGoodBackup: findLastGoodBackup(regularRuns, catalog),

@@ -42,6 +42,7 @@ const releaseSafetyBackup = `Back up the stream or, if it was deleted, prune wit
 const releases: Partial<Record<KeepReason, string>> = {
   beforeReset: resolveReset,
   afterReset: resolveReset,
+  stray: 'Prune 30 days after the backups returned to the right server.',
   beforePartialLoss: 'Prune 30 days after the loss.',
   deleted: `Prune with ${deletedRule}.`,
   beforeKeyChange: 'Verify a newer backup with the private key.',
