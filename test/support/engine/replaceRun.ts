@@ -143,7 +143,7 @@ export async function runRollback(url: string, stream: string, savedIn: string):
   const ctx = createContext();
   const guard = new SwapGuard({ ...request, server }, stream, ctx);
   await guard.acquireFence({ name: stream, subjects: [stream] }, 'missing');
-  const failed = { upload: undefined, lastSeq: 0n, removeLeftover: () => assert.fail('nothing was left') };
+  const failed = { upload: undefined, removeLeftover: () => assert.fail('nothing was left') };
   return await rollBackStream(guard, savedIn, failed, ctx).finally(() => guard.end());
 }
 

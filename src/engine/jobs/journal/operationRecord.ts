@@ -52,6 +52,8 @@ export interface OriginalStream {
   /** Creation time, as the server reports it. */
   created: string;
   config: StreamConfig;
+  /** The stream's state, as the catalog stores it. Absent in the records of 0.5.0 and earlier. */
+  sample?: JsonObject;
   /** Absolute path of the safety backup. Undefined until it is complete, and for an empty or damaged stream. */
   savedIn?: string;
   /** The subject that temporarily replaces the stream's subjects. */
@@ -81,6 +83,10 @@ export interface Replacement {
   subjects?: string[];
   /** The lowest sequence for the next message. Undefined if the stream keeps the backup's sequences. */
   nextSequence?: string;
+  /** The sequence after the archive's last one, if the original stream has not reached it. A rollback continues there. */
+  rollbackSequence?: string;
+  /** Present if a merge appends the returning messages, so that repeating it does not move the messages that arrive first. */
+  isAppended?: true;
   /** Present if a repair merges the stream as a fresh one. */
   isRecreated?: true;
   /** The consumer configurations that take the place of the backup's. */
@@ -144,12 +150,14 @@ function isOperationRecord(json: JsonObject): boolean {
     hasStringFields(original, 'created', 'pausedSubject') &&
     (typeof original['savedIn'] === 'string' || original['savedIn'] === undefined) &&
     isObject(original['config']) &&
+    isObject(original['sample'] ?? {}) &&
     isStringArray(original['config']['subjects'] ?? []);
   const isReplacementValid =
     hasStringFields(replacement, 'source', 'stream') &&
     isObject(replacement['overrides']) &&
     typeof (replacement['until'] ?? '') === 'string' &&
     isSequenceText(replacement['nextSequence'] ?? '1') &&
+    isSequenceText(replacement['rollbackSequence'] ?? '1') &&
     [replacement['consumers'] ?? []].every((list) => Array.isArray(list) && list.every(isObject)) &&
     isStringArray(replacement['subjects'] ?? []);
   const areLimitsValid = Array.isArray(limits) && limits.length > 0 && limits.every(isTemporaryValue);

@@ -1,3 +1,4 @@
+import { encodeLiveSample } from '../../catalog/streamSample';
 import { BackupError, toBackupError, toPlainError } from '../../errors';
 import type { StreamConfig, StreamInfo } from '../../model';
 import type { ReplacedStream, ReplacementStep } from '../../results/runResults';
@@ -152,7 +153,7 @@ export class SafeDeletion {
    * or throws, the stream gets its own subjects back.
    */
   async runRecorded(
-    { created, config }: StreamInfo,
+    info: StreamInfo,
     pause: IntakePause,
     replacement: Replacement | undefined,
     attempt: () => Promise<boolean>,
@@ -160,8 +161,9 @@ export class SafeDeletion {
     this.pause = pause;
     const { savedIn } = this.report;
     await this.beginRecord(replacement, {
-      created,
-      config,
+      created: info.created,
+      config: info.config,
+      sample: encodeLiveSample(info),
       ...(savedIn !== undefined && { savedIn }),
       pausedSubject: pause.subject,
     });
@@ -182,7 +184,7 @@ export class SafeDeletion {
       return false;
     }
     await this.guard.markDeleted();
-    if (pause.state === 'open' && acceptsPublishes(config)) this.guard.disableClosing();
+    if (pause.state === 'open' && acceptsPublishes(info.config)) this.guard.disableClosing();
     if (pause.warnings.length > 0) this.report.warnings = pause.warnings;
     for (const text of pause.warnings) this.ctx.emit({ kind: 'message', level: 'warning', text });
     return true;

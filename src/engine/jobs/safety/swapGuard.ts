@@ -37,6 +37,8 @@ export class SwapGuard {
   fence: Fence | undefined;
   /** Whether the fence was raised by an earlier operation, which still needs it if this one fails. */
   isFenceInherited = false;
+  /** The highest sequence that an upload may have delivered. Followers and ordered consumers can read a closed stream. */
+  readableLastSeq = 0n;
   private record: RecordedOperation | undefined;
   private isClosingDisabled = false;
 

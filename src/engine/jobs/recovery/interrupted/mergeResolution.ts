@@ -24,12 +24,17 @@ export interface MergeResolution {
  * Returns the merges that bring back what an interrupted merge has deleted, newest first. A replace would remove the
  * messages that a stream of that name has received since. If there is no such stream, the first merge is a restore.
  */
-export function listSafetyMerges(request: SafetyBackupRequest, operation: UnfinishedOperation): RestoreRequest[] {
+export function listSafetyMerges(
+  request: SafetyBackupRequest,
+  operation: UnfinishedOperation,
+  nextSequence: RestoreRequest['nextSequence'],
+): RestoreRequest[] {
   const folders = [operation, ...(operation.attempts ?? [])].flatMap(({ original }) => original?.savedIn ?? []);
   return [...new Set(folders)].reverse().map((folder) => ({
     ...buildRollbackRequest(request, folder, operation.stream),
     existing: 'merge',
     isDeletedOriginal: true,
+    nextSequence,
   }));
 }
 

@@ -185,11 +185,16 @@ async function planMergeResolution(
   { isOriginalDeleted, isVacant }: UploadState & { isOriginalDeleted: boolean },
   ctx: OperationContext,
 ): Promise<Pick<ResolutionPlan, 'merges' | 'deletesStream' | 'warnings'>> {
-  const { stream } = operation;
+  const { stream, replacement } = operation;
   const isFinish = request.resolution === 'finish';
+  // Followers may have read the upload. A merge that renumbers moves all new messages behind its sequences by itself.
+  const mustContinue = !isFinish || replacement?.isAppended === true;
+  const nextSequence = mustContinue ? chooseNextSequence(undefined, replacement?.rollbackSequence) : undefined;
   // The replacement of a recreation is its safety backup.
   const requests =
-    isOriginalDeleted && !(isFinish && isVacant && operation.isRecreation) ? listSafetyMerges(request, operation) : [];
+    isOriginalDeleted && !(isFinish && isVacant && operation.isRecreation)
+      ? listSafetyMerges(request, operation, nextSequence)
+      : [];
   if (isFinish) requests.push({ ...recorded, existing: 'merge' });
   for (const each of requests) await assertSourceReadable(each, ctx);
   const leftover = isOriginalDeleted && !isVacant ? await describeLeftover(request, stream, ctx) : undefined;
@@ -266,9 +271,10 @@ function buildResolutionRestoreRequest(
   operation: UnfinishedOperation,
 ): RestoreRequest | undefined {
   const { stream, original, replacement } = operation;
-  const nextSequence = chooseNextSequence(request.nextSequence, replacement?.nextSequence);
   if (request.resolution === 'rollBack') {
     if (original?.savedIn === undefined) throw noSafetyBackupError(operation);
+    const recorded = replacement?.rollbackSequence ?? replacement?.nextSequence;
+    const nextSequence = chooseNextSequence(request.nextSequence, recorded);
     return { ...buildRollbackRequest(request, original.savedIn, stream), existing: 'replace', nextSequence };
   }
   if (replacement === undefined) return undefined;
@@ -284,7 +290,7 @@ function buildResolutionRestoreRequest(
     deletedCreated: original?.created,
     repairs: new Map([[stream, replacement]]),
     confirmedDeletions: [stream],
-    nextSequence,
+    nextSequence: chooseNextSequence(request.nextSequence, replacement.nextSequence),
     ...(filter && { filter }),
     ...(replacement.stream === stream ? {} : { renameTo: stream }),
   };

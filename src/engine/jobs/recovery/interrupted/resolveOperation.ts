@@ -14,7 +14,7 @@ import {
 import { planRestore } from '../../restore/plan/planRestore';
 import { restore } from '../../restore/restore';
 import type { OperationContext } from '../../run/operationContext';
-import { recordStreamChanges } from '../../safety/createSafetyBackup';
+import { recordStreamChanges, type SafetyBackupRequest } from '../../safety/createSafetyBackup';
 import { findFenceOrDeleteLost } from '../../safety/fence';
 import { readVerifiedStream, restoreOriginalSubjects } from '../../safety/intakePause';
 import { omitStreamFromIdentity } from '../../server/knownServer';
@@ -63,6 +63,7 @@ export async function resolveOperation(
   const removeLeftover = () =>
     deleteLeftover({ ...request, server: omitStreamFromIdentity(server, stream) }, stream, ctx);
   const warnings = await releaseStream(request, { ...plan, operation }, removeLeftover, ctx);
+  if (plan.isVacant) await recordOriginalState(request, operation);
   let result: ResolutionResult = { isResolved: true };
   if (plan.verified !== undefined) {
     await recordStreamChanges(request, { server, ...operation.replacement }, plan.verified.observations);
@@ -134,6 +135,16 @@ async function releaseStream(
   }
   const warning = await fence?.remove();
   return warning === undefined ? [] : [warning];
+}
+
+/** Keeps the evidence that a stream had been rewound, which a rollback removes by skipping the upload's sequences. */
+async function recordOriginalState(
+  request: Omit<SafetyBackupRequest, 'server'>,
+  { stream, server, startedAt, original, replacement }: UnfinishedOperation,
+): Promise<void> {
+  if (original?.sample === undefined || replacement?.rollbackSequence === undefined) return;
+  const observation = { stream, time: Date.parse(startedAt), sample: original.sample, isConfirmed: false };
+  await recordStreamChanges(request, { server, source: replacement.source }, [observation]);
 }
 
 /** Names the safety backups of streams that took the original's name. No other backup has their messages. */

@@ -251,6 +251,13 @@ async function restoreDeletedStream(
     return { ...result, consumersInUse, replaced, ...(merge && { merged: merge.report }) };
   }
   const { now, nextSteps: rollbackSteps, steps } = await rollBackReplacement(planned, result, deletion, ctx);
+  // The rollback has skipped the upload's sequences, so only the earlier state shows that the stream had been rewound.
+  if (deletion.original !== undefined && guard.readableLastSeq > deletion.original.state.lastSeq)
+    await recordStreamChanges(
+      request,
+      plan,
+      deletionObservations.filter(({ isConfirmed }) => !isConfirmed),
+    );
   const { nextSteps: leftoverSteps = [], ...failure } = result;
   const nextSteps = now === 'putBack' ? rollbackSteps : [...leftoverSteps, ...rollbackSteps];
   return {
@@ -279,13 +286,15 @@ export function notConfirmedError(stream: string, kind: ArchiveSource['kind'] = 
  * Returns the details needed to plan the restore of this stream again. A plan can combine streams from several sources.
  */
 export function buildReplacement({ plan, planned }: { plan: RestorePlan; planned: PlannedStream }): Replacement {
-  const { name, renamedFrom = name, upload, nextSequence, merge } = planned;
+  const { name, renamedFrom = name, upload, nextSequence, merge, replaces } = planned;
   if (upload === undefined) return { source: plan.source, stream: renamedFrom, overrides: {} };
   const clearedFields = Object.fromEntries(Object.keys(upload.source.config).map((field) => [field, null]));
   const { filter = merge?.options.filter, rename, consumers } = upload.rewritten?.changes ?? {};
   const { until, subjects } = filter ?? {};
+  const { lastSeq } = upload.summary;
+  const original = merge?.live ?? replaces;
   // A merge is repeated with the stream as it is then, so it records the user's options instead of their effect.
-  const nextSeq = merge ? merge.options.nextSequence?.seq : nextSequence && upload.summary.lastSeq + 1n;
+  const nextSeq = merge ? merge.options.nextSequence?.seq : nextSequence && lastSeq + 1n;
   return {
     source: findBackupPath(plan, upload),
     stream: renamedFrom,
@@ -297,5 +306,7 @@ export function buildReplacement({ plan, planned }: { plan: RestorePlan; planned
     ...(until && { until: 'seq' in until ? String(until.seq) : until.time }),
     ...(subjects && { subjects }),
     ...(nextSeq !== undefined && { nextSequence: String(nextSeq) }),
+    ...(original && lastSeq > original.state.lastSeq && { rollbackSequence: String(lastSeq + 1n) }),
+    ...(merge?.report.appendedAt !== undefined && { isAppended: true }),
   };
 }

@@ -42,7 +42,6 @@ export async function rollBackReplacement(
   }
   const failed: FailedUpload = {
     upload: result.leftBehind === 'nothing' ? undefined : upload,
-    lastSeq: upload?.summary.lastSeq ?? 0n,
     removeLeftover: async (failedUpload) => {
       const folder = await removeHalfCreatedStream(guard, failedUpload, emptyOriginal !== undefined, ctx);
       if (folder === undefined) return;

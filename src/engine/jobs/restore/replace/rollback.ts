@@ -45,8 +45,6 @@ export async function assertRollbackPossible(
 export interface FailedUpload {
   /** Undefined if the upload left nothing. */
   upload: PlannedUpload | undefined;
-  /** The last sequence of the failed upload. Followers can read a stream while it is closed. */
-  lastSeq: bigint;
   removeLeftover: (upload: PlannedUpload) => Promise<void>;
 }
 
@@ -54,16 +52,18 @@ export interface FailedUpload {
  * Restores a deleted stream from its safety backup, after removing what a failed upload left. Ignores cancellation, so
  * that the user is not left without the stream, and waits for an unreachable server to return.
  *
+ * The stream continues after the sequences that the failed upload may have delivered, or their readers would skip new messages.
+ *
  * @returns The differences from the safety backup, and the next steps of the restore.
  */
 export async function rollBackStream(
   guard: SwapGuard,
   source: string,
-  { upload, lastSeq, removeLeftover }: FailedUpload,
+  { upload, removeLeftover }: FailedUpload,
   cancelableContext: OperationContext,
 ): Promise<string[]> {
   const ctx = withoutCancellation(cancelableContext);
-  const { target: request, stream } = guard;
+  const { target: request, stream, readableLastSeq: lastSeq } = guard;
   const restoreRequest = buildRollbackRequest(request, source, stream);
   const uploadRequest = { ...restoreRequest, safetyFolder: request.safetyFolder };
   let unfinishedUpload = upload;
@@ -73,12 +73,12 @@ export async function rollBackStream(
     const plan = await planRestore(restoreRequest, ctx);
     let [planned] = plan.streams;
     const problems: string[] = [];
-    if (planned?.hasFollowers) {
+    if (planned !== undefined) {
       try {
         planned = await continueSequences(plan, { ...planned, nextSequence: autoNextSequence }, lastSeq, ctx);
       } catch (error) {
         problems.push(
-          `The streams that copy ${stream} may skip its new messages up to sequence ${lastSeq}. ${messageOf(error)}`,
+          `The mirrors, sourcing streams and ordered consumers of ${stream} may skip its new messages up to sequence ${lastSeq}. ${messageOf(error)}`,
         );
       }
     }

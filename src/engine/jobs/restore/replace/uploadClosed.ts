@@ -3,6 +3,7 @@ import { BackupError, toPlainError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import { isAccountLimit } from '../../../nats/api/apiRequest';
 import type { StreamRestoreResult } from '../../../results/runResults';
+import { maxBigint } from '../../../util/bigintBounds';
 import type { OperationContext } from '../../run/operationContext';
 import type { SwapGuard } from '../../safety/swapGuard';
 import { ServerMismatchError } from '../../server/knownServer';
@@ -94,7 +95,9 @@ async function uploadAndOpen(
     ctx,
   );
   const [result = createNotRestoredResult(planned)] = streams;
-  const { actual, compared } = result;
+  const { actual, compared, leftBehind } = result;
+  if (actual !== undefined || leftBehind !== 'nothing')
+    guard.readableLastSeq = maxBigint(guard.readableLastSeq, upload.summary.lastSeq);
   if (closed === undefined || actual === undefined) return { result, hadSingleReplica };
   try {
     if (canRollBack === true) assertKeepsMessages(result, config, request);

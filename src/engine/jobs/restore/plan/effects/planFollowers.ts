@@ -16,14 +16,13 @@ export async function planFollowers(
   origin: PlannedUpload,
   followers: readonly StreamInfo[],
   mayUpdate: boolean,
-): Promise<Pick<PlannedStream, 'hasFollowers' | 'resumedFollowers' | 'awaitedFollowers'>> {
+): Promise<Pick<PlannedStream, 'resumedFollowers' | 'awaitedFollowers'>> {
   const configs = followers.map(({ config }) => config).filter(({ sealed }) => sealed !== true);
   const resumed: string[] = [];
   if (mayUpdate && getsNewIdentity(api, origin.summary))
     for (const config of configs) if (await canResume(api, config, origin)) resumed.push(config.name);
   const awaited = configs.filter((config) => isUnprotected(config, origin)).map(({ name }) => name);
   return {
-    ...(configs.length > 0 && { hasFollowers: true }),
     ...(resumed.length > 0 && { resumedFollowers: resumed }),
     ...(awaited.length > 0 && { awaitedFollowers: awaited }),
   };
