@@ -42,7 +42,7 @@ describe('a user who has not read the manual', () => {
     // The palette renders only the rows of its first screen.
     const firstScreen = (await vscode.findMatchingCommands('NATS JetStream')).join();
     assert.match(firstScreen, /Add Backup Location.*Back Up Account.*Export Configuration.*Restore Streams/);
-    assert.doesNotMatch(firstScreen, /Restore Keys|Private Key/);
+    assert.doesNotMatch(firstScreen, /Prune|Private Key/);
     for (const word of ['Export', 'Update'])
       assert.match((await vscode.findMatchingCommands(`jetstream ${word}`))[0] ?? '', new RegExp(`^NATS.*${word}`));
     await vscode.searchPalette('jetstream');
@@ -53,7 +53,7 @@ describe('a user who has not read the manual', () => {
     await vscode.treeRow('Contexts', /^Accountbackup/);
     await vscode.treeRow('Contexts', /^ORDERS30 messages/);
     await eventually(async () =>
-      assert.match((await vscode.findMatchingCommands('jetstream')).join(), /Restore Keys.*Restore Streams/),
+      assert.match((await vscode.findMatchingCommands('nats prune')).join(), /Prune Backups/),
     );
     await vscode.screenshot('newcomer-tree');
     await (await vscode.treeRow('Contexts', /^Configuration files/)).click();

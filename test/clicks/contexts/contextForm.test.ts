@@ -77,8 +77,7 @@ describe('the context form', () => {
     await vscode.waitForNotification(/Context "local" was saved and works: nats-server/);
     assert.equal(readContext().password, password);
 
-    await vscode.openContainer('JetStream');
-    await vscode.runContextMenuEntry('Contexts', /^local/, 'Edit Context…');
+    await vscode.runCommand('NATS JetStream: Edit Context…');
     await answer(/^Server URLs/, server.url);
     await enterCredentials(wrongPassword);
     await vscode.waitForDialog(/the server rejected the user name or password/);

@@ -13,9 +13,6 @@ interface Manifest {
 
 const maxPermanentCommands = 18;
 
-/** A window of 800 pixels shows 14 rows, and VS Code's commands that focus the three views come first. */
-const firstScreenCommands = 11;
-
 const readJson = <T>(name: string) => JSON.parse(readFileSync(join(repositoryRoot, name), 'utf8')) as T;
 
 describe('the Command Palette', () => {
@@ -33,13 +30,6 @@ describe('the Command Palette', () => {
 
   it(`always lists at most ${maxPermanentCommands} commands`, () => {
     assert.ok(permanent.length <= maxPermanentCommands, permanent.map(({ label }) => label).join('\n'));
-  });
-
-  it('lists Restore Streams on its first screen once a backup exists', () => {
-    const labels = entries.flatMap(({ label, when }) =>
-      when === undefined || when === contextKeys.hasBackups ? label : [],
-    );
-    assert.match(labels.sort().slice(0, firstScreenCommands).join(), /Restore Streams/);
   });
 
   it('lists the other commands only for a kind of document or a context key of the extension', () => {
