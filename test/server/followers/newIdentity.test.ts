@@ -2,8 +2,12 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { RetentionPolicy } from 'nats';
-import { awaitConnection } from '../../support/application/followers';
+import { awaitConnection, createFollowers, readFollower } from '../../support/application/followers';
 import { useFollowedStream } from '../../support/application/useFollowedStream';
+import { useConfigurationTool } from '../../support/cli/useConfigurationTool';
+import { eventually } from '../../support/eventually';
+import { startCluster, type Cluster } from '../../support/servers/cluster';
+import { useServerVersion } from '../../support/servers/useServerVersion';
 import { withClient } from '../../support/streams/sampleStreams';
 
 describe('a stream that sources a restored origin on a cluster of nats-server 2.15.2', () => {
@@ -34,6 +38,35 @@ describe('a stream that sources a restored origin on a cluster of nats-server 2.
     await site.run(0, 'restore');
     await site.assertContinued();
     await site.checkAftermath();
+  });
+});
+
+describe('a stream that sources an origin whose only server is lost, on nats-server 2.15.2', () => {
+  useServerVersion('2.15.2');
+  const tool = useConfigurationTool();
+  let cluster: Cluster;
+  afterEach(() => cluster.stop());
+
+  it('repeats nothing after the origin is replaced', async () => {
+    cluster = await startCluster({ version: '2.15.2', config: (server) => `server_tags: [${server}]` });
+    const { url, name, servers } = cluster;
+    const placeOn = (server: string) => ({ placement: { cluster: name, tags: [server] } });
+    await withClient(url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', ...placeOn('n3') }));
+    const [, archive] = await createFollowers(url, 'ORDERS', placeOn('n1'));
+    const publishAndCopy = async (payload: string) => {
+      await withClient(url, (nc) => eventually(() => nc.jetstream().publish('ORDERS', payload, { msgID: payload })));
+      return await readFollower(url, archive, payload);
+    };
+    await withClient(url, (nc) => nc.jetstream().publish('ORDERS', 'without an ID'));
+    await publishAndCopy('before');
+    tool.select(url);
+    await tool.run(0, 'backup');
+    await servers[2]?.end();
+    await eventually(() => withClient(url, (_, jsm) => jsm.getAccountInfo()));
+
+    const replace = ['--existing', 'replace', '--confirm', 'ORDERS', '--config', JSON.stringify(placeOn('n2'))];
+    await tool.run(0, 'restore', '--stream', 'ORDERS', ...replace, '--yes');
+    assert.deepEqual(await publishAndCopy('after'), ['without an ID', 'before', 'after']);
   });
 });
 

@@ -204,7 +204,11 @@ async function createPlan(
     const accepted = await planStreams(preparedStreams, request, { ...server, validations }, { kept, replaced });
     const advised = await withOmittedEntries(accepted, request, ctx.signal);
     const checked = await planServerSpace(api, advised, request, listing.streams, ctx.signal);
-    const streamsWithWarnings = await planDependents(api, checked, request, { staying, replaced });
+    const streamsWithWarnings = await planDependents(api, checked, request, {
+      staying,
+      replaced,
+      lost: server.unresponsiveStreams,
+    });
     const run = [...(request.plannedEarlier ?? []), ...checked];
     const planned = await inParallel(streamsWithWarnings, maxConcurrentApiRequests, async (stream) => {
       const live = replaced.get(stream.name);

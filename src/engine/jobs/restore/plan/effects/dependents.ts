@@ -43,13 +43,17 @@ interface PlannedOrigin extends PlannedStream {
  * resumes after the last sequence that it read, whatever the origin contains by then, so it silently misses new
  * messages up to that sequence. Mirrors and sourcing streams in other accounts and domains are not visible.
  *
- * @param existing The streams on the server that the plan keeps, and those that it replaces.
+ * @param existing The streams on the server that the plan keeps, those that it replaces, and the names of those without a server.
  */
 export async function planDependents(
   api: JetStreamApi,
   planned: readonly PlannedStream[],
   { plannedEarlier = [], isRecreation, isRepair, followsDeletion, isTrial }: RestoreRequest,
-  { staying: live, replaced }: { staying: readonly StreamInfo[]; replaced: ReadonlyMap<string, StreamInfo> },
+  {
+    staying: live,
+    replaced,
+    lost,
+  }: { staying: readonly StreamInfo[]; replaced: ReadonlyMap<string, StreamInfo>; lost: ReadonlySet<string> },
 ): Promise<PlannedStream[]> {
   const earlierUploads = uploadsOf(plannedEarlier);
   const currentUploads = uploadsOf(planned);
@@ -64,7 +68,7 @@ export async function planDependents(
     if (upload === undefined || isTrial) return each;
     const original = replaced.get(each.name);
     const followers = liveDependents.filter(({ config }) => readsFromOrigin(config, upload));
-    const mayUpdate = original !== undefined || followsDeletion === true || isRepair === true;
+    const mayUpdate = original !== undefined || lost.has(each.name) || followsDeletion === true || isRepair === true;
     const stream = {
       ...each,
       ...(await planFollowers(api, upload, followers, mayUpdate)),
