@@ -1,16 +1,12 @@
+import { filterSubjectsOf } from '../../config/fields/consumerSettings';
 import { isUsersDurableConsumer } from '../../config/names/serverOwned';
 import type { BackupError } from '../../errors';
 import type { SequencePair, StreamConfig } from '../../model';
 import { minBigint } from '../../util/bigintBounds';
 import { countOf, joinNames } from '../../util/text/format';
+import { indexByFilter } from '../messages/indexByFilter';
 import { sequenceOf, type MessageRecord } from '../messages/messageSource';
-import {
-  createAcknowledgmentTest,
-  createConsumerFilter,
-  MergedConsumer,
-  type ConsumerEffect,
-  type InputConsumer,
-} from './mergedConsumer';
+import { createAcknowledgmentTest, MergedConsumer, type ConsumerEffect, type InputConsumer } from './mergedConsumer';
 import { mergeRefusedError } from './mergeInput';
 import type { MergeLayout } from './mergeLayout';
 import { competeForJobs, pinPosition } from './redefineConsumers';
@@ -48,11 +44,13 @@ export async function mergeConsumers(
     shifts.returning === 0 &&
     (retention !== 'workqueue' || !inputs.live.some((other) => competeForJobs(consumer.config, other.config)));
   const restored = missing.filter(canReturn);
-  const isNeededByRestored = createInterestTest(restored);
+  const findMerged = indexByFilter(merged, ({ subjects }) => subjects);
+  const findRestored = indexAcknowledgments(restored);
+  const isNeededByRestored = (message: MessageRecord) => isNeeded(message, findRestored(message));
   const isKeptWithoutDelivery = (message: MessageRecord) =>
     retention === 'interest'
       ? isNeededByRestored(message)
-      : retention !== 'workqueue' || isNeededByRestored(message) || !merged.some(({ matches }) => matches(message));
+      : retention !== 'workqueue' || isNeededByRestored(message) || findMerged(message).length === 0;
   let unneededCount = 0;
   if (merged.length > 0 || retention === 'interest') {
     const last = merged.reduce(
@@ -61,11 +59,11 @@ export async function mergeConsumers(
     );
     for await (const pairs of layout.readPairs(returning.first + shifts.returning, last)) {
       for (const [message, live] of pairs) {
-        if (live) for (const consumer of merged) consumer.addPassed(live);
+        if (live) for (const consumer of findMerged(live)) consumer.addPassed(live);
         if (message === undefined) continue;
-        let isNeeded = isKeptWithoutDelivery(message);
-        for (const consumer of merged) isNeeded = consumer.addReturning(message) || isNeeded;
-        if (!isNeeded) unneededCount++;
+        let isKept = isKeptWithoutDelivery(message);
+        for (const consumer of findMerged(message)) isKept = consumer.addReturning(message) || isKept;
+        if (!isKept) unneededCount++;
       }
     }
   }
@@ -89,17 +87,27 @@ export async function mergeConsumers(
  * the consumers last, so it can contain messages that all of them have acknowledged.
  */
 export function createFinishedTest(consumers: readonly InputConsumer[]): (message: MessageRecord) => boolean {
-  const filters = consumers.map(createConsumerFilter);
-  const isNeeded = createInterestTest(consumers);
-  return (message) => filters.some((matches) => matches(message)) && !isNeeded(message);
+  const findMatching = indexAcknowledgments(consumers);
+  return (message) => {
+    const matching = findMatching(message);
+    return matching.length > 0 && !isNeeded(message, matching);
+  };
 }
 
-function createInterestTest(consumers: readonly InputConsumer[]): (message: MessageRecord) => boolean {
-  const tests = consumers.map((each) => ({
-    matches: createConsumerFilter(each),
-    isDone: createAcknowledgmentTest(each),
-  }));
-  return (message) => tests.some(({ matches, isDone }) => matches(message) && !isDone(sequenceOf(message)));
+interface Acknowledgments {
+  isDone: (seq: number) => boolean;
+}
+
+/** Returns a function that finds the acknowledgments of the consumers whose filters match a message. */
+function indexAcknowledgments(
+  consumers: readonly InputConsumer[],
+): (message: MessageRecord) => readonly Acknowledgments[] {
+  const tests = consumers.map((each) => ({ config: each.config, isDone: createAcknowledgmentTest(each) }));
+  return indexByFilter(tests, ({ config }) => filterSubjectsOf(config));
+}
+
+function isNeeded(message: MessageRecord, matching: readonly Acknowledgments[]): boolean {
+  return matching.some(({ isDone }) => !isDone(sequenceOf(message)));
 }
 
 /** Keeps a saved consumer that had passed the end of its archive from skipping the newer messages. */

@@ -39,20 +39,16 @@ export function createAcknowledgmentTest({ state, isAhead }: InputConsumer): (se
   return (seq) => seq <= delivered && !open.has(seq);
 }
 
-export function createConsumerFilter({ config }: ArchivedConsumer): (message: MessageRecord) => boolean {
-  return createMessageFilter({ subjects: filterSubjectsOf(config) });
-}
-
 /**
  * Builds the state that a live consumer needs after a merge. The consumer is *owed* each returning message that matches its
- * filter, lies behind its position and was not acknowledged in the backup. Pass it the merged messages in order.
+ * filter, lies behind its position and was not acknowledged in the backup. Pass it the merged messages that match its filter, in order.
  */
 export class MergedConsumer {
   /** The last sequence that the consumer has passed, in the merged stream. */
   readonly livePosition: number;
   /** The sequence after which it continues, unless owed messages make it rewind further. */
   private readonly position: number;
-  readonly matches: (message: MessageRecord) => boolean;
+  readonly subjects: string[];
   private readonly wasAcknowledged: (message: MessageRecord) => boolean;
   private readonly canBeOwed: boolean;
   private readonly maxEntries: number;
@@ -75,7 +71,7 @@ export class MergedConsumer {
     hasOutlivedBackup: boolean,
   ) {
     const { config } = live;
-    this.matches = createConsumerFilter(live);
+    this.subjects = filterSubjectsOf(config);
     // A work queue removes each acknowledged message, so those in its backup are all unfinished.
     const isQueue = layout.backup.config.retention === 'workqueue';
     this.wasAcknowledged =
@@ -95,7 +91,6 @@ export class MergedConsumer {
 
   /** Returns whether the consumer will deliver the message. */
   addReturning(message: MessageRecord): boolean {
-    if (!this.matches(message)) return false;
     const seq = sequenceOf(message);
     const wasAcknowledged = this.wasAcknowledged(message);
     if (seq > this.position) {
@@ -113,7 +108,7 @@ export class MergedConsumer {
   /** Adds a message that the consumer is not owed. */
   addPassed(message: MessageRecord): void {
     const seq = sequenceOf(message);
-    if (seq > this.livePosition || !this.matches(message)) return;
+    if (seq > this.livePosition) return;
     if (seq > this.position) this.repeatsAhead++;
     else if (this.owedCount > 0) this.repeatsBehind++;
   }
@@ -168,9 +163,9 @@ export class MergedConsumer {
 
 /** Returns a function that tests whether a consumer of the backup had processed a message whose sequence has been shifted. */
 function createProcessedTest(saved: InputConsumer, shift: number): (message: MessageRecord) => boolean {
-  const matches = createConsumerFilter(saved);
+  const matches = createMessageFilter({ subjects: filterSubjectsOf(saved.config) });
   const isAcknowledged = createAcknowledgmentTest(saved);
-  return (message) => matches(message) && isAcknowledged(sequenceOf(message) - shift);
+  return (message) => isAcknowledged(sequenceOf(message) - shift) && matches(message);
 }
 
 /** Returns how many messages a consumer can safely receive as redeliveries. */

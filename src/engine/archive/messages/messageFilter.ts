@@ -4,7 +4,7 @@ import { isUint64Greater, splitIntoHalves } from '../bytes/integers';
 import type { Section } from './messageIndex';
 import type { MessageRecord } from './messageSource';
 
-type MessageTest = (message: MessageRecord) => boolean;
+export type MessageTest = (message: MessageRecord) => boolean;
 
 const dot = 0x2e;
 const minInt64 = -(2n ** 63n);
@@ -48,7 +48,7 @@ function clamp(value: bigint, min: bigint, max: bigint): bigint {
 }
 
 /** Matches the bytes of a subject, because it need not be valid UTF-8 and a string for each message would be slow. */
-function createSubjectTest(filter: string): MessageTest {
+export function createSubjectTest(filter: string): MessageTest {
   const tokens = filter.split('.');
   const hasFullWildcard = tokens.at(-1) === '>';
   const literals = tokens.map((token) => (token === '*' || token === '>' ? undefined : Buffer.from(token)));

@@ -1,5 +1,5 @@
 import type { ArchivedConsumer } from '../bytes/consumerState';
-import { createMessageFilter } from './messageFilter';
+import { indexByFilter } from './indexByFilter';
 import { sequenceOf, type MessageRecord } from './messageSource';
 
 /** A consumer of a restored work queue or interest stream, and what it has done since the restore. */
@@ -25,7 +25,6 @@ export interface RemovalCounts {
 }
 
 interface ReaderTally extends QueueReader {
-  matches: (message: MessageRecord) => boolean;
   /** The sequences that it had delivered in the backup without an acknowledgment. */
   pending: ReadonlySet<number>;
 }
@@ -38,6 +37,7 @@ interface ReaderTally extends QueueReader {
  */
 export class QueueRemovals {
   private readonly readers: ReaderTally[];
+  private readonly findMatching: (message: MessageRecord) => readonly ReaderTally[];
   private passedCount = 0;
 
   constructor(
@@ -48,9 +48,9 @@ export class QueueRemovals {
     const states = new Map(archived.map(({ name, state }) => [name, state]));
     this.readers = readers.map((reader) => ({
       ...reader,
-      matches: createMessageFilter(reader),
       pending: new Set(states.get(reader.name)?.pending.map(({ seq }) => Number(seq))),
     }));
+    this.findMatching = indexByFilter(this.readers, ({ subjects }) => subjects);
   }
 
   summarize(): RemovalCounts {
@@ -83,14 +83,14 @@ export class QueueRemovals {
   /** Adds a message that the stream still has. */
   addPresent(message: MessageRecord): void {
     const seq = sequenceOf(message);
-    for (const reader of this.readers)
-      if (seq > reader.savedSeq && seq <= reader.reachedSeq && reader.matches(message)) reader.deliveries--;
+    for (const reader of this.findMatching(message))
+      if (seq > reader.savedSeq && seq <= reader.reachedSeq) reader.deliveries--;
   }
 
   /** Returns the consumers that were owed a message in the backup, or undefined if a work queue keeps it for a future one. */
   private findOwed(message: MessageRecord): ReaderTally[] | undefined {
     const seq = sequenceOf(message);
-    const matching = this.readers.filter(({ matches }) => matches(message));
+    const matching = this.findMatching(message);
     if (this.isWorkQueue && matching.length === 0) return undefined;
     return matching.filter(({ savedSeq, pending }) => seq > savedSeq || pending.has(seq));
   }
