@@ -32,7 +32,7 @@ function limitHeapGrowth(): void {
   // A running process can no longer set a maximum. A changed flag invalidates the cache of compiled code, so short runs set none.
   setInterval(() => {
     const size = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_size ?? 0;
-    if (size >= maxYoungGenerationBytes) setFlagsFromString('--semi-space-growth-factor=1 --heap-growing-percent=50');
+    if (size >= maxYoungGenerationBytes) setFlagsFromString('--semi-space-growth-factor=1 --heap-growing-percent=25');
   }, heapCheckIntervalMs).unref();
 }
 

@@ -28,9 +28,14 @@ export function olderVersionOf(a: string, b: string): string {
 
 type Version = readonly [major: number, minor: number, patch: number];
 
-function parseVersion(version: string): Version {
-  const [, major = 0, minor = 0, patch = 0] = /^v?(\d+)\.(\d+)\.(\d+)/.exec(version) ?? [];
-  return [Number(major), Number(minor), Number(patch)];
+/** The rules for a single consumer test the same version dozens of times. */
+let lastParsed: { text: string; version: Version } | undefined;
+
+function parseVersion(text: string): Version {
+  if (lastParsed?.text === text) return lastParsed.version;
+  const [, major = 0, minor = 0, patch = 0] = /^v?(\d+)\.(\d+)\.(\d+)/.exec(text) ?? [];
+  lastParsed = { text, version: [Number(major), Number(minor), Number(patch)] };
+  return lastParsed.version;
 }
 
 function compareVersions(a: Version, b: Version): number {

@@ -10,6 +10,7 @@ import { BackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { inParallel } from '../../util/async/inParallel';
+import { Semaphore } from '../../util/async/semaphore';
 import { generateConfigurationFiles } from '../configuration/configurationFolder';
 import {
   configFolder,
@@ -41,6 +42,8 @@ export interface CreateSetOptions {
  * and Node.js has four threads for them.
  */
 export const maxConcurrentFlushes = 8;
+/** Maximum number of configuration files that are open at a time, for all streams together. */
+const maxConcurrentWrites = 16;
 
 /** Manifest fields that the run provides when it ends. The writer adds the paths and files. */
 export type ManifestContent = Omit<Manifest, 'files' | 'streams'> & {
@@ -122,6 +125,7 @@ export async function createSet(options: CreateSetOptions): Promise<BackupSetWri
 class SetWriter implements BackupSetWriter {
   private readonly configFiles = new Map<string, ManifestFileEntry[]>();
   private readonly dataFiles = new Map<string, ManifestFileEntry[]>();
+  private readonly writes = new Semaphore(maxConcurrentWrites);
   private readonly createdFolders = new Set<string>();
   /** Streams whose folder could not be removed. */
   private readonly lockedStreams = new Set<string>();
@@ -146,10 +150,15 @@ class SetWriter implements BackupSetWriter {
       const file = join(this.path, path);
       await withFileErrors('replace the file', file, () => removeWithRetry(file));
     }
-    const files: ManifestFileEntry[] = [];
+    // The manifest lists the streams' files in the order of these calls.
+    this.configFiles.set(stream, []);
+    await this.createFolder(configFolder);
+    const generated = await mapYielding(generateConfigurationFiles(folder, config, consumers), (file) => file);
+    const files = await inParallel(generated, maxConcurrentWrites, async ({ name, text }) => {
+      const path = `${configFolder}/${name}`;
+      return { path, ...(await this.writes.run(() => writePrivateFile(join(this.path, path), text))) };
+    });
     this.configFiles.set(stream, files);
-    for (const { name, text } of generateConfigurationFiles(folder, config, consumers))
-      files.push(await this.writeConfigFile(name, text));
   }
 
   async createStreamFolder(stream: string): Promise<string> {
@@ -267,12 +276,6 @@ class SetWriter implements BackupSetWriter {
     await inParallel([...this.createdFolders], maxConcurrentFlushes, (folder) =>
       flush(join(this.path, folder), 'folder'),
     );
-  }
-
-  private async writeConfigFile(name: string, text: string): Promise<ManifestFileEntry> {
-    await this.createFolder(configFolder);
-    const written = await writePrivateFile(join(this.path, configFolder, name), text);
-    return { path: `${configFolder}/${name}`, ...written };
   }
 
   private async createFolder(name: string): Promise<void> {

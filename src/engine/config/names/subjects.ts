@@ -3,7 +3,7 @@
  * tokens. The server rejects a stream whose subjects overlap those of another stream (10065).
  */
 export function subjectsOverlap(a: string, b: string): boolean {
-  if (haveDifferentFirstTokens(a, b)) return false;
+  if (differBeforeWildcard(a, b)) return false;
   const left = a.split('.');
   const right = b.split('.');
   for (let index = 0; ; index += 1) {
@@ -15,20 +15,15 @@ export function subjectsOverlap(a: string, b: string): boolean {
   }
 }
 
-/**
- * Returns whether the first tokens are different literals. This fast path decides nearly all pairs in an account
- * without splitting the subjects.
- */
-function haveDifferentFirstTokens(a: string, b: string): boolean {
-  if (/^[*>]/.test(a) || /^[*>]/.test(b)) return false;
-  for (let index = 0; ; index += 1) {
+/** Decides nearly all pairs of an account's subjects or a stream's filters, without splitting them. */
+function differBeforeWildcard(a: string, b: string): boolean {
+  for (let index = 0; index < Math.max(a.length, b.length); index += 1) {
     const x = a[index];
     const y = b[index];
-    const xEnds = x === undefined || x === '.';
-    const yEnds = y === undefined || y === '.';
-    if (xEnds || yEnds) return xEnds !== yEnds;
+    if (x === '*' || x === '>' || y === '*' || y === '>') return false;
     if (x !== y) return true;
   }
+  return false;
 }
 
 /** The configuration fields that determine which subjects a stream listens on. */

@@ -94,6 +94,9 @@ export function isDecodableByServer(kind: ConfigurationKind, desired: JsonObject
   return findTypeErrors(kind, desired, version).length === 0;
 }
 
+/** The normal forms that every creation is compared with. */
+const emptyForms: Partial<Record<ConfigurationKind, JsonObject>> = {};
+
 function evaluateChanges(
   kind: ConfigurationKind,
   live: JsonObject | undefined,
@@ -113,7 +116,7 @@ function evaluateChanges(
     unknown.map(({ field }) => field),
   );
   const isCreate = live === undefined;
-  const before = isCreate ? toNormalForm(kind, {}) : withDefaults(kind, live, server.version);
+  const before = isCreate ? (emptyForms[kind] ??= toNormalForm(kind, {})) : withDefaults(kind, live, server.version);
   const typeErrors = findTypeErrors(kind, supportedConfig, server.version);
   const decodableConfig = omitPaths(
     supportedConfig,
@@ -227,6 +230,7 @@ function computeFieldChanges(
     const reason = overrides.get(field) ?? note;
     return { ...toAcceptedChange(difference), ...(reason === undefined ? {} : { reason }) };
   });
+  if (overrides.size === 0) return changes;
   const requested = toNormalForm(kind, sent);
   for (const [field, reason] of overrides) {
     const overridden =

@@ -78,7 +78,7 @@ export async function writeConfigurations(
   set: BackupSetWriter,
   api: JetStreamApi,
   streams: StreamInfo[],
-  request: Pick<BackupRequest, 'consumers' | 'data' | 'safety' | 'configBeforePause'>,
+  request: Pick<BackupRequest, 'consumers' | 'data' | 'safety' | 'configBeforePause' | 'isForPlanning'>,
   signal: AbortSignal,
 ): Promise<StreamBackup[]> {
   return await inParallel(streams, maxConcurrentStreams, async (listed) => {
@@ -95,7 +95,11 @@ export async function writeConfigurations(
         missing: offlineConsumers,
         unresponsiveReaders = [],
       } = isBackupError(listing) ? noConsumers : listing;
-      await set.writeConfiguration(name, info.config, getDurableConsumerConfigs(consumers));
+      await set.writeConfiguration(
+        name,
+        info.config,
+        request.isForPlanning ? [] : getDurableConsumerConfigs(consumers),
+      );
       // The check concerns the live consumers, so its failure must not cost the stream its backup.
       const consumersAhead = await findConsumersAhead(api, info, consumers).catch(() => []);
       const result = {

@@ -77,13 +77,16 @@ export function checkConsumerCount({ desired, server }: RuleInput): RuleViolatio
   if (isExemptFromStreamRules(desired) && isServerVersionAtLeast(version, 15)) return undefined;
   // Since 2.12.8, a cluster enforces this limit only on consumer create requests, not on restores.
   if (restores === true && clustered && isServerVersionAtLeast(version, 12, 8)) return undefined;
-  const consumers = (server.consumers ?? []).filter((other) => !isExemptFromStreamRules(other));
   const accountLimit = BigInt(limitsOfConsumer(server, desired)?.maxConsumers ?? 0);
+  const streamLimit = integerField(stream, 'max_consumers');
+  const { consumers: all = [] } = server;
+  // This runs for each of thousands of consumers, so the others are counted only near a limit.
+  if ([accountLimit, streamLimit].every((limit) => limit <= 0n || all.length < limit)) return undefined;
+  const consumers = all.filter((other) => !isExemptFromStreamRules(other));
   if (accountLimit > 0n && countConsumersInTier(server, desired, consumers) >= accountLimit) {
     const reason = `The account allows ${countOf(accountLimit, 'consumer')} per stream (10026). Raise the account's limit.`;
     return createViolation('durable_name', reason);
   }
-  const streamLimit = integerField(stream, 'max_consumers');
   if (streamLimit <= 0n || consumers.length < streamLimit) return undefined;
   // Before 2.12.5, an update cannot change max_consumers.
   const advice =

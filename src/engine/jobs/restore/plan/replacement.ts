@@ -62,7 +62,7 @@ export async function planReplacement(
   planned: PlannedStream,
   live: StreamInfo,
   listed: readonly StreamInfo[],
-  { askServer, safetyFolder, isRollback, liveBackup, nextSequence, repairs, isRecreation }: RestoreRequest,
+  { askServer, safetyFolder, isRollback, liveBackup, nextSequence, repairs, isRecreation, isTrial }: RestoreRequest,
   isEmpty: boolean,
 ): Promise<PlannedStream> {
   const { upload } = planned;
@@ -76,6 +76,8 @@ export async function planReplacement(
   const isPlacementVerified = !api.clustered || fitsExistingPlacement(live, upload.config);
   const clusterSizeError = isPlacementVerified ? undefined : checkClusterSize(upload.config, api, listed);
   if (clusterSizeError !== undefined) return rejectPlannedStream(planned, clusterSizeError);
+  // The rest only describes the consequences, for which a paused stream's publishers should not wait.
+  if (isTrial) return { ...planned, action: 'replace', exists: true };
   const consumers = await api.readConsumerListing(live.config.name);
   const lasting = withoutTemporaryReaders(consumers, live.config);
   const publisherWarnings = isInternal ? [] : await planIntakeWarnings(api, live.config);
