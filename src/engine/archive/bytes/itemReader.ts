@@ -27,10 +27,12 @@ export class ItemReader {
     return this.bufferedBytes > 0 || this.bytesToSkip > 0;
   }
 
-  write(bytes: Uint8Array): void {
+  /** Returns the number of bytes that were used, which is less than their length only after about `maxItems` items. */
+  write(bytes: Uint8Array, maxItems = bytes.length): number {
     let position = 0;
+    let itemCount = 0;
     const end = bytes.length;
-    while (position < end) {
+    while (position < end && itemCount < maxItems) {
       if (this.bytesToSkip > 0) {
         const skipped = Math.min(this.bytesToSkip, end - position);
         this.bytesToSkip -= skipped;
@@ -42,6 +44,7 @@ export class ItemReader {
         if (itemSize > 0) {
           this.bytesToSkip = Math.max(0, itemSize - (end - position));
           position += itemSize;
+          itemCount++;
         } else {
           this.requireBytes(-itemSize);
           this.appendToBuffer(bytes, position, end);
@@ -49,6 +52,7 @@ export class ItemReader {
         }
       }
     }
+    return Math.min(position, end);
   }
 
   /** Buffers more of the incomplete item, and parses it again once the required number of bytes is available. */

@@ -80,8 +80,9 @@ export class SubjectCounts {
     const old = this.slots;
     this.slots = new Uint32Array(2 * old.length);
     for (let from = 0; from < old.length; from += wordsPerSlot) {
-      if (old[from + 2] !== 0)
-        this.slots.set(old.subarray(from, from + wordsPerSlot), this.findSlot(old[from]!, old[from + 1]!));
+      if (old[from + 2] === 0) continue;
+      const to = this.findSlot(old[from]!, old[from + 1]!);
+      for (let word = 0; word < wordsPerSlot; word++) this.slots[to + word] = old[from + word]!;
     }
   }
 }

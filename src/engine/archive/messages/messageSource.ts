@@ -79,8 +79,11 @@ export class MessageRecord {
   }
 }
 
+/** A message, or only its sequence. */
+export type Sequenced = Pick<MessageRecord, 'seqHigh' | 'seqLow'>;
+
 /** Returns a message's sequence without creating a bigint. It is exact up to `Number.MAX_SAFE_INTEGER`. */
-export function sequenceOf({ seqHigh, seqLow }: MessageRecord): number {
+export function sequenceOf({ seqHigh, seqLow }: Sequenced): number {
   return seqHigh * 0x1_0000_0000 + seqLow;
 }
 
@@ -139,10 +142,10 @@ export class BatchCollector {
   private memory = Buffer.alloc(0);
   private slice: Buffer | undefined;
 
-  /** @param reusesMemory Whether each batch may overwrite the previous one. */
+  /** @param reusesMemory Whether each chunk may overwrite the previous one. */
   constructor(private readonly reusesMemory: boolean) {}
 
-  /** Returns a copy of a decoded chunk. Call it once for each batch. */
+  /** Returns a copy of a decoded chunk. Take the batches of the previous chunk first. */
   copyChunk(plain: Uint8Array): Buffer {
     if (!this.reusesMemory || this.memory.length < plain.length) this.memory = Buffer.allocUnsafeSlow(plain.length);
     this.memory.set(plain);

@@ -20,6 +20,12 @@ interface ReadRange {
   sections: Section[];
 }
 
+/**
+ * Maximum number of records in a batch. A chunk can hold 20,000 small messages, whose records would outlive the young generation
+ * of a worker's heap, so that collecting them would take most of the time.
+ */
+const maxBatchLength = 512;
+
 type RecordCallback = (record: MessageRecord) => void;
 
 /**
@@ -35,15 +41,14 @@ export async function readSections(
   onRecord: RecordCallback,
 ): Promise<void> {
   const createReader = (section: Section) => createSectionReader(index, section, 'preview', onRecord);
-  const toBuffer = (plain: Uint8Array) => Buffer.from(plain.buffer, plain.byteOffset, plain.length);
-  const chunks = decodeSections(index, archive, sections, createReader, toBuffer);
+  const chunks = decodeSections(index, archive, sections, createReader, new BatchCollector(true));
   while ((await chunks.next()).done !== true);
 }
 
 /**
  * Yields the messages of the given sections in order and with complete bodies, skipping deleted messages. Each batch
- * holds the messages that end in one compressed chunk, and the next chunk is decoded only on request. One retained
- * record keeps the memory of its entire batch alive; `MessageRecord.with` creates a separate copy.
+ * holds messages that end in one compressed chunk, and the next chunk is decoded only on request. One retained
+ * record keeps the memory of its entire chunk alive; `MessageRecord.with` creates a separate copy.
  *
  * @param options.inPlace Whether to reuse memory. If true, a batch is valid only until the next one is requested.
  * @throws BackupError `archiveDamaged`, and any error from reading the archive.
@@ -57,7 +62,7 @@ export async function* readMessages(
   const collector = new BatchCollector(inPlace);
   const collect = (record: MessageRecord) => collector.add(record);
   const createReader = (section: Section) => createSectionReader(index, section, 'complete', collect);
-  const chunks = decodeSections(index, archive, sections, createReader, (plain) => collector.copyChunk(plain));
+  const chunks = decodeSections(index, archive, sections, createReader, collector);
   try {
     while ((await chunks.next()).done !== true) {
       const batch = collector.takeBatch();
@@ -68,33 +73,37 @@ export async function* readMessages(
   }
 }
 
-/** Passes the content of each section to its own reader, and pauses after each compressed chunk. */
+/** Passes the content of each section to its own reader, and pauses after each batch of records. */
 async function* decodeSections(
   { seekPoints }: MessageIndex,
   archive: ArchiveBytes,
   requestedSections: readonly Section[],
   createReader: (section: Section) => ItemReader,
-  toBuffer: (plain: Uint8Array) => Buffer,
+  memory: Pick<BatchCollector, 'copyChunk'>,
 ): AsyncGenerator<void, void> {
   for (const { from, to, sections } of groupIntoReadRanges(seekPoints, requestedSections, archive.canSeek)) {
     let { position } = from;
     let reader: ItemReader | undefined;
-    const decoder = new S2Decoder((plain) => {
-      const end = position + plain.length;
-      let content: Buffer | undefined;
+    function* readChunk(content: Buffer): Generator<void, void> {
+      const end = position + content.length;
       for (let section = sections[0]; section !== undefined && section.begin < end; section = sections[0]) {
-        content ??= toBuffer(plain);
         reader ??= createReader(section);
-        reader.write(content.subarray(Math.max(0, section.begin - position), section.end - position));
+        let rest = content.subarray(Math.max(0, section.begin - position), section.end - position);
+        for (; rest.length > 0; yield) rest = rest.subarray(reader.write(rest, maxBatchLength));
         if (section.end > end) break;
         reader = undefined;
         sections.shift();
       }
       position = end;
-    });
+    }
+    const decoded: Buffer[] = [];
+    const decoder = new S2Decoder((plain) => void decoded.push(memory.copyChunk(plain)));
     decoder.write(s2Header);
     for await (const bytes of archive.read(from.compressed, to.compressed)) {
-      for (let at = 0; at < bytes.length; yield) at = decoder.writeChunk(bytes, at);
+      for (let at = 0; at < bytes.length;) {
+        at = decoder.writeChunk(bytes, at);
+        for (const content of decoded.splice(0)) yield* readChunk(content);
+      }
     }
     decoder.end();
   }
