@@ -18,6 +18,7 @@ import type { TransferProgress } from '../progress';
 import type { MergeReport } from '../results/runResults';
 import { countOf, groupDigits } from '../util/text/format';
 import { openOriginal, type OriginalArchive } from './openOriginal';
+import { hashLiveStream, reuseMerge } from './reuseMerge';
 import type { MergedArchive, MergeTask, MergeTaskResult } from './threads/mergeTask';
 import { findLastMessage, shouldEncryptCopy } from './transferRewrite';
 import { temporaryEncryption, writeStreamContent } from './writeVerifiedArchive';
@@ -36,6 +37,7 @@ interface OpenInput extends MergeInput {
 /**
  * Writes one archive with the messages of a live stream and those of its backup that the stream lacks.
  *
+ * @returns Undefined if the result of the task's earlier merge still applies.
  * @throws BackupError `notSupported` if the merge must not run; otherwise like `transferRewrite`
  */
 export async function transferMerge(
@@ -43,13 +45,16 @@ export async function transferMerge(
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
   workerFile: string,
-): Promise<MergeTaskResult> {
+): Promise<MergeTaskResult | undefined> {
   const { sent } = task;
   const { backup, live } = await openInputs(task, emit, signal, workerFile);
+  if (await reuseMerge(task, live)) return undefined;
   for (const input of [backup, live])
     if (await holdsSchedules(sent, () => input.read()))
       throw mergeRefusedError(sent.name, 'it or its backup holds message schedules, which would fire again');
-  const { layout, omitted } = await selectMessages(task, backup, live);
+  const configs = { merged: sent, backup: backup.config, live: live.config };
+  const limits = new MergeLimits(configs, Date.now() * 1e6, task.configOption);
+  const { layout, omitted } = await selectMessages(task, backup, live, limits);
   const { returning, history, shifts } = layout;
   const hasOutlivedBackup = Date.parse(task.created) * 1e6 <= backup.endTime;
   const isFresh = (shifts.newer > 0 || !hasOutlivedBackup) && history.lastOlderSeq === 0;
@@ -86,6 +91,8 @@ export async function transferMerge(
   const { summary, identity, index, consumers: saved } = backup.archive;
   return {
     original: { summary, identity, index, consumers: saved },
+    ...(isChanged &&
+      !task.earlier && { basis: { ...(await hashLiveStream(task, live)), nextExpiry: limits.nextExpiry } }),
     report,
     effects,
     backupOnly,
@@ -161,9 +168,8 @@ async function selectMessages(
   task: MergeTask,
   backup: OpenInput,
   live: OpenInput,
+  limits: MergeLimits,
 ): Promise<{ layout: MergeLayout; omitted: MergeReport['omitted'] }> {
-  const configs = { merged: task.sent, backup: backup.config, live: live.config };
-  const limits = new MergeLimits(configs, Date.now() * 1e6, task.configOption);
   const isSelected = createMessageFilter(task.filter);
   const isFinished = createFinishedTest(listFinishingConsumers(task.sent, backup, live));
   const omitted = { filtered: 0, superseded: 0, expired: 0 };

@@ -38,6 +38,7 @@ export function useMergeSite(url: () => string) {
   return {
     temp,
     js,
+    nc: () => nc,
     jsm: () => jsm,
     create,
     plan,

@@ -8,6 +8,7 @@ import {
   sequenceOf,
   type MessageBatches,
   type MessageRecord,
+  type Sequenced,
 } from '../messages/messageSource';
 
 const maxListedRanges = 10;
@@ -31,7 +32,7 @@ export class MessageSelection {
   first = Infinity;
   last = 0;
 
-  add(message: MessageRecord): void {
+  add(message: Sequenced): void {
     this.sequences.add(message.seqHigh, message.seqLow);
     this.last = sequenceOf(message);
     if (this.count++ === 0) this.first = this.last;
@@ -39,7 +40,7 @@ export class MessageSelection {
     if (ranges.length < maxListedRanges || ranges.at(-1)?.[1] === this.last - 1) appendRange(ranges, this.last);
   }
 
-  has({ seqHigh, seqLow }: MessageRecord): boolean {
+  has({ seqHigh, seqLow }: Sequenced): boolean {
     return this.sequences.has(seqHigh, seqLow);
   }
 

@@ -1,7 +1,13 @@
 import type { BackupError } from '../../errors';
-import { sequenceOf, timestampOf, type MessageBatches, type MessageRecord } from '../messages/messageSource';
+import {
+  forEachMessage,
+  sequenceOf,
+  timestampOf,
+  type MessageBatches,
+  type MessageRecord,
+} from '../messages/messageSource';
 import { compareHistories, type HistoryComparison } from './compareHistories';
-import { mergeRefusedError, type MergeInput, type MessageSelection } from './mergeInput';
+import { mergeRefusedError, type MergeInput, MessageSelection } from './mergeInput';
 import { pairMessages } from './pairMessages';
 
 /** The sequences that the messages of a merge get. At most one of the two shifts is above 0. */
@@ -30,6 +36,20 @@ export class MergeLayout {
   async narrow(keep: (message: MessageRecord) => boolean): Promise<MergeLayout> {
     const { backup, live, history, shifts } = this;
     return new MergeLayout(backup, live, history, await this.returning.narrow(backup, keep), shifts);
+  }
+
+  /** Returns the same layout with only the returning messages among `merged`, and counts the live ones among them. */
+  async retain(merged: MessageBatches): Promise<{ layout: MergeLayout; liveCount: number }> {
+    const { backup, live, history, returning, shifts } = this;
+    const kept = new MessageSelection();
+    let liveCount = 0;
+    await forEachMessage(merged, (message) => {
+      const seq = sequenceOf(message) - shifts.returning;
+      const original = { seqHigh: Math.floor(seq / 0x1_0000_0000), seqLow: seq >>> 0 };
+      if (seq >= returning.first && returning.has(original)) kept.add(original);
+      else liveCount++;
+    });
+    return { layout: new MergeLayout(backup, live, history, kept, shifts), liveCount };
   }
 
   /** Starts a pass over a range of the merged stream. Each pair has either a returning message or a live one. */

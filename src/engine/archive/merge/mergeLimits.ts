@@ -4,10 +4,9 @@ import type { JsonObject, StreamConfig } from '../../model';
 import { createCorrectedStep } from '../../nextStep';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { formatDuration, groupDigits } from '../../util/text/format';
-import { splitIntoHalves } from '../bytes/integers';
 import { lifetimeOf, readTtlHeader } from '../bytes/messageTtl';
 import { countedSizeOf, forEachMessage, sequenceOf, timestampOf, type MessageRecord } from '../messages/messageSource';
-import { mergeRefusedError, MessageSelection, type MergeInput } from './mergeInput';
+import { mergeRefusedError, type MergeInput } from './mergeInput';
 import type { MergeLayout } from './mergeLayout';
 import { mergeMessages } from './mergeMessages';
 
@@ -16,6 +15,9 @@ import { mergeMessages } from './mergeMessages';
  * configuration would have removed it too, and a live message never is. The methods throw `notSupported` otherwise.
  */
 export class MergeLimits {
+  /** Time at which the first checked message expires, so that these methods could decide otherwise. In the unit of `now`. */
+  nextExpiry = Infinity;
+
   /**
    * @param configs The configurations of the result, of the backup and of the live stream.
    * @param now Current time in nanoseconds since the Unix epoch.
@@ -30,8 +32,8 @@ export class MergeLimits {
   /** Returns whether a message of the backup has expired. */
   hasExpired(message: MessageRecord): boolean {
     const { merged, backup } = this.configs;
-    if (!isExpired(message, merged, this.now)) return false;
-    if (isExpired(message, { ...merged, max_age: backup.max_age ?? 0 }, this.now)) return true;
+    if (!this.isExpired(message, merged)) return false;
+    if (this.isExpired(message, { ...merged, max_age: backup.max_age ?? 0 })) return true;
     throw this.loweredError('max_age');
   }
 
@@ -40,8 +42,7 @@ export class MergeLimits {
     const { merged, live } = this.configs;
     if (limitOf(merged, 'max_age') >= limitOf(live, 'max_age')) return;
     await forEachMessage(input.read(), (message) => {
-      if (isExpired(message, merged, this.now) && !isExpired(message, live, this.now))
-        throw this.liveRemovalError('max_age');
+      if (this.isExpired(message, merged) && !this.isExpired(message, live)) throw this.liveRemovalError('max_age');
     });
   }
 
@@ -110,6 +111,15 @@ export class MergeLimits {
     return await layout.narrow((message) => sequenceOf(message) > lastDropped);
   }
 
+  private isExpired(message: MessageRecord, config: StreamConfig): boolean {
+    const { bytes, headersAt, headersSize } = message;
+    const hasTtl = headersSize > 0 && config['allow_msg_ttl'] === true;
+    const header = hasTtl ? readTtlHeader(bytes, headersAt, headersAt + headersSize) : undefined;
+    const expiry = timestampOf(message) + lifetimeOf(config, header);
+    if (expiry > this.now) this.nextExpiry = Math.min(this.nextExpiry, expiry);
+    return expiry <= this.now;
+  }
+
   private loweredError(field: LimitField): BackupError {
     const { merged, backup } = this.configs;
     const lowered = limitFields.filter((each) => limitOf(merged, each) < limitOf(backup, each));
@@ -145,16 +155,5 @@ async function findSurvivors(
     () => all.read(0, boundary - 1),
     () => all.read(boundary),
   );
-  const survivors = new MessageSelection();
-  await forEachMessage(read(), (message) => survivors.add(message));
-  const shift = BigInt(all.shifts.returning);
-  const layout = await all.narrow(({ seq }) => survivors.sequences.has(...splitIntoHalves(seq + shift)));
-  return { layout, liveCount: survivors.count - layout.returning.count };
-}
-
-function isExpired(message: MessageRecord, config: StreamConfig, now: number): boolean {
-  const { bytes, headersAt, headersSize } = message;
-  const hasTtl = headersSize > 0 && config['allow_msg_ttl'] === true;
-  const header = hasTtl ? readTtlHeader(bytes, headersAt, headersAt + headersSize) : undefined;
-  return now - timestampOf(message) >= lifetimeOf(config, header);
+  return await all.retain(read());
 }

@@ -1,4 +1,5 @@
 import type { StreamConfig } from '../../model';
+import { maxBigint } from '../../util/bigintBounds';
 import { readMessageHeaders } from '../../util/messageHeaders';
 import { requireWithinLimit } from '../bytes/limits';
 import { filterMessages, forEachMessage, type MessageRecord, type MessageSource } from '../messages/messageSource';
@@ -36,8 +37,10 @@ export async function mergeMessages(
   const maxPerSubject = Number(config['max_msgs_per_subject'] ?? 0);
   const { allBelow, bySubject } = await findRemovals(config, maxPerSubject, newer);
   async function* readUnsupersededMessages(): AsyncGenerator<MessageRecord[], void> {
-    const isKept = ({ subjectKey: name, seq }: MessageRecord): boolean =>
-      seq >= allBelow && seq >= (bySubject.get(name) ?? 0n);
+    const isKept = (message: MessageRecord): boolean => {
+      const keptFrom = maxBigint(allBelow, bySubject.get(message.subjectKey) ?? 0n);
+      return keptFrom === 0n || message.seq >= keptFrom;
+    };
     yield* filterMessages(older(), isKept);
     yield* filterMessages(newer(), isKept);
   }

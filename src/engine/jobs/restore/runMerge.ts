@@ -75,20 +75,26 @@ async function mergeStream(
   request: ReplaceRequest,
   plan: RestorePlan,
   planned: PlannedStream,
-  { options, verified }: PlannedMerge,
+  { options }: PlannedMerge,
   ctx: OperationContext,
 ): Promise<StreamRestoreResult> {
   const { settings, parallel } = request;
   const stream = planned.name;
   let latest = planned;
-  const update = async ({ folder }: SavedOriginal) => {
-    await discardRestorePlan({ streams: [latest] });
+  const update = async ({ folder }: SavedOriginal, shared: OperationContext) => {
     // The server has validated the configuration for the reviewed plan.
     const again = { ...options, settings, parallel, streams: [stream], confirmedDeletions: [], askServer: false };
     const current = await planRestore(
-      { ...again, source: options.source.fork(), existing: 'merge', liveBackup: folder, verifiedSource: verified },
-      ctx,
+      {
+        ...again,
+        source: options.source.fork(),
+        existing: 'merge',
+        liveBackup: folder,
+        earlierMerge: latest.merge?.written,
+      },
+      shared,
     );
+    await discardRestorePlan({ streams: [latest] });
     latest = current.streams[0]!;
     if (latest.error !== undefined) throw fromPlainError(latest.error);
     if (latest.action === 'merge') return { plan: current, planned: latest };

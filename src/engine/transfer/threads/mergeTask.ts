@@ -55,13 +55,33 @@ export interface MergeTask {
   configOption: string;
   /** Absolute path of the result, which must not exist yet. A partial file is not removed after a failure. */
   path: string;
+  /** The archive of an {@link EarlierMerge}. */
+  earlier?: { path: string; identity: FileIdentity | undefined; basis: MergeBasis | undefined } | undefined;
   /** Whether the task may share its worker. Default: false. */
   isSmall?: boolean;
+}
+
+/** A merge of the same backup with the same options, and the path of its archive, which the next merge takes over. */
+export interface EarlierMerge {
+  result: MergeTaskResult;
+  path: string;
+}
+
+/** The conditions under which a merge has the same result again. */
+export interface MergeBasis {
+  /** Hash of the live stream's configuration, statistics and consumer states. */
+  state: string;
+  /** Hash of its messages. */
+  messages: string;
+  /** See `MergeLimits.nextExpiry`. */
+  nextExpiry: number;
 }
 
 export interface MergeTaskResult extends Pick<MergedConsumers, 'effects' | 'backupOnly'> {
   /** The backup's archive. */
   original: IndexedArchive;
+  /** Absent for a repeated merge, during which publishers may be waiting. */
+  basis?: MergeBasis;
   report: MergeReport;
   /** The first ranges of the returning messages, by their sequences in the backup. */
   ranges: SequenceRange[];

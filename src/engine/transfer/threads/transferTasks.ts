@@ -318,7 +318,7 @@ interface ResultsByKind extends BucketResultsByKind, KeyResultsByKind {
   extract: undefined;
   hash: HashTaskResult;
   combine: CombineTaskResult;
-  mergeStream: MergeTaskResult;
+  mergeStream: MergeTaskResult | undefined;
   messages: MessagesTaskResult;
   queueRemovals: RemovalCounts;
   readStream: ReadStreamTaskResult;

@@ -20,7 +20,7 @@ import type { NextStep } from '../../../nextStep';
 import type { PlannedEntry } from '../../../results/bucketResults';
 import type { StreamRepair } from '../../../results/recoveryResults';
 import type { MergeReport, RestoreAdvice, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
-import type { IndexedArchive } from '../../../transfer/threads/mergeTask';
+import type { EarlierMerge } from '../../../transfer/threads/mergeTask';
 import { isInsideFolder } from '../../../util/paths';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import type { StreamFingerprint } from '../../safety/streamFingerprint';
@@ -116,8 +116,8 @@ export interface RestoreRequest {
   assertOwner?: (api: JetStreamApi) => Promise<void>;
   /** Absolute path of a current backup of the only stream to merge. Default: the plan takes a temporary one. */
   liveBackup?: string;
-  /** `PlannedMerge.verified` from an earlier plan for that stream. */
-  verifiedSource?: IndexedArchive | undefined;
+  /** `PlannedMerge.written` from an earlier plan for that stream. */
+  earlierMerge?: EarlierMerge | undefined;
   /**
    * Whether the source is the safety backup of an interrupted merge. Merging it also brings back its configuration, its
    * durable consumers and its last sequence. Default: false.
@@ -238,8 +238,8 @@ export interface PlannedMerge {
   options: Pick<RestoreRequest, 'overrides' | 'filter' | 'nextSequence' | 'isDeletedOriginal' | 'repairs'> & {
     source: OpenedBackup;
   };
-  /** The verification of the backup's archive. Present for a stream. */
-  verified?: IndexedArchive;
+  /** The work that the run need not repeat. Present for a stream. */
+  written?: EarlierMerge;
   /** The entries to write. Present for a bucket, which has no upload and is not deleted. */
   entries?: PlannedEntry[];
 }

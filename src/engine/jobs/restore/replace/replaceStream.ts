@@ -50,8 +50,8 @@ interface ArchiveSource {
   recreatedAs?: StreamConfig;
   /** Does the work that need not wait for the pause. Runs after each safety backup of an open stream. */
   prepare?(): Promise<void>;
-  /** Returns the archive for the stream as it was saved. Throws to prevent the deletion. */
-  update(saved: SavedOriginal): Promise<PlannedArchive>;
+  /** Returns the archive for the stream as it was saved. Throws to prevent the deletion. `ctx` has the swap's worker. */
+  update(saved: SavedOriginal, ctx: OperationContext): Promise<PlannedArchive>;
   /** See `backUpAndDelete`. */
   acceptDamage?: (copy: string) => Promise<boolean>;
 }
@@ -121,7 +121,7 @@ async function swap(
   const planReplacement = async (saved: SavedOriginal) => {
     if (!saved.isPaused) await source.prepare?.();
     // An outdated safety backup only serves as a test, so an archive for it would never be uploaded.
-    if (archive === undefined || !saved.isOutdated) archive = await source.update(saved);
+    if (archive === undefined || !saved.isOutdated) archive = await source.update(saved, ctx);
     // A server can crash during the safety backup too.
     await awaitStableCluster(archive.planned, saved.isPaused);
     if (reviewed === undefined) await checkPlacement(archive.planned);

@@ -101,21 +101,23 @@ async function planStream(
   ctx: OperationContext,
 ): Promise<MergedStream | PlannedStream> {
   await assertMergeable(live.config, planning);
-  const result = await writeMergedArchive(source, live, planning, ctx).catch(async (thrown: unknown) => {
-    const error = toBackupError(thrown);
-    if (!isDamageCode(error.code)) throw error;
-    // The error may concern the live stream's archive, so only a verification of its own can blame the backup.
-    await verifyMergeSource(source, planning, ctx);
-    throw new BackupError(
-      'internal',
-      `The backup of stream ${source.name} is intact, but could not be merged. ${error.message}`,
-    );
-  });
-  const { original, report, written, file, config, omittedConsumers } = result;
+  const { result, file, config } = await writeMergedArchive(source, live, planning, ctx).catch(
+    async (thrown: unknown) => {
+      const error = toBackupError(thrown);
+      if (!isDamageCode(error.code)) throw error;
+      // The error may concern the live stream's archive, so only a verification of its own can blame the backup.
+      await verifyMergeSource(source, planning, ctx);
+      throw new BackupError(
+        'internal',
+        `The backup of stream ${source.name} is intact, but could not be merged. ${error.message}`,
+      );
+    },
+  );
+  const { original, report, written, omittedConsumers } = result;
   const merge = buildPlannedMerge(
     checkSource(source, original.summary),
     original.summary,
-    { report, live, verified: original },
+    { report, live, written: { result, path: file.path } },
     planning,
   );
   const warnings = [...describeMergeSource(source, original.summary), ...describeStreamMerge(result)];
@@ -190,7 +192,7 @@ async function verifyMergeSource(
 function buildPlannedMerge(
   source: ReadableSource,
   summary: ArchiveSummary,
-  found: Pick<PlannedMerge, 'report' | 'live' | 'entries' | 'verified'>,
+  found: Pick<PlannedMerge, 'report' | 'live' | 'entries' | 'written'>,
   {
     request: { overrides, filter, nextSequence, repairs, isDeletedOriginal = false },
     backup,

@@ -26,10 +26,10 @@ export async function writeMergedArchive(
   live: StreamInfo,
   planning: MergePlanning,
   ctx: OperationContext,
-): Promise<MergeTaskResult & { file: TemporaryEntry; config: StreamConfig }> {
+): Promise<{ result: MergeTaskResult; file: TemporaryEntry; config: StreamConfig }> {
   const { request, backup: opened, pool } = planning;
   const { name } = source;
-  const { nextSequence, filter = {}, isDeletedOriginal = false } = request;
+  const { nextSequence, filter = {}, isDeletedOriginal = false, earlierMerge: earlier } = request;
   const saved = toMergedArchive((await opened.fetch([source], ctx)).toLocal(source));
   const file = await opened.createTemporaryFile(`write the merged archive of stream ${name}`);
   const nextSeq = nextSequence?.seq ?? 1n;
@@ -43,7 +43,12 @@ export async function writeMergedArchive(
     const task: MergeTask = {
       kind: 'mergeStream',
       stream: name,
-      backup: { ...saved, verified: request.verifiedSource },
+      backup: { ...saved, verified: earlier?.result.original },
+      earlier: earlier && {
+        path: earlier.path,
+        identity: earlier.result.written?.copy.identity,
+        basis: earlier.result.basis,
+      },
       live: toMergedArchive(current),
       created: live.created,
       sent: withOverrides(config, request.overrides),
@@ -56,9 +61,9 @@ export async function writeMergedArchive(
       path: file.path,
       isSmall: isSmallMerge(source, live.state.bytes),
     };
-    const result = await runMergeTask(pool, task, source, ctx);
+    const result = (await runMergeTask(pool, task, source, ctx)) ?? earlier!.result;
     if (result.written && !result.report.renumbered) chooseLastSequence(nextSequence, config, ends);
-    return { ...result, file, config };
+    return { result, file, config };
   });
 }
 
