@@ -17,8 +17,9 @@ import { appendMessages, countMessages, removeStreams } from './streams.mjs';
  * @property {string} folder A temporary folder.
  * @property {Implementation} tool
  * @property {Implementation} nats
- * @property {(operation: string, who: Implementation, work: () => Promise<Cost>) => Promise<void>} measure Runs `work`
- * and records its cost.
+ * @property {(operation: string | string[], who: Implementation, work: () => Promise<Cost>) => Promise<void>} measure Runs `work`
+ * and records its cost in one or more rows.
+ * @property {() => Promise<void>} wipe Deletes all streams, and waits until the servers have removed their files.
  */
 
 /** Number of increments in the chain that is restored. */
@@ -104,10 +105,16 @@ export function startRun({ topic, runs, tool, nats }, run) {
  * @param {Implementation} implementation
  * @param {string} folder
  * @param {string} counts The expected result of `countMessages`.
- * @param {string} [operation] The row that gets the measurement.
+ * @param {string | string[]} [operation] The rows that get the measurement.
  */
-export async function measureRestore({ nc, url, measure }, implementation, folder, counts, operation = 'restore') {
-  await removeStreams(nc);
+export async function measureRestore(
+  { nc, url, measure, wipe },
+  implementation,
+  folder,
+  counts,
+  operation = 'restore',
+) {
+  await wipe();
   await measure(operation, implementation, () => implementation.restore(url, folder));
   if ((await countMessages(nc)) !== counts) throw new Error(`${implementation.name} did not restore every message`);
 }

@@ -17,9 +17,9 @@ import { compareOutages } from './outages.mjs';
 import { readCpuSeconds } from './processor.mjs';
 import { compareRepairs, measureKeyWrites } from './repairs.mjs';
 import { benchSalvage } from './salvage.mjs';
-import { createStreams } from './streams.mjs';
+import { createStreams, removeStreams } from './streams.mjs';
 import { printTable, summarizeMeasurements } from './table.mjs';
-import { startBenchServers } from './target.mjs';
+import { awaitRemovedFiles, startBenchServers } from './target.mjs';
 
 /** @type {import('./table.mjs').Measurement[]} */
 const measurements = [];
@@ -75,21 +75,27 @@ async function benchWorkload(workload, version, { runs, parallel }) {
       folder,
       tool,
       nats,
-      async measure(operation, { name: who }, work) {
+      async wipe() {
+        await awaitRemovedFiles(folder);
+        await removeStreams(nc);
+        await awaitRemovedFiles(folder);
+      },
+      async measure(operations, { name: who }, work) {
         // Flush earlier writes and deletions now, or the next operation that flushes would pay for them.
         spawnSync('sync');
         const cpuSecondsBefore = readCpuSeconds(target.pids);
         const cost = await work();
         const serverProcessor = readCpuSeconds(target.pids) - cpuSecondsBefore;
-        measurements.push({
-          workload: workload.title,
-          server: version,
-          operation,
-          who,
-          ...cost,
-          serverProcessor,
-          bytes,
-        });
+        for (const operation of [operations].flat())
+          measurements.push({
+            workload: workload.title,
+            server: version,
+            operation,
+            who,
+            ...cost,
+            serverProcessor,
+            bytes,
+          });
       },
     };
     if (workload.existing !== undefined) await compareOutages(comparison, workload.existing);

@@ -59,7 +59,7 @@ function findWorkload(requested) {
 }
 
 /**
- * Multiplies the number of messages of a workload.
+ * Multiplies the numbers of messages and consumers of a workload.
  * @param {import('./workloads.mjs').Workload} workload
  * @param {string} factor
  */
@@ -67,7 +67,9 @@ function scaleWorkload(workload, factor) {
   const messages = Math.ceil(workload.messages * Number(factor));
   if (!Number.isSafeInteger(messages) || messages < 1) throw new Error(`--scale ${factor}: expected a positive number`);
   if (messages === workload.messages) return workload;
-  return { ...workload, messages, title: `${workload.title}, scaled by ${factor}` };
+  const { consumers = 0 } = workload;
+  const scaled = consumers > 1 ? Math.ceil(consumers * Number(factor)) : consumers;
+  return { ...workload, messages, consumers: scaled, title: `${workload.title}, scaled by ${factor}` };
 }
 
 /**

@@ -5,8 +5,8 @@ import { measureRestore, startRun } from './comparisons.mjs';
 import { countMessages, createStreams, forEachConcurrently, listNames, removeStreams } from './streams.mjs';
 
 /**
- * Compares the repair of recreated streams with the NATS CLI's plain restore. That restore comes first in each run, because
- * it also resets the streams.
+ * Compares the backup and the restore of streams with those of the NATS CLI, and their repair with its plain restore. That restore
+ * comes last in each run, because it also resets the streams.
  * @param {import('./comparisons.mjs').Comparison} comparison
  */
 export async function compareRepairs(comparison) {
@@ -17,17 +17,19 @@ export async function compareRepairs(comparison) {
   const ourFolder = join(folder, tool.name);
   const natsFolder = join(folder, nats.name);
   const counts = await countMessages(nc);
-  await nats.backup(url, natsFolder);
+  const { messages, newMessages = 1, isBucket } = workload;
+  // The new values of a bucket replace backed-up ones.
+  const repaired = names.map((name) => `${name} ${messages + (isBucket ? 0 : newMessages)}`).join('\n');
   for (let run = 1; run <= runs; run++) {
-    startRun(comparison, run);
-    await measureRestore(comparison, nats, natsFolder, counts, 'repair');
-    await tool.backup(url, ourFolder);
-    await removeStreams(nc);
-    await createStreams(nc, { ...workload, messages: 1 });
+    for (const each of startRun(comparison, run))
+      await measure('backup', each, () => each.backup(url, join(folder, each.name)));
+    await measureRestore(comparison, tool, ourFolder, counts);
+    await comparison.wipe();
+    await createStreams(nc, { ...workload, messages: newMessages });
     await measure('repair', tool, () => repair(url, ourFolder, ...names.flatMap((name) => ['--confirm', name])));
-    if ((await countMessages(nc)) !== names.map((name) => `${name} ${workload.messages + 1}`).join('\n'))
-      throw new Error('the repair did not return every message');
-    rmSync(ourFolder, { recursive: true });
+    if ((await countMessages(nc)) !== repaired) throw new Error('the repair did not return every message');
+    await measureRestore(comparison, nats, natsFolder, counts, ['restore', 'repair']);
+    for (const each of [ourFolder, natsFolder]) rmSync(each, { recursive: true });
   }
 }
 

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { StorageType } from 'nats';
+import { AckPolicy, StorageType } from 'nats';
 
 /**
  * Size of the random pool that supplies the incompressible half of the message bodies. The other half compresses well.
@@ -7,7 +7,10 @@ import { StorageType } from 'nats';
 const randomPoolBytes = 64 * 1024 * 1024;
 /** Number of bytes to publish before waiting for the server to catch up. */
 const batchBytes = 8 * 1024 * 1024;
+/** Number of messages in such a batch. Server 2.11 drops messages if 10,000 are waiting for a stream. */
+const maxBatchMessages = 8192;
 const maxConcurrentStreams = 16;
+const bucketPrefix = 'KV_';
 
 /**
  * Creates and fills the streams of a workload.
@@ -17,9 +20,27 @@ const maxConcurrentStreams = 16;
  */
 export async function createStreams(nc, workload) {
   const jsm = await nc.jetstreamManager({ timeout: 60_000 });
-  await forEachConcurrently(listNames(workload), (name) =>
-    jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File, num_replicas: workload.replicas ?? 1 }),
-  );
+  const { replicas = 1, consumers = 0, isBucket } = workload;
+  await forEachConcurrently(listNames(workload), async (name) => {
+    const limit = consumers > 1 && { max_consumers: consumers };
+    if (isBucket) await nc.jetstream().views.kv(name.slice(bucketPrefix.length), { replicas });
+    else
+      await jsm.streams.add({
+        name,
+        subjects: [`${name}.*`],
+        storage: StorageType.File,
+        num_replicas: replicas,
+        ...limit,
+      });
+    const tokens = Array.from({ length: consumers }, (_, index) => String(index));
+    await forEachConcurrently(tokens, (token) =>
+      jsm.consumers.add(name, {
+        durable_name: `worker-${token}`,
+        ack_policy: AckPolicy.Explicit,
+        ...(consumers > 1 && { filter_subject: `${name}.${token}` }),
+      }),
+    );
+  });
   return await appendMessages(nc, workload);
 }
 
@@ -34,15 +55,15 @@ export async function appendMessages(nc, workload) {
   const jsm = await nc.jetstreamManager({ timeout: 60_000 });
   const random = randomBytes(Math.min(randomPoolBytes, messages * messageSize + messageSize));
   const text = Buffer.alloc(messageSize, 'one order of many, ');
-  const messagesPerBatch = Math.max(1, Math.floor(batchBytes / messageSize));
+  const messagesPerBatch = Math.max(1, Math.min(maxBatchMessages, Math.floor(batchBytes / messageSize)));
   let bytes = 0;
   await forEachConcurrently(listNames(workload), async (name) => {
-    const { seq: firstSeq } = await publishFirstMessage(nc, `${name}.0`, text);
+    const { seq: firstSeq } = await publishFirstMessage(nc, subjectOf(workload, name, 0), text);
     for (let messageIndex = 1; messageIndex < messages; messageIndex++) {
       const offset =
         random.length === messageSize ? 0 : (messageIndex * messageSize * 7) % (random.length - messageSize);
       nc.publish(
-        `${name}.${messageIndex % 100}`,
+        subjectOf(workload, name, messageIndex),
         messageIndex % 2 === 0 ? random.subarray(offset, offset + messageSize) : text,
       );
       if (messageIndex % messagesPerBatch === messagesPerBatch - 1 || messageIndex === messages - 1)
@@ -54,9 +75,20 @@ export async function appendMessages(nc, workload) {
   return bytes;
 }
 
+/**
+ * @param {import('./workloads.mjs').Workload} workload
+ * @param {string} stream
+ * @param {number} index Position of the message.
+ */
+function subjectOf({ isBucket, consumers = 0 }, stream, index) {
+  if (isBucket) return `$KV.${stream.slice(bucketPrefix.length)}.key-${index}`;
+  return `${stream}.${index % (consumers > 1 ? consumers : 100)}`;
+}
+
 /** @param {import('./workloads.mjs').Workload} workload */
-export function listNames({ streams }) {
-  return Array.from({ length: streams }, (_, index) => `BENCH-${String(index).padStart(4, '0')}`);
+export function listNames({ streams, isBucket }) {
+  const prefix = isBucket ? bucketPrefix : '';
+  return Array.from({ length: streams }, (_, index) => `${prefix}BENCH-${String(index).padStart(4, '0')}`);
 }
 
 /**

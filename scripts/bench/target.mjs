@@ -1,4 +1,4 @@
-import { mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -34,6 +34,18 @@ export async function startBenchServers(program, folder, cluster) {
   if (await waitForMetaLeader(url)) return { url, pids: servers.map(({ pid }) => pid), stop };
   await stop();
   throw new Error(`the cluster did not elect a leader within ${electionTimeoutMs / 1000} s`);
+}
+
+/**
+ * Waits until the servers have removed the files of their deleted streams, which they do in a hidden folder in the background.
+ * Until then, deleting another stream of that name leaves its messages on disk, and the next stream loads them.
+ * @param {string} folder
+ */
+export async function awaitRemovedFiles(folder) {
+  for (const server of ['', ...readdirSync(folder)]) {
+    const streams = join(folder, server, 'jetstream', 'jetstream', '$G', 'streams');
+    while (existsSync(streams) && readdirSync(streams).some((name) => name.startsWith('.'))) await delay(100);
+  }
 }
 
 /**

@@ -6,6 +6,9 @@
  * @property {number} streams
  * @property {number} messages Number of messages in each stream.
  * @property {number} messageSize Size of each message body in bytes.
+ * @property {number} [consumers] Number of consumers of each stream. If there are several, each has its own subject.
+ * @property {boolean} [isBucket] Whether each stream is a KV bucket, with a key for each message.
+ * @property {number} [newMessages] Number of messages that each stream receives before its repair. Default: 1.
  * @property {number} roundTripMs Added round-trip latency. 0 means plain loopback.
  * @property {boolean} cluster Whether to use three servers instead of one.
  * @property {number} [replicas] Replicas of each stream. Default: 1.
@@ -250,6 +253,45 @@ export const workloads = [
     streams: 300,
     messages: 20,
     messageSize: 256,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+    repairs: 'streams',
+  },
+  {
+    id: 'repair-small',
+    title: '5,000,000 messages of 45 bytes, recreated with ten new messages, loopback',
+    streams: 1,
+    messages: 5_000_000,
+    messageSize: 45,
+    consumers: 1,
+    newMessages: 10,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+    repairs: 'streams',
+  },
+  {
+    id: 'repair-keys',
+    title: 'a KV bucket of 1,000,000 keys, recreated with ten new messages, loopback',
+    streams: 1,
+    messages: 1_000_000,
+    messageSize: 45,
+    isBucket: true,
+    newMessages: 10,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+    repairs: 'streams',
+  },
+  {
+    id: 'repair-consumers',
+    title: '50,000 messages for 5,000 consumers, recreated with ten new messages, loopback',
+    streams: 1,
+    messages: 50_000,
+    messageSize: 45,
+    consumers: 5000,
+    newMessages: 10,
     roundTripMs: 0,
     cluster: false,
     inQuick: false,
