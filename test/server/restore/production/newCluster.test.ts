@@ -6,6 +6,7 @@ import { drainConsumer } from '../../../support/application/checkAftermath';
 import { assertReceived } from '../../../support/application/ledger';
 import { swapSteps } from '../../../support/application/useSwapSite';
 import { useConfigurationTool } from '../../../support/cli/useConfigurationTool';
+import { eventually } from '../../../support/eventually';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
 import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { moveLeader } from '../../../support/streams/moveLeader';
@@ -52,7 +53,13 @@ describe(`an upload that is running 30 seconds after the start of a cluster of n
         tool.select(relay.url);
         await tool.run(0, command, '--stream', 'ORDERS', '--yes');
         assert.equal(requestCount, uploads);
-        await withClient(cluster.url, (nc) => moveLeader(nc, 'CONSUMER', 'ORDERS.worker'));
+        await withClient(cluster.url, async (nc, jsm) => {
+          await moveLeader(nc, 'CONSUMER', 'ORDERS.worker');
+          // After a plain restore, the new leader's server can count as current before it has copied a message.
+          await eventually(async () =>
+            assert.equal((await jsm.consumers.info('ORDERS', 'worker')).num_pending, payloads.length),
+          );
+        });
         assertReceived('worker', await drainConsumer(cluster.url, 'ORDERS', 'worker'), { payloads });
       });
 });
