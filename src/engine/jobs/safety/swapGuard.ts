@@ -7,6 +7,7 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
 import type { StreamFigures } from '../../results/runResults';
 import { neverAborted } from '../../util/async/abort';
+import { maxBigint } from '../../util/bigintBounds';
 import { fenceNameOf } from '../../util/fenceName';
 import type { ClosedStream, OperationRecord, Replacement } from '../journal/operationRecord';
 import { RecordedOperation } from '../journal/recordedOperation';
@@ -106,6 +107,10 @@ export class SwapGuard {
   async markDeleted(): Promise<void> {
     await this.record?.markDeleted();
   }
+
+  readonly markReadable = (lastSeq: bigint): void => {
+    this.readableLastSeq = maxBigint(this.readableLastSeq, lastSeq);
+  };
 
   /** Makes all uploads open, because the server has rejected an update of the stream. */
   disableClosing(): void {

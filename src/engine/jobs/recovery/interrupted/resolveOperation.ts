@@ -63,7 +63,7 @@ export async function resolveOperation(
   const removeLeftover = () =>
     deleteLeftover({ ...request, server: omitStreamFromIdentity(server, stream) }, stream, ctx);
   const warnings = await releaseStream(request, { ...plan, operation }, removeLeftover, ctx);
-  if (plan.isVacant) await recordOriginalState(request, operation);
+  if (plan.original === undefined && plan.verified === undefined) await recordOriginalState(request, operation);
   let result: ResolutionResult = { isResolved: true };
   if (plan.verified !== undefined) {
     await recordStreamChanges(request, { server, ...operation.replacement }, plan.verified.observations);

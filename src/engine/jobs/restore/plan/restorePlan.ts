@@ -114,6 +114,8 @@ export interface RestoreRequest {
   consumers?: ConsumerConfig[] | undefined;
   /** Throws if another process has taken over the operation that this upload is a part of. */
   assertOwner?: (api: JetStreamApi) => Promise<void>;
+  /** Receives the last sequence of each upload that may have become a stream, even a partial one that is then removed. */
+  onReadable?: (lastSeq: bigint) => void;
   /** Absolute path of a current backup of the only stream to merge. Default: the plan takes a temporary one. */
   liveBackup?: string;
   /** `PlannedMerge.written` from an earlier plan for that stream. */

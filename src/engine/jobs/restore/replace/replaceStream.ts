@@ -250,14 +250,14 @@ async function restoreDeletedStream(
     };
     return { ...result, consumersInUse, replaced, ...(merge && { merged: merge.report }) };
   }
-  const { now, nextSteps: rollbackSteps, steps } = await rollBackReplacement(planned, result, deletion, ctx);
-  // The rollback has skipped the upload's sequences, so only the earlier state shows that the stream had been rewound.
+  // The rollback skips the upload's sequences, so only the earlier state shows that the stream had been rewound.
   if (deletion.original !== undefined && guard.readableLastSeq > deletion.original.state.lastSeq)
     await recordStreamChanges(
       request,
       plan,
       deletionObservations.filter(({ isConfirmed }) => !isConfirmed),
     );
+  const { now, nextSteps: rollbackSteps, steps } = await rollBackReplacement(planned, result, deletion, ctx);
   const { nextSteps: leftoverSteps = [], ...failure } = result;
   const nextSteps = now === 'putBack' ? rollbackSteps : [...leftoverSteps, ...rollbackSteps];
   return {

@@ -19,7 +19,7 @@ import { startsWithArchiveData } from '../upload/attempts/classifyLeftover';
 import { awaitEndOfRestore, hasInputsOf, isDisposable, pauseAndDelete } from '../upload/attempts/removeUpload';
 import { backUpAndDelete } from './backUpAndDelete';
 import { deleteClosedUpload } from './deleteClosedUpload';
-import { recreateEmptyStream, rollBackStream, type FailedUpload } from './rollback';
+import { describeReadersAhead, recreateEmptyStream, rollBackStream, type FailedUpload } from './rollback';
 
 /**
  * Puts a deleted stream back after the restore of its replacement failed. Ends or interrupts `deletion`.
@@ -51,8 +51,11 @@ export async function rollBackReplacement(
       steps.push(createSafetyMergeStep(name, folder));
     },
   };
-  if (emptyOriginal !== undefined)
+  if (emptyOriginal !== undefined) {
+    if (guard.readableLastSeq > emptyOriginal.fingerprint.info.state.lastSeq)
+      nextSteps.push(describeReadersAhead(guard));
     return { now: await rollBackEmptyStream(emptyOriginal, result, failed, deletion, ctx), nextSteps, steps };
+  }
   const { savedIn } = deletion.report;
   if (savedIn !== undefined) {
     try {

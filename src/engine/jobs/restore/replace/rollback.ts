@@ -77,9 +77,7 @@ export async function rollBackStream(
       try {
         planned = await continueSequences(plan, { ...planned, nextSequence: autoNextSequence }, lastSeq, ctx);
       } catch (error) {
-        problems.push(
-          `The mirrors, sourcing streams and ordered consumers of ${stream} may skip its new messages up to sequence ${lastSeq}. ${messageOf(error)}`,
-        );
+        problems.push(`${describeReadersAhead(guard)} ${messageOf(error)}`);
       }
     }
     const result = planned && (await uploadClosed({ request: uploadRequest, plan, planned, guard }, ctx));
@@ -96,6 +94,11 @@ export async function rollBackStream(
     shouldRetry: (error) =>
       unfinishedUpload !== undefined && toBackupError(error).code === 'timeout' && performance.now() < deadline,
   });
+}
+
+/** Returns the warning for a rollback that does not continue after the sequences of the failed upload. */
+export function describeReadersAhead({ stream, readableLastSeq }: SwapGuard): string {
+  return `The mirrors, sourcing streams and ordered consumers of ${stream} may skip its new messages up to sequence ${readableLastSeq}.`;
 }
 
 function listRollbackProblems({

@@ -3,7 +3,6 @@ import { BackupError, toPlainError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import { isAccountLimit } from '../../../nats/api/apiRequest';
 import type { StreamRestoreResult } from '../../../results/runResults';
-import { maxBigint } from '../../../util/bigintBounds';
 import type { OperationContext } from '../../run/operationContext';
 import type { SwapGuard } from '../../safety/swapGuard';
 import { ServerMismatchError } from '../../server/knownServer';
@@ -90,14 +89,12 @@ async function uploadAndOpen(
   const sent = closed === undefined ? upload : { ...upload, config: closed, openConfig: config, canRepeat };
   const hadSingleReplica = sent.config.num_replicas !== config.num_replicas;
   const { streams } = await uploadStreams(
-    { ...request, assertOwner: guard.assertOwner },
+    { ...request, assertOwner: guard.assertOwner, onReadable: guard.markReadable },
     { ...plan, server: guard.target.server, streams: [{ ...planned, action: 'restore', upload: sent }] },
     ctx,
   );
   const [result = createNotRestoredResult(planned)] = streams;
-  const { actual, compared, leftBehind } = result;
-  if (actual !== undefined || leftBehind !== 'nothing')
-    guard.readableLastSeq = maxBigint(guard.readableLastSeq, upload.summary.lastSeq);
+  const { actual, compared } = result;
   if (closed === undefined || actual === undefined) return { result, hadSingleReplica };
   try {
     if (canRollBack === true) assertKeepsMessages(result, config, request);

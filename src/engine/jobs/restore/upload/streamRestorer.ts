@@ -138,6 +138,11 @@ export class StreamRestorer {
     const temporary = new TemporaryLimits(upload, limits);
     await temporary.record(this.request, this.ctx.emit);
     const uploadResult = withSourceAddress(await this.uploadOncePlaced(planned, upload, limits, lock), upload);
+    if (
+      uploadResult.error === undefined ||
+      classifyLeftover(uploadResult, summary.format, this.api.clustered) !== 'nothing'
+    )
+      this.request.onReadable?.(summary.lastSeq);
     // After a takeover, a stream of this name is not from this upload, and must be neither changed nor deleted.
     const ownership = await this.request.assertOwner?.(this.api).catch((error: unknown) => error);
     if (ownership instanceof TakenOverError) {
