@@ -58,7 +58,7 @@ export class ConfigurationBackupPrompts {
   async backUp(selection: Selection): Promise<void> {
     const requests: FolderBackupRequest[] = [];
     let backupFolder: string | undefined;
-    const title = t('Save the configuration of which context?');
+    const title = t('Export the configuration of which context?');
     for (const each of (await this.backups.resolveSelectedContexts(selection, title)) ?? []) {
       const { placed, remaining } = await this.placeInDefiningFolders(each);
       requests.push(...placed);
@@ -123,7 +123,7 @@ export class ConfigurationBackupPrompts {
     if (streams !== undefined || unsaved.length === 0) return elsewhere;
     let added = new Set<string>();
     const isAnswered = await runPromptSteps(
-      t('Save the configuration in {0}', workspace.asRelativePath(directory)),
+      t('Export the configuration to {0}', workspace.asRelativePath(directory)),
       () => [
         {
           kind: 'tick',
