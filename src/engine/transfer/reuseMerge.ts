@@ -24,12 +24,13 @@ export async function hashLiveStream(task: MergeTask, live: LiveInput): Promise<
  * Moves the archive of the task's earlier merge to the task's path and returns true, if merging again would give the same.
  * Otherwise removes that archive, so that two never take space together.
  */
-export async function reuseMerge(task: MergeTask, live: LiveInput): Promise<boolean> {
+export async function reuseMerge(task: MergeTask, backup: IndexedArchive, live: LiveInput): Promise<boolean> {
   if (task.earlier === undefined) return false;
   const { basis, identity, path } = task.earlier;
   // The messages are read last, because publishers may be waiting.
   const isCurrent =
     basis?.state === hashState(task, live) &&
+    isDeepStrictEqual(backup.identity, task.backup.verified?.identity) &&
     Date.now() * 1e6 < basis.nextExpiry &&
     isDeepStrictEqual(identity, await readFileIdentity(path).catch(() => 'unreadable')) &&
     basis.messages === (await hashMessages(live));

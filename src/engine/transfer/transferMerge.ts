@@ -48,7 +48,7 @@ export async function transferMerge(
 ): Promise<MergeTaskResult | undefined> {
   const { sent } = task;
   const { backup, live } = await openInputs(task, emit, signal, workerFile);
-  if (await reuseMerge(task, live)) return undefined;
+  if (await reuseMerge(task, backup.archive, live)) return undefined;
   for (const input of [backup, live])
     if (await holdsSchedules(sent, () => input.read()))
       throw mergeRefusedError(sent.name, 'it or its backup holds message schedules, which would fire again');

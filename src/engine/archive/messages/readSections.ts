@@ -21,10 +21,10 @@ interface ReadRange {
 }
 
 /**
- * Maximum number of records in a batch. A chunk can hold 20,000 small messages, whose records would outlive the young generation
+ * Default number of records in a batch. A chunk can hold 20,000 small messages, whose records would outlive the young generation
  * of a worker's heap, so that collecting them would take most of the time.
  */
-const maxBatchLength = 512;
+const defaultBatchLength = 512;
 
 type RecordCallback = (record: MessageRecord) => void;
 
@@ -41,7 +41,7 @@ export async function readSections(
   onRecord: RecordCallback,
 ): Promise<void> {
   const createReader = (section: Section) => createSectionReader(index, section, 'preview', onRecord);
-  const chunks = decodeSections(index, archive, sections, createReader, new BatchCollector(true));
+  const chunks = decodeSections(index, archive, sections, createReader, new BatchCollector(true), Infinity);
   while ((await chunks.next()).done !== true);
 }
 
@@ -57,12 +57,12 @@ export async function* readMessages(
   index: MessageIndex,
   archive: ArchiveBytes,
   sections: readonly Section[] = index.sections,
-  { inPlace = false } = {},
+  { inPlace = false, batchLength = defaultBatchLength } = {},
 ): AsyncGenerator<MessageRecord[], void> {
   const collector = new BatchCollector(inPlace);
   const collect = (record: MessageRecord) => collector.add(record);
   const createReader = (section: Section) => createSectionReader(index, section, 'complete', collect);
-  const chunks = decodeSections(index, archive, sections, createReader, collector);
+  const chunks = decodeSections(index, archive, sections, createReader, collector, batchLength);
   try {
     while ((await chunks.next()).done !== true) {
       const batch = collector.takeBatch();
@@ -80,6 +80,7 @@ async function* decodeSections(
   requestedSections: readonly Section[],
   createReader: (section: Section) => ItemReader,
   memory: Pick<BatchCollector, 'copyChunk'>,
+  batchLength: number,
 ): AsyncGenerator<void, void> {
   for (const { from, to, sections } of groupIntoReadRanges(seekPoints, requestedSections, archive.canSeek)) {
     let { position } = from;
@@ -89,7 +90,7 @@ async function* decodeSections(
       for (let section = sections[0]; section !== undefined && section.begin < end; section = sections[0]) {
         reader ??= createReader(section);
         let rest = content.subarray(Math.max(0, section.begin - position), section.end - position);
-        for (; rest.length > 0; yield) rest = rest.subarray(reader.write(rest, maxBatchLength));
+        for (; rest.length > 0; yield) rest = rest.subarray(reader.write(rest, batchLength));
         if (section.end > end) break;
         reader = undefined;
         sections.shift();

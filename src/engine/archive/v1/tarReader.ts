@@ -16,7 +16,7 @@ export interface FileSink {
 type OpenFile = (path: string, size: number) => FileSink;
 
 /**
- * Reads a tar as NATS servers write it: regular files, each with an extended header, followed by two zero blocks and
+ * Reads a tar as NATS servers write it: regular files, each with an optional extended header, followed by two zero blocks and
  * nothing else. The `tar` package is used only to decode headers. Its parser accepts a tar that is truncated between
  * two files or has trailing bytes, and would decompress one that starts with the gzip magic number.
  */

@@ -154,11 +154,16 @@ class SetWriter implements BackupSetWriter {
     this.configFiles.set(stream, []);
     await this.createFolder(configFolder);
     const generated = await mapYielding(generateConfigurationFiles(folder, config, consumers), (file) => file);
-    const files = await inParallel(generated, maxConcurrentWrites, async ({ name, text }) => {
+    const files: (ManifestFileEntry | undefined)[] = [];
+    await inParallel(generated, maxConcurrentWrites, async ({ name, text }, index) => {
       const path = `${configFolder}/${name}`;
-      return { path, ...(await this.writes.run(() => writePrivateFile(join(this.path, path), text))) };
-    });
-    this.configFiles.set(stream, files);
+      files[index] = { path, ...(await this.writes.run(() => writePrivateFile(join(this.path, path), text))) };
+    }).finally(() =>
+      this.configFiles.set(
+        stream,
+        files.filter((file) => file !== undefined),
+      ),
+    );
   }
 
   async createStreamFolder(stream: string): Promise<string> {

@@ -1,10 +1,10 @@
 import type { ArchivedConsumer } from '../../archive/bytes/consumerState';
 import { SequenceSet } from '../../archive/bytes/sequenceSet';
+import { indexByFilter } from '../../archive/messages/indexByFilter';
 import { forEachMessage, type MessageRecord, type MessageSource } from '../../archive/messages/messageSource';
 import { storedSizeOf } from '../../archive/v1/messageBlock';
 import { filterSubjectsOf } from '../../config/fields/consumerSettings';
 import type { StreamConfig } from '../../model';
-import { createSubjectMatcher } from '../../util/subjectFilter';
 
 /** Number of subjects above which limits are not applied, so that memory stays bounded. */
 const maxCountedSubjects = 2_000_000;
@@ -60,17 +60,18 @@ export async function removeAcknowledged(
   consumers: readonly ArchivedConsumer[],
 ): Promise<void> {
   // A message that has used up its deliveries looks acknowledged, but stays in the stream.
-  const tests = consumers
+  const workers = consumers
     .filter(({ config }) => !(Number(config['max_deliver']) > 0))
-    .map(({ config, state }) => {
-      const filters = filterSubjectsOf(config).map(createSubjectMatcher);
-      const pending = new Set(state.pending.map(({ seq }) => seq));
-      return ({ seq, subject }: MessageRecord) =>
-        seq <= state.delivered.stream &&
-        !pending.has(seq) &&
-        (filters.length === 0 || filters.some((matches) => matches(subject.toString())));
-    });
-  if (tests.length > 0) await removeMessages(messages, kept, (message) => tests.some((test) => test(message)));
+    .map(({ config, state }) => ({
+      config,
+      delivered: state.delivered.stream,
+      pending: new Set(state.pending.map(({ seq }) => seq)),
+    }));
+  if (workers.length === 0) return;
+  const findWorkers = indexByFilter(workers, ({ config }) => filterSubjectsOf(config));
+  await removeMessages(messages, kept, (message) =>
+    findWorkers(message).some(({ delivered, pending }) => message.seq <= delivered && !pending.has(message.seq)),
+  );
 }
 
 async function removeMessages(

@@ -52,7 +52,11 @@ async function* readWithProgress(
       advance(chunk.length);
     }
   }
-  yield* readMessages(index, { canSeek: bytes.canSeek, read }, index.sections, { inPlace: true });
+  // Each batch costs a round trip to the server.
+  yield* readMessages(index, { canSeek: bytes.canSeek, read }, index.sections, {
+    inPlace: true,
+    batchLength: Infinity,
+  });
 }
 
 /** Number of entries that are requested together. */
