@@ -5,7 +5,6 @@ import type { ConnectionSettings } from '../../../../model';
 import type { BackupResult } from '../../../../results/runResults';
 import { backup } from '../../../backup/backup';
 import { withoutMessages, type OperationContext } from '../../../run/operationContext';
-import { temporaryBackupOptions } from '../../temporaryBackup';
 
 interface PlanningBackup {
   settings: ConnectionSettings;
@@ -43,6 +42,9 @@ export function takeTemporaryBackup(
   backupFolder: string,
   ctx: OperationContext,
 ): Promise<BackupResult> {
-  const contents = { ...temporaryBackupOptions, streams, isForPlanning: true };
-  return backup({ ...contents, settings, backupFolder, parallel: 1, toolVersion: 'temporary' }, withoutMessages(ctx));
+  const contents = { streams, data: true, consumers: true, checkMessages: false, keepPartial: false };
+  return backup(
+    { ...contents, settings, backupFolder, parallel: 1, toolVersion: 'temporary', safety: 'copy', isForPlanning: true },
+    withoutMessages(ctx),
+  );
 }
