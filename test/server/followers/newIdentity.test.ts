@@ -64,7 +64,7 @@ describe('a stream that sources an origin whose only server is lost, on nats-ser
     await servers[2]?.end();
     await eventually(() => withClient(url, (_, jsm) => jsm.getAccountInfo()));
 
-    const replace = ['--existing', 'replace', '--confirm', 'ORDERS', '--config', JSON.stringify(placeOn('n2'))];
+    const replace = ['--existing', 'replace', '--confirm', 'ORDERS', '--config', JSON.stringify(placeOn('n1'))];
     await tool.run(0, 'restore', '--stream', 'ORDERS', ...replace, '--yes');
     assert.deepEqual(await publishAndCopy('after'), ['without an ID', 'before', 'after']);
   });

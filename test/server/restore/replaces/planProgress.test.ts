@@ -28,7 +28,10 @@ describe('the progress of a restore that replaces streams', () => {
       };
       const reports: RunProgress[] = [];
       const emit: Emit = (event) => void (event.kind === 'progress' && reports.push(event.progress));
-      await restore(request, await planRestore(request, createContext()), { ...createContext(), emit });
+      const plan = await planRestore(request, createContext());
+      // An unchanged stream needs no second archive.
+      await withClient(url, (nc) => nc.jetstream().publish('ORDERS', 'later'));
+      await restore(request, plan, { ...createContext(), emit });
 
       const endOf = (phase: RunProgress['phase']) => reports.findLast((each) => each.phase === phase)?.fraction ?? NaN;
       assert.ok(endOf('verify') < 0.1, `${endOf('verify')} after the safety backup`);

@@ -244,8 +244,11 @@ eachServerTiered(
     it('is created again with its settings and consumers if the restore fails', async () => {
       await stream.recreate({ description: 'new' });
       await stream.addConsumer('NEW');
-      // A trial plan does not check the permission, which is the same as losing it after the plan.
-      const { outcome, replaced } = await runReplace(await stream.plan({ isTrial: true }, 'no_restore'));
+      // The user loses the permission after the plan.
+      const { plan } = await stream.plan();
+      const { request } = await stream.plan({}, 'no_restore');
+      const server = { ...plan.server, account: 'user no_restore' };
+      const { outcome, replaced } = await runReplace({ request, plan: { ...plan, server } });
       assert.deepEqual([outcome, replaced?.now, await stream.listOperations()], ['failed', 'putBack', []]);
       const { description, subjects } = (await stream.readInfo()).config;
       assert.deepEqual([description, subjects, await stream.listConsumers()], ['new', [stream.name()], ['NEW']]);
