@@ -125,8 +125,7 @@ describe('configuration drift', () => {
     await vscode.screenshot('configuration-overwrite');
     await vscode.answerDialog('Overwrite');
     await waitForDrift('1 not on the server · 1 without a file');
-    await vscode.clickNotification(/2 files written/, 'Show Details');
-    await vscode.answerDialog('Show Source Control');
+    await vscode.clickNotification(/2 files written/, 'Show Source Control');
     await vscode.page.locator('.scm-view .monaco-list-row').filter({ hasText: 'stream_ORDERS.json' }).first().waitFor();
     await vscode.screenshot('configuration-source-control');
   }

@@ -166,12 +166,17 @@ describe('moving a subject to another stream', () => {
     assert.deepEqual([await publish(), await publish('orders.paid')], ['ORDERS', 'PAID']);
   });
 
-  it('keeps the subject if an undo cannot return it', async () => {
+  it('keeps the subject until an undo can return it', async () => {
     await withClient(url(), (_, jsm) => jsm.streams.add({ ...returns, subjects: ['refunds'] }));
     write({ 'orders.json': { ...orders, subjects: ['orders.new'], deny_purge: true }, 'returns.json': returns });
     const { result } = await runWithJson<RestoreConfigurationResult>(0, 'apply', 'nats', '--update-streams', '--yes');
-    await run(1, 'apply', result.saved ?? '', '--update-streams', '--yes');
+    const undo = ['apply', result.saved ?? '', '--update-streams', '--yes'];
+    await withClient(url(), (_, jsm) => jsm.streams.add({ name: 'PAID', subjects: ['orders.paid'] }));
+    await run(1, ...undo);
     assert.equal(await publish(), 'RETURNS');
+    await withClient(url(), (_, jsm) => jsm.streams.delete('PAID'));
+    await run(0, ...undo);
+    assert.equal(await publish(), 'ORDERS');
   });
 });
 
