@@ -212,7 +212,11 @@ class MergeRunner {
     const follower = {
       payloads: isWiped ? stored.filter((payload) => !backedUp.includes(payload)) : stored,
       // A follower keeps its position, so it copies one further message for each sequence by which the live ones move.
-      maxRepeats: Math.max(0, ...plans.map(({ renumbered }) => renumbered?.by ?? 0)),
+      // That happens in each run, because it can also read an upload that is rolled back.
+      maxRepeats: this.runs.reduce(
+        (sum, { engine }) => sum + Math.max(0, ...engine.plannedMerges.map(({ renumbered }) => renumbered?.by ?? 0)),
+        0,
+      ),
     };
     return {
       name: stream,
