@@ -56,9 +56,15 @@ export async function findMismatches(
   return new Map(affected.map(([name]) => [name, mismatch]));
 }
 
-/** Returns the directories of the sets that seem to be from another server, even if a later backup has ended the alarm. */
-export async function findStraySets(catalog: Catalog): Promise<Set<string>> {
-  const mismatches = await findMismatches(catalog);
+/**
+ * Returns the directories of the sets that seem to be from another server, even if a later backup has ended the alarm.
+ *
+ * @param mismatches The result of {@link findMismatches} for the recorded states.
+ */
+export async function findStraySets(
+  catalog: Catalog,
+  mismatches: ReadonlyMap<string, StreamMismatch>,
+): Promise<Set<string>> {
   const points = await mapYielding(catalog.histories, ([name, history]) => {
     const { resets, repairedResets, latest } = history;
     const listPointsLike = (stray: RestorePoint | undefined, { seenAt }: Reset) =>

@@ -187,8 +187,8 @@ export async function recommendSets(
     if (beforeLoss !== undefined) beforeLosses.push(beforeLoss);
     if (isRestore)
       deletions.push(...listDeletionBackups(catalog).filter(({ stream }) => streams?.includes(stream) ?? true));
-    straySets.push(...(await findStraySets(catalog)));
     const mismatchByStream = await findMismatches(catalog);
+    straySets.push(...(await findStraySets(catalog, mismatchByStream)));
     for (const [name, backup] of await catalog.selectRecoveryBackups()) {
       if (streams?.includes(name) === false) continue;
       entries.push([name, backup]);

@@ -5,10 +5,10 @@ import type { FailedRun } from '../../../catalog/jobs/failedRuns';
 import { mayBeSameDeployment } from '../../../catalog/judgement/deployment';
 import type { Reset } from '../../../catalog/judgement/streamHistory';
 import type { RestoreRecord } from '../../../catalog/logs/restoreLog';
-import { findMismatches } from '../../../catalog/queries/findMismatches';
 import type { UnreadableSet } from '../../../catalog/readLocation';
 import type { CatalogSet, RestorePoint } from '../../../catalog/restorePoint';
 import type { DrillRecord } from '../../../results/drillResults';
+import type { StreamMismatch } from '../../../results/recoveryResults';
 import { joinPath } from '../../../storage/address';
 import { EventLoopYielder, mapYielding } from '../../../util/async/eventLoopYielder';
 import { groupBy } from '../../../util/groupBy';
@@ -24,6 +24,7 @@ const resetPeriodMs = 60_000;
 export async function buildTimelines(
   catalog: Catalog,
   restores: readonly RestoreEvent[],
+  mismatches: ReadonlyMap<string, StreamMismatch>,
   straySets: ReadonlySet<string>,
 ): Promise<{ pointsByStream: Map<string, StreamPoint[]>; resets: ResetEvent[] }> {
   const yielder = new EventLoopYielder();
@@ -44,7 +45,6 @@ export async function buildTimelines(
       addPoint(name, toPoint(id, problem === undefined ? 'good' : 'failed', undefined, problem));
   const resets = new Map<string, ResetEvent>();
   const setsByStart = new Map(catalog.regularSets.map((set) => [set.started, set]));
-  const mismatches = await findMismatches(catalog);
   for await (const { stream, state, reset } of findResets(catalog, yielder)) {
     const { before, after, seenAt, reason } = reset;
     // A missing stream has no restore point in the set that revealed its loss.
