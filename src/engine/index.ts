@@ -98,7 +98,7 @@ export {
   type PlainError,
 } from './errors';
 export { assessBackup, isCompleteBackup } from './jobs/backup/assessBackup';
-export type { BackupRequest } from './jobs/backup/backupRequest';
+export { temporaryBackupOptions, type BackupRequest } from './jobs/backup/backupRequest';
 export {
   assessApply,
   assessDryRun,
@@ -243,7 +243,7 @@ export type { PointInTimePlan } from './jobs/restore/planPointInTime';
 export type { AnnotatedPlan } from './jobs/restore/planSelectedStreams';
 export { autoNextSequence, parseNextSequence, parseNextSequenceOption } from './jobs/restore/rewrite/nextSequence';
 export { parseMessageFilter } from './jobs/restore/rewrite/parseMessageFilter';
-export { consumeTemporaryBackup, temporaryBackupOptions } from './jobs/restore/temporaryBackup';
+export { consumeTemporaryBackup } from './jobs/restore/temporaryBackup';
 export {
   needsAttention,
   reportError,

@@ -89,3 +89,12 @@ export interface DataBackupRun {
   emit: Emit;
   signal: AbortSignal;
 }
+
+/** Options for a backup through which streams are copied, or from which an operation is planned. */
+export const temporaryBackupOptions = {
+  data: true,
+  consumers: true,
+  checkMessages: false,
+  keepPartial: false,
+  safety: 'copy',
+} as const;

@@ -2,6 +2,7 @@ import { BackupError, toPlainError, type PlainError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import type { BackupResult, RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { backup } from '../backup/backup';
+import { temporaryBackupOptions } from '../backup/backupRequest';
 import type { OperationContext } from '../run/operationContext';
 import { planRestore } from './plan/planRestore';
 import {
@@ -12,7 +13,7 @@ import {
 } from './plan/restorePlan';
 import type { ReplaceRequest } from './replace/replaceStream';
 import { restore } from './restore';
-import { consumeTemporaryBackup, temporaryBackupOptions } from './temporaryBackup';
+import { consumeTemporaryBackup } from './temporaryBackup';
 
 /** A copy into the context of `settings`. The temporary backup is written to `safetyFolder`. */
 export interface CopyStreamsRequest extends Omit<ReplaceRequest, 'source' | 'streams' | 'existing' | 'plannedEarlier'> {

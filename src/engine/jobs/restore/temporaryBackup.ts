@@ -1,15 +1,6 @@
 import { removeSet } from '../../backupSet/write/removeSet';
 import type { BackupResult, RestoreResult } from '../../results/runResults';
 
-/** Options for the backup through which streams are copied. */
-export const temporaryBackupOptions = {
-  data: true,
-  consumers: true,
-  checkMessages: false,
-  keepPartial: false,
-  safety: 'copy',
-} as const;
-
 /**
  * Runs `use`, then deletes the temporary backup of a copy. The backup is kept if it holds a replaced stream or a
  * replacement is unfinished, because the deleted stream may exist nowhere else. If the process ends first, the set remains

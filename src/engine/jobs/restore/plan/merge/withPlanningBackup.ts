@@ -4,6 +4,7 @@ import { fromPlainError, type BackupError } from '../../../../errors';
 import type { ConnectionSettings } from '../../../../model';
 import type { BackupResult } from '../../../../results/runResults';
 import { backup } from '../../../backup/backup';
+import { temporaryBackupOptions } from '../../../backup/backupRequest';
 import { withoutMessages, type OperationContext } from '../../../run/operationContext';
 
 interface PlanningBackup {
@@ -42,9 +43,16 @@ export function takeTemporaryBackup(
   backupFolder: string,
   ctx: OperationContext,
 ): Promise<BackupResult> {
-  const contents = { streams, data: true, consumers: true, checkMessages: false, keepPartial: false };
   return backup(
-    { ...contents, settings, backupFolder, parallel: 1, toolVersion: 'temporary', safety: 'copy', isForPlanning: true },
+    {
+      ...temporaryBackupOptions,
+      settings,
+      streams,
+      backupFolder,
+      parallel: 1,
+      toolVersion: 'temporary',
+      isForPlanning: true,
+    },
     withoutMessages(ctx),
   );
 }
