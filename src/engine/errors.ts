@@ -38,7 +38,7 @@ export type ErrorCode =
   | 'streamExists'
   /** A restore may replace only streams that have never held a message, and the existing stream has held one. */
   | 'streamNotEmpty'
-  /** A repair left a queue unchanged, because another stream failed while consumers were in use. */
+  /** A repair left a queue or a follower unchanged, because a stream on which it depends has failed. */
   | 'postponed'
   /** A key or object does not exist, is deleted, or lacks the requested revision. */
   | 'entryNotFound'

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { DeliverPolicy, RetentionPolicy } from 'nats';
 import { drainConsumer } from '../../support/application/checkAftermath';
+import { createFollowers, readFollower } from '../../support/application/followers';
 import { assertReceived } from '../../support/application/ledger';
-import { backlog, useSwapSite } from '../../support/application/useSwapSite';
+import { backlog, history, mergeCommand, useSwapSite } from '../../support/application/useSwapSite';
 import { withClient } from '../../support/streams/sampleStreams';
 
 describe('the rollback of a repair whose upload could be read on nats-server 2.15.2', () => {
@@ -39,4 +40,75 @@ describe('the rollback of a repair whose upload could be read on nats-server 2.1
         const received = (await drain()).filter((payload) => backlog.includes(payload));
         assertReceived('worker', received, { payloads: backlog });
       });
+
+  it('continues after the upload when a killed merge that appends is finished', async () => {
+    await site.loseBacklog();
+    await publish('before');
+    assert.deepEqual(await drain(), ['before']);
+    await site.kill(mergeCommand, 'before the comparison');
+    await site.run(0, 'restore', '--resolve', 'finish', '--stream', 'ORDERS');
+
+    // The killed upload had appended the backlog as sequences 32 to 41.
+    assert.equal((await publish('after')).seq, 52);
+    assert.deepEqual(await drain(), [...backlog, 'after']);
+  });
+});
+
+describe('a failed repair of an origin without a safety backup on nats-server 2.14.9', () => {
+  const site = useSwapSite('2.14.9', 1);
+  const publish = (payload: string) => withClient(site.url(), (nc) => nc.jetstream().publish('ORDERS.new', payload));
+  const remove = (name: string) => withClient(site.url(), (_, jsm) => jsm.streams.delete(name));
+
+  /** Deletes the upload and its repetition before they are opened, as some applications do. */
+  async function failRepair(beforeDeletion?: () => Promise<unknown>): Promise<string> {
+    let deletions = 0;
+    const repair = site.start(['repair'], async (step) => {
+      if (step !== 'directly after the upload') return;
+      await beforeDeletion?.();
+      await remove('ORDERS');
+      if ((deletions += 1) === 1) repair.reached.delete(step);
+    });
+    const { code, out, log } = await repair.ended;
+    assert.equal(code, 3, out + log);
+    return out;
+  }
+
+  async function assertRepairReaches(followers: readonly string[]): Promise<void> {
+    await site.run(0, 'repair');
+    await publish('after');
+    for (const name of followers)
+      assert.deepEqual(await readFollower(site.url(), name, 'after'), [...history, ...backlog, 'after']);
+  }
+
+  for (const state of ['unused', 'missing'])
+    it(`keeps an origin that was ${state} closed once its followers have read the upload`, async () => {
+      await site.createBacklog();
+      await site.tool.run(0, 'backup', ...site.target());
+      await remove('ORDERS');
+      await site.declare();
+      const followers = await createFollowers(site.url(), 'ORDERS');
+      if (state === 'missing') await remove('ORDERS');
+
+      const out = await failRepair(() => readFollower(site.url(), followers[0], backlog.at(-1)!));
+
+      await assert.rejects(site.declare(), /overlap/);
+      await assert.rejects(publish('skipped'));
+      assert.match(out, /stays closed[^]*--resolve finish/);
+      await assertRepairReaches(followers);
+    });
+
+  it('leaves the lost followers for the next repair', async () => {
+    await site.createBacklog();
+    const followers = await createFollowers(site.url(), 'ORDERS');
+    for (const name of followers) await readFollower(site.url(), name, backlog.at(-1)!);
+    await site.tool.run(0, 'backup', ...site.target());
+    for (const name of [...followers, 'ORDERS']) await remove(name);
+    await site.declare();
+
+    const out = await failRepair();
+
+    assert.deepEqual(await site.listStreams(), ['ORDERS']);
+    assert.match(out, /left for the next repair/);
+    await assertRepairReaches(followers);
+  });
 });

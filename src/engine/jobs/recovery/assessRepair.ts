@@ -122,7 +122,7 @@ function listPostponedSteps({ plan, streams }: RepairResult): NextStep[] {
   const postponed = streams.flatMap(({ name, error }) => (error?.code === 'postponed' ? name : []));
   if (postponed.length === 0) return [];
   const isReplaced = plan.some(({ name, action }) => action === 'replace' && postponed.includes(name));
-  const goal = 'repair the queues afterward';
+  const goal = 'repair the postponed streams afterward';
   return [{ ...createRepairStep({ streams: postponed }), ...(isReplaced && { existing: 'replace' }), goal }];
 }
 

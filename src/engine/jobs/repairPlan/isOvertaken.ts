@@ -6,7 +6,7 @@ export function isOvertaken({ error }: { error?: PlainError | undefined }): bool
   return error?.code === 'streamExists' || error?.code === 'streamNotEmpty' || error?.code === 'changedMeanwhile';
 }
 
-/** Returns the streams of a second plan: the overtaken ones, the queues that were postponed only because of those, and all MQTT streams or none. */
+/** Returns the streams of a second plan: the overtaken ones, the streams that were postponed only because of those, and all MQTT streams or none. */
 export function listSecondAttempts(
   results: readonly { name: string; error?: PlainError | undefined }[],
   overtaken: readonly string[],

@@ -11,7 +11,6 @@ import { reuseConnections } from '../server/reuseConnections';
 import type { LocalArchives } from '../source/fetchArchives';
 import type { OpenedBackup } from '../source/openBackup';
 import { addPlannedAdvice } from './addPlannedAdvice';
-import { findQueueObstacle } from './findQueueObstacle';
 import { mergeKeptBackups } from './mergeKeptBackups';
 import { listRepairStages, type RepairStage } from './plan/repairOrder';
 import {
@@ -24,6 +23,7 @@ import {
 } from './plan/restorePlan';
 import { PlanMeter } from './planMeter';
 import { recordRestore } from './recordRestore';
+import { findFollowerObstacles, findQueueObstacle } from './repairObstacles';
 import { replaceStream, type ReplaceRequest } from './replace/replaceStream';
 import { restoreMissingStream } from './replace/restoreMissingStream';
 import { buildRestoreObservations } from './replace/restoreObservations';
@@ -82,9 +82,11 @@ async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: Oper
   const firstQueues = batches.find(({ group }) => group === 'queues');
   let postpone: ((queue: string) => unknown) | undefined;
   for (const batch of batches) {
-    const { mode, streams } = batch;
+    const { mode } = batch;
     if (batch === firstQueues)
       postpone = await findQueueObstacle({ ...request, server: run.server }, plan.streams, run.results, ctx.signal);
+    const streams = plan.isRepair ? run.postponeFollowers(batch.streams) : batch.streams;
+    if (streams.length === 0) continue;
     if (postpone !== undefined) run.fail(streams, postpone);
     else if (mode === 'upload') await run.upload(request, streams, ctx);
     else if (mode === 'oneAtATime') await run.runOneAtATime(request, streams, ctx);
@@ -165,6 +167,16 @@ class PlanRun {
       if (results) this.add(results);
       else await this.runOneAtATime(request, wave, ctx);
     }
+  }
+
+  /** Leaves the followers of an origin that has failed for the next repair, and returns the other streams. */
+  postponeFollowers(streams: readonly PlannedStream[]): PlannedStream[] {
+    const errors = findFollowerObstacles(streams, this.plan.streams, this.results);
+    this.fail(
+      streams.filter(({ name }) => errors.has(name)),
+      (name) => errors.get(name),
+    );
+    return streams.filter(({ name }) => !errors.has(name));
   }
 
   fail(streams: readonly PlannedStream[], errorOf: (stream: string) => unknown): void {

@@ -33,7 +33,7 @@ export async function planClosedSwaps(
     const fence = findListedFence(listing, name);
     const isMissing = action === 'restore';
     const isAtRisk =
-      planned.awaitedFollowers !== undefined ||
+      planned.isFollowed === true ||
       needsSingleReplica(upload) ||
       (listDurableConsumers(upload).length > 0 && upload.config.retention === 'interest');
     if (

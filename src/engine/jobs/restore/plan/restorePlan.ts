@@ -203,6 +203,8 @@ export interface PlannedStream extends WarningFields {
   holdsOnlyCopies?: true;
   /** The configuration that a repair did not choose for a fresh stream. It is saved, so that the user can apply it. */
   displacedConfig?: StreamConfig;
+  /** Set if an existing stream mirrors or sources this one, even if the plan replaces that stream too. */
+  isFollowed?: true;
   /** Existing sourcing streams that get a start sequence, so that they do not copy the restored stream again. */
   resumedFollowers?: string[];
   /** Existing followers for which the restored queue keeps no message until they have connected to it. */

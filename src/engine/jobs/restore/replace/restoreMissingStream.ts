@@ -1,6 +1,6 @@
 import { BackupError } from '../../../errors';
 import { assertWritable } from '../../../nats/connection/readOnly';
-import { createSafetyMergeStep } from '../../../nextStep';
+import { createSafetyMergeStep, type NextStep } from '../../../nextStep';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import { neverAborted } from '../../../util/async/abort';
 import { isInsideFolder } from '../../../util/paths';
@@ -14,6 +14,7 @@ import { createFailedResult, type PlannedStream, type RestorePlan } from '../pla
 import { deleteClosedUpload } from './deleteClosedUpload';
 import { buildReplacement, type ReplaceRequest } from './replaceStream';
 import { buildRestoreObservations } from './restoreObservations';
+import { findReasonToStayClosed } from './rollback';
 import { uploadClosed } from './uploadClosed';
 
 /** Restores a missing stream with the second half of the closed swap. */
@@ -49,7 +50,7 @@ export async function restoreMissingStream(
   } catch (thrown) {
     result = createFailedResult(planned, thrown);
   }
-  if (result.actual === undefined) return await endFailedRestore(guard, result, ctx);
+  if (result.actual === undefined) return await endFailedRestore(guard, planned, result, ctx);
   await recordStreamChanges(request, plan, observe(result));
   const nextSteps = [...(result.nextSteps ?? []), ...(await guard.end())];
   const savedIn = stranded?.state.safetyBackup?.path;
@@ -62,9 +63,18 @@ export async function restoreMissingStream(
 
 async function endFailedRestore(
   guard: SwapGuard,
+  planned: PlannedStream,
   result: StreamRestoreResult,
   ctx: OperationContext,
 ): Promise<StreamRestoreResult> {
+  // Only a repair has a record from which it can be finished.
+  const reason = planned.isRepair && findReasonToStayClosed(planned, guard);
+  if (reason !== undefined) {
+    await guard.interrupt();
+    const { stream, target } = guard;
+    const steps: NextStep[] = [{ kind: 'resolve', stream, resolution: 'finish', location: target.safetyFolder }];
+    return { ...result, nextSteps: [...(result.nextSteps ?? []), reason], steps };
+  }
   let { leftBehind } = result;
   try {
     if (leftBehind !== 'nothing') {

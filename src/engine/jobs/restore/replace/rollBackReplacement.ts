@@ -19,7 +19,7 @@ import { startsWithArchiveData } from '../upload/attempts/classifyLeftover';
 import { awaitEndOfRestore, hasInputsOf, isDisposable, pauseAndDelete } from '../upload/attempts/removeUpload';
 import { backUpAndDelete } from './backUpAndDelete';
 import { deleteClosedUpload } from './deleteClosedUpload';
-import { describeReadersAhead, recreateEmptyStream, rollBackStream, type FailedUpload } from './rollback';
+import { findReasonToStayClosed, recreateEmptyStream, rollBackStream, type FailedUpload } from './rollback';
 
 /**
  * Puts a deleted stream back after the restore of its replacement failed. Ends or interrupts `deletion`.
@@ -27,11 +27,12 @@ import { describeReadersAhead, recreateEmptyStream, rollBackStream, type FailedU
  * @returns Where the original stream is now, and what the rollback leaves for the user to do.
  */
 export async function rollBackReplacement(
-  { name, upload, emptyOriginal }: PlannedStream,
+  planned: PlannedStream,
   result: StreamRestoreResult,
   deletion: SafeDeletion,
   ctx: OperationContext,
 ): Promise<{ now: ReplacedStream['now']; nextSteps: string[]; steps: NextStep[] }> {
+  const { name, upload, emptyOriginal } = planned;
   const { guard } = deletion;
   const nextSteps: string[] = [];
   const steps: NextStep[] = [];
@@ -52,9 +53,11 @@ export async function rollBackReplacement(
     },
   };
   if (emptyOriginal !== undefined) {
-    if (guard.readableLastSeq > emptyOriginal.fingerprint.info.state.lastSeq)
-      nextSteps.push(describeReadersAhead(guard));
-    return { now: await rollBackEmptyStream(emptyOriginal, result, failed, deletion, ctx), nextSteps, steps };
+    const reason = findReasonToStayClosed(planned, guard);
+    if (reason === undefined)
+      return { now: await rollBackEmptyStream(emptyOriginal, result, failed, deletion, ctx), nextSteps, steps };
+    await deletion.interrupt();
+    return { now: 'deleted', nextSteps: [reason], steps };
   }
   const { savedIn } = deletion.report;
   if (savedIn !== undefined) {

@@ -77,7 +77,9 @@ export async function rollBackStream(
       try {
         planned = await continueSequences(plan, { ...planned, nextSequence: autoNextSequence }, lastSeq, ctx);
       } catch (error) {
-        problems.push(`${describeReadersAhead(guard)} ${messageOf(error)}`);
+        problems.push(
+          `The mirrors, sourcing streams and ordered consumers of ${stream} may skip its new messages up to sequence ${lastSeq}. ${messageOf(error)}`,
+        );
       }
     }
     const result = planned && (await uploadClosed({ request: uploadRequest, plan, planned, guard }, ctx));
@@ -96,9 +98,13 @@ export async function rollBackStream(
   });
 }
 
-/** Returns the warning for a rollback that does not continue after the sequences of the failed upload. */
-export function describeReadersAhead({ stream, readableLastSeq }: SwapGuard): string {
-  return `The mirrors, sourcing streams and ordered consumers of ${stream} may skip its new messages up to sequence ${readableLastSeq}.`;
+/**
+ * Returns why a stream without a safety backup must stay closed after a failed upload, as after a kill. An empty stream would use
+ * the upload's sequences again.
+ */
+export function findReasonToStayClosed({ name, isFollowed }: PlannedStream, guard: SwapGuard): string | undefined {
+  if (!isFollowed || guard.readableLastSeq === 0n) return undefined;
+  return `Stream ${name} stays closed until you finish the operation, because its mirrors and sourcing streams may have read the failed upload, and would skip new messages.`;
 }
 
 function listRollbackProblems({

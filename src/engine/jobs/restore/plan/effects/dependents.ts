@@ -60,6 +60,7 @@ export async function planDependents(
   // Filter once, because few streams have a mirror or sources, and each of those is checked against every origin.
   const restoredDependents = filterMirrorsAndSourcingStreams([...earlierUploads, ...currentUploads]);
   const liveDependents = filterMirrorsAndSourcingStreams(live);
+  const existingDependents = [...liveDependents, ...filterMirrorsAndSourcingStreams([...replaced.values()])];
   const knownNames = new Set([...earlierUploads, ...currentUploads, ...live].map(({ config }) => config.name));
   const yielder = new EventLoopYielder();
   return await inParallel(planned, maxConcurrentApiRequests, async (each) => {
@@ -71,6 +72,7 @@ export async function planDependents(
     const mayUpdate = original !== undefined || lost.has(each.name) || followsDeletion === true || isRepair === true;
     const stream = {
       ...each,
+      ...(existingDependents.some(({ config }) => readsFromOrigin(config, upload)) && { isFollowed: true as const }),
       ...(await planFollowers(api, upload, followers, mayUpdate)),
       upload: withIdentityNeed(api, upload, [...followers, ...restoredDependents]),
     };

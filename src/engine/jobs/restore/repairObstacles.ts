@@ -5,7 +5,8 @@ import { inParallel } from '../../util/async/inParallel';
 import { joinFirstNames } from '../../util/text/format';
 import { listConsumersInUse } from '../server/clientRestart';
 import { withApi, type ServerTarget } from '../server/withApi';
-import type { PlannedStream } from './plan/restorePlan';
+import { readsFromOrigin } from './plan/effects/restoredReaders';
+import { uploadsOf, type PlannedStream } from './plan/restorePlan';
 
 const maxListedStreams = 5;
 
@@ -32,6 +33,31 @@ export async function findQueueObstacle(
       `Stream ${queue} was left for the next repair, because running consumers could discard its messages without the data of ${names}. ` +
         `Repair ${names} first, or stop the consumers.`,
     );
+}
+
+/**
+ * Returns an error for each of `streams` whose origin has failed in this repair. Its backup would put it ahead of that origin.
+ * An origin that the plan rejected does not count, because the follower's backup may be the only usable copy.
+ */
+export function findFollowerObstacles(
+  streams: readonly PlannedStream[],
+  planned: readonly PlannedStream[],
+  earlier: readonly StreamRestoreResult[],
+): Map<string, BackupError> {
+  const failed = new Set(
+    earlier.flatMap(({ restoredAs, outcome, actual }) =>
+      outcome === 'failed' && actual === undefined ? restoredAs : [],
+    ),
+  );
+  const origins = uploadsOf(planned.filter(({ name }) => failed.has(name)));
+  const errors = new Map<string, BackupError>();
+  for (const { config } of uploadsOf(streams)) {
+    const origin = origins.find((each) => readsFromOrigin(config, each))?.config.name;
+    if (origin === undefined) continue;
+    const text = `Stream ${config.name} was left for the next repair, because it would skip new messages of its origin. Repair ${origin} first.`;
+    errors.set(config.name, new BackupError('postponed', text));
+  }
+  return errors;
 }
 
 /** Returns true also if the consumers cannot be read. */
