@@ -42,15 +42,18 @@ describe('the rollback of a repair whose upload could be read on nats-server 2.1
       });
 
   it('continues after the upload when a killed merge that appends is finished', async () => {
-    await site.loseBacklog();
-    await publish('before');
-    assert.deepEqual(await drain(), ['before']);
-    await site.kill(mergeCommand, 'before the comparison');
+    await site.createBacklog();
+    await site.tool.run(0, 'backup', ...site.target());
+    await withClient(site.url(), (_, jsm) => jsm.streams.delete('ORDERS'));
+    await site.declare();
+    await publish('set aside');
+    const { out } = await site.run(0, 'restore', '--existing', 'replace', '--verbose');
+    await site.kill([...mergeCommand, /was backed up to (\S+)/.exec(out)![1]!], 'before the comparison');
     await site.run(0, 'restore', '--resolve', 'finish', '--stream', 'ORDERS');
 
-    // The killed upload had appended the backlog as sequences 32 to 41.
-    assert.equal((await publish('after')).seq, 52);
-    assert.deepEqual(await drain(), [...backlog, 'after']);
+    // The killed upload had appended the message as sequence 31, so it now has 32.
+    assert.equal((await publish('after')).seq, 33);
+    assert.deepEqual(await drain(), [...backlog, 'set aside', 'after']);
   });
 });
 
