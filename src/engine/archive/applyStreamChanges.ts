@@ -60,8 +60,8 @@ export async function* rewriteArchiveV2(
 const smallBlockBytes = 4096;
 
 /**
- * Yields a V2 archive in small S2 blocks, for a server that flushes each message. The server stores a whole block before it reads
- * the next chunk, and aborts if that takes 5 seconds.
+ * Yields an archive in small S2 blocks. The server stores a whole block before it reads the next chunk, and aborts if that takes
+ * 5 seconds. A V2 block can need a flush for each message, and a V1 chunk can hold the files of thousands of consumers.
  */
 export async function* splitIntoSmallBlocks(chunks: AsyncIterable<Uint8Array>): Chunks {
   yield s2Header;

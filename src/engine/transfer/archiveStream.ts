@@ -133,14 +133,15 @@ export async function openArchiveForRestore(
   const { addedConsumers: added = [], laterEnd } = changes;
   const changesConsumers =
     changes.redirectsConsumers === true || changes.suspendsExpiry === true || changes.adaptsConsumers === true;
+  const track = (sent: ArchiveStream['chunks']) =>
+    memory.track(changes.usesSmallBlocks === true ? splitIntoSmallBlocks(sent) : sent);
   if (format === 'v2') {
     const isUnchanged = !changesConsumers && added.length === 0 && laterEnd === undefined;
-    const sent = isUnchanged ? chunks : rewriteArchiveV2(chunks, changeConsumer, added, laterEnd?.stateChanges ?? {});
-    return memory.track(changes.usesSmallBlocks === true ? splitIntoSmallBlocks(sent) : sent);
+    return track(isUnchanged ? chunks : rewriteArchiveV2(chunks, changeConsumer, added, laterEnd?.stateChanges ?? {}));
   }
   const isRewritten = changesConsumers || isRenamed === true || changes.dropsSubjectFiles === true;
   const rewritten = isRewritten ? rewriteArchiveV1(chunks, stream, changeConsumer) : chunks;
-  return memory.track(prependConsumers(rewritten, stream, added));
+  return track(prependConsumers(rewritten, stream, added));
 }
 
 /** Reads ranges of a file into reused buffers. A rewrite makes several reads for each block, and new buffers would pile up. */

@@ -31,6 +31,8 @@ export interface NatsServerOptions {
   threads?: number;
   /** Time in milliseconds that the disk needs for a flush. The server then has `sync_interval: always`. Needs `strace`. */
   flushDelayMs?: number | undefined;
+  /** Whether creating a folder takes that time instead of a flush, as on a network file system. */
+  hasSlowFolders?: boolean;
 }
 
 /** A real nats-server process that a test owns. */
@@ -51,7 +53,7 @@ export interface NatsServer {
    * Starts a new process with the address and data of this exited server. Stop the new server before calling `stop` on
    * the original.
    */
-  restart(changes?: Pick<NatsServerOptions, 'flushDelayMs'>): Promise<NatsServer>;
+  restart(changes?: Pick<NatsServerOptions, 'flushDelayMs' | 'hasSlowFolders'>): Promise<NatsServer>;
   /** Kills the process regardless of its state and deletes its folder. Safe to call twice. */
   stop(): Promise<void>;
 }
@@ -114,7 +116,7 @@ async function startOnPort(options: NatsServerOptions, clientPort: number): Prom
   const hasSenderRace = options.version.startsWith('2.10.') && options.config?.includes('cluster {') === true;
   const threads = options.threads ?? (hasSenderRace ? 1 : undefined);
   const binary = natsServerPath(options.version);
-  const [program, ...prefix] = [...buildSlowDiskCommand(options.flushDelayMs), binary];
+  const [program, ...prefix] = [...buildSlowDiskCommand(options), binary];
   const child = spawn(program, [...prefix, ...args, '--config', configFile], {
     stdio: ['ignore', 'pipe', 'pipe'],
     env: { ...process.env, ...(threads !== undefined && { GOMAXPROCS: String(threads) }) },
@@ -150,9 +152,10 @@ async function startOnPort(options: NatsServerOptions, clientPort: number): Prom
 }
 
 /** With `-D`, the server keeps the process ID. Unless `sigaltstack` is traced too, strace can stall a busy server. */
-function buildSlowDiskCommand(flushDelayMs: number | undefined): string[] {
+function buildSlowDiskCommand({ flushDelayMs, hasSlowFolders }: NatsServerOptions): string[] {
   if (flushDelayMs === undefined) return [];
-  const calls = ['--trace=fsync,fdatasync,sigaltstack', `--inject=fsync,fdatasync:delay_exit=${1000 * flushDelayMs}`];
+  const slow = hasSlowFolders === true ? 'mkdirat' : 'fsync,fdatasync';
+  const calls = [`--trace=${slow},sigaltstack`, `--inject=${slow}:delay_exit=${1000 * flushDelayMs}`];
   return ['strace', '-D', '-f', '-qq', '-o', '/dev/null', '--seccomp-bpf', ...calls];
 }
 

@@ -30,9 +30,9 @@ describe(`a restore with sync_interval always on a slow disk, on nats-server ${v
     const { out, log } = await tool.run(exitCode, ...args, '--yes', '--verbose');
     return out + log;
   };
-  const restart = async () => {
+  const restart = async (disk: Parameters<NatsServer['restart']>[0] = { flushDelayMs: 2 }) => {
     await servers[0]!.end();
-    servers.unshift(await servers[0]!.restart({ flushDelayMs: 2 }));
+    servers.unshift(await servers[0]!.restart(disk));
   };
 
   before(async function () {
@@ -125,6 +125,19 @@ describe(`a restore with sync_interval always on a slow disk, on nats-server ${v
   it('sends small blocks if the account has no room for a V1 archive', async () => {
     await start({ stream: { max_bytes: 2e6 }, config: createReservedAccount(2e6, 1).config });
     assert.match(await run(0, ...replace), /Retrying in small blocks/);
+    await assertRestored();
+  });
+
+  it('sends small blocks if the server cannot unpack the consumers of a merge in time', async () => {
+    await start({ count: 10 });
+    await withClient(url(), async (_, jsm) => {
+      for (let index = 0; index < 900; index++)
+        await jsm.consumers.add('ORDERS', { durable_name: `device${index}`, ack_policy: AckPolicy.Explicit });
+      await jsm.streams.purge('ORDERS');
+    });
+    await restart({ flushDelayMs: 15, hasSlowFolders: true });
+    assert.match(await run(0, 'restore', '--existing', 'merge', '--confirm', 'ORDERS'), /Retrying in small blocks/);
+    assert.equal((await readInfo()).state.consumer_count, 901);
     await assertRestored();
   });
 

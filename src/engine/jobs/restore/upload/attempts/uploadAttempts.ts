@@ -50,11 +50,14 @@ export class UploadAttempts {
   async chooseAfterFailure(failed: UploadedStream, failure: RestoreTaskFailure): Promise<Retry | undefined> {
     const variants = this.selectSmallerVariants(failed, failure);
     if (variants.length > 0) return { attempt: { ...failed, variants }, text: 'Retrying with a temporary max_bytes.' };
+    const { summary, usesSmallBlocks } = failed.upload;
+    if (summary.format === 'v1' && !usesSmallBlocks && isStalledRestore(failure.error))
+      return retryInSmallBlocks(failed);
     if (this.isConverted(failed)) {
       await this.dispose();
       return mayDependOnArchive(failure) ? this.retryAsV2() : undefined;
     }
-    if (this.hasStalled || failed.upload.summary.format !== 'v2' || !isStalledRestore(failure.error)) return undefined;
+    if (this.hasStalled || summary.format !== 'v2' || !isStalledRestore(failure.error)) return undefined;
     this.hasStalled = true;
     const converted = await this.convertIfFitting(this.planned.v1Variants ?? []);
     return converted ? { attempt: converted, text: 'Retrying as a V1 archive.' } : this.retryAsV2();
@@ -91,9 +94,7 @@ export class UploadAttempts {
 
   private retryAsV2(): Retry {
     const { planned } = this;
-    if (!this.hasStalled) return { attempt: planned, text: 'Retrying as a V2 archive.' };
-    const attempt = { ...planned, upload: { ...planned.upload, usesSmallBlocks: true as const } };
-    return { attempt, text: 'Retrying in small blocks, which takes longer.' };
+    return this.hasStalled ? retryInSmallBlocks(planned) : { attempt: planned, text: 'Retrying as a V2 archive.' };
   }
 
   private async convertIfFitting(candidates: readonly UploadVariant[]): Promise<UploadedStream | undefined> {
@@ -130,6 +131,11 @@ export class UploadAttempts {
     if (step !== 'asked') return others.filter(({ uploadBytes }) => uploadBytes < failed.uploadBytes);
     return this.followsDeletion ? others : [];
   }
+}
+
+function retryInSmallBlocks(planned: UploadedStream): Retry {
+  const attempt = { ...planned, upload: { ...planned.upload, usesSmallBlocks: true as const } };
+  return { attempt, text: 'Retrying in small blocks, which takes longer.' };
 }
 
 /** Returns false for the failures that any archive would meet, such as a taken name or a lost connection. */
