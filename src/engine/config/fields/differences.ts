@@ -19,14 +19,17 @@ export const unorderedFields: ReadonlySet<string> = new Set(['subjects', 'filter
  * property by property. Arrays are compared as a single value.
  */
 export function diffConfigurations(from: JsonObject, to: JsonObject, prefix = ''): FieldDifference[] {
-  const fields = new Set([...Object.keys(from), ...Object.keys(to)]);
-  return [...fields].flatMap((name) => {
-    const field = `${prefix}${name}`;
+  const added = Object.keys(to).filter((name) => !Object.hasOwn(from, name));
+  const differences: FieldDifference[] = [];
+  for (const name of [...Object.keys(from), ...added]) {
     const a = from[name];
     const b = to[name];
-    if (isObject(a) && isObject(b)) return diffConfigurations(a, b, `${field}.`);
-    return isSameValue(name, a, b) ? [] : [{ field, from: a, to: b }];
-  });
+    if (a === b) continue;
+    const field = `${prefix}${name}`;
+    if (isObject(a) && isObject(b)) for (const each of diffConfigurations(a, b, `${field}.`)) differences.push(each);
+    else if (!isSameValue(name, a, b)) differences.push({ field, from: a, to: b });
+  }
+  return differences;
 }
 
 /**

@@ -65,8 +65,17 @@ export function evaluateRestore(kind: ConfigurationKind, desired: JsonObject, se
  * that have their default value.
  */
 export function configurationToSend<T extends JsonObject>(kind: ConfigurationKind, desired: T, version: string): T {
+  return splitConfigurationToSend(kind, desired, version).config;
+}
+
+/** Returns the result of {@link configurationToSend}, and the unsupported fields that it still has. */
+export function splitConfigurationToSend<T extends JsonObject>(
+  kind: ConfigurationKind,
+  desired: T,
+  version: string,
+): { config: T; unknown: UnknownField[] } {
   const nonNullEntries = Object.entries(toUserConfiguration(desired)).filter(([, value]) => value !== null);
-  return splitUnknownFields(kind, Object.fromEntries(nonNullEntries) as T, version).config;
+  return splitUnknownFields(kind, Object.fromEntries(nonNullEntries) as T, version);
 }
 
 /**
@@ -106,11 +115,7 @@ function evaluateChanges(
   // The server's own report outranks the rules, which cannot know every release.
   if (live !== undefined && diffConfigurations(toNormalForm(kind, live), toNormalForm(kind, desired)).length === 0)
     return [];
-  const { config, unknown } = splitUnknownFields(
-    kind,
-    configurationToSend(kind, desired, server.version),
-    server.version,
-  );
+  const { config, unknown } = splitConfigurationToSend(kind, desired, server.version);
   const supportedConfig = omitPaths(
     config,
     unknown.map(({ field }) => field),

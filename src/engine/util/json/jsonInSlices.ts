@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { JsonObject, JsonValue } from '../../model';
 import { backslash, closeList, closeObject, comma, openList, openObject, quote } from './jsonCharacters';
 import { JsonComplexityGuard, type JsonLimits } from './jsonComplexityGuard';
-import { parseReplyJson, stringifyJson } from './losslessJson';
+import { canParseNatively, parseReplyJson, stringifyJson } from './losslessJson';
 import { foldName, RepeatedNameCheck, RepeatedNameError } from './repeatedName';
 
 /**
@@ -10,6 +10,8 @@ import { foldName, RepeatedNameCheck, RepeatedNameError } from './repeatedName';
  * above 2^53 require the slow parser.
  */
 const sliceBytes = 64 * 1024;
+/** Number of bytes that the native parser reads in that time. A typical page of a listing is smaller. */
+const nativeSliceBytes = 8 * sliceBytes;
 /** Number of bytes scanned for value boundaries before yielding to the event loop. */
 const scanBytes = 256 * 1024;
 /** Maximum nesting depth at which arrays and objects are split. Deeper values in backup files are small. */
@@ -44,6 +46,8 @@ export async function parseJsonInSlices(bytes: Buffer, limits?: JsonLimits): Pro
  * names.
  */
 export async function parseReplyInSlices(bytes: Buffer): Promise<JsonValue> {
+  const text = bytes.length <= nativeSliceBytes ? bytes.toString() : undefined;
+  if (text !== undefined && canParseNatively(text)) return JSON.parse(text) as JsonValue;
   return await parseSpan(bytes, 0, bytes.length, 1, undefined);
 }
 

@@ -40,9 +40,13 @@ export function tryParseJson(text: string): JsonValue | undefined {
  * @throws SyntaxError that includes the position, as JSON.parse does.
  */
 export function parseReplyJson(text: string): JsonValue {
-  // The native parser is ten times as fast, and is exact if no integer can exceed 2^53.
-  if (!longIntegerPattern.test(text)) return JSON.parse(text) as JsonValue;
+  if (canParseNatively(text)) return JSON.parse(text) as JsonValue;
   return parse(text, undefined, { parseNumber, onDuplicateKey: ({ newValue }) => newValue }) as JsonValue;
+}
+
+/** The native parser is ten times as fast, and is exact if no integer can exceed 2^53. */
+export function canParseNatively(text: string): boolean {
+  return !longIntegerPattern.test(text);
 }
 
 function parseNumber(digits: string): number | bigint {
@@ -56,5 +60,13 @@ function parseNumber(digits: string): number | bigint {
  * spaces.
  */
 export function stringifyJson(value: JsonValue | object, indent = 0): string {
-  return stringify(value, undefined, indent) ?? 'null';
+  // The native serializer is several times as fast.
+  return (
+    (containsBigint(value) ? stringify(value, undefined, indent) : JSON.stringify(value, undefined, indent)) ?? 'null'
+  );
+}
+
+function containsBigint(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return typeof value === 'bigint';
+  return Object.values(value).some(containsBigint);
 }

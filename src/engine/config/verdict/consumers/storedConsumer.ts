@@ -21,7 +21,7 @@ export function predictStoredConsumer(
   live: ConsumerConfig | undefined,
   server: RuleContext,
 ): StoredConfiguration {
-  const config: JsonObject = { ...toNormalForm('consumer', desired) };
+  const config: JsonObject = toNormalForm('consumer', desired);
   clampNegativeValues(config, server.version);
   const overrides = [
     ...applyDurableName(config, server.version),
@@ -36,7 +36,7 @@ export function predictStoredConsumer(
 
 /** Normalizes a consumer configuration and fills in the defaults that depend on its other fields. */
 export function withConsumerDefaults(given: JsonObject): JsonObject {
-  const config: JsonObject = { ...toNormalForm('consumer', given) };
+  const config: JsonObject = toNormalForm('consumer', given);
   fillDefaults(config);
   return config;
 }

@@ -38,14 +38,30 @@ function normalizeConsumer(form: JsonObject): void {
   if (form['name'] === '') form['name'] = form['durable_name'] ?? '';
 }
 
+type Fields = Readonly<Record<string, Field>>;
+
+/** Most fields are omitted, and a restore normalizes thousands of consumers. */
+const defaultsByFields = new Map<Fields, JsonObject>();
+
 /** Fills in every known field and keeps unknown fields unchanged. */
-function fillFields(config: JsonObject, fields: Readonly<Record<string, Field>>): JsonObject {
-  const known = Object.entries(fields).map(([name, field]): [string, JsonValue] => [
-    name,
-    normalizeValue(name, config[name] ?? field.default, field),
-  ]);
-  const unknown = Object.entries(config).filter(([name, each]) => !Object.hasOwn(fields, name) && each !== undefined);
-  return Object.fromEntries([...known, ...unknown]);
+function fillFields(config: JsonObject, fields: Fields): JsonObject {
+  const form = { ...defaultsOf(fields), ...config };
+  for (const [name, value] of Object.entries(config)) {
+    const field = Object.hasOwn(fields, name) ? fields[name] : undefined;
+    if (field !== undefined) form[name] = normalizeValue(name, value ?? field.default, field);
+    else if (value === undefined) delete form[name];
+  }
+  return form;
+}
+
+function defaultsOf(fields: Fields): JsonObject {
+  const defaults =
+    defaultsByFields.get(fields) ??
+    Object.fromEntries(
+      Object.entries(fields).map(([name, field]) => [name, normalizeValue(name, field.default, field)]),
+    );
+  defaultsByFields.set(fields, defaults);
+  return defaults;
 }
 
 function normalizeValue(name: string, rawValue: JsonValue, field: Field): JsonValue {

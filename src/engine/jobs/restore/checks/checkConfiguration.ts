@@ -1,8 +1,7 @@
 import { adaptConsumer } from '../../../config/fields/consumerSettings';
-import { splitUnknownFields } from '../../../config/fields/serverFields';
 import { originStreamNamesOf } from '../../../config/names/origins';
 import { isSourcingConsumer } from '../../../config/names/serverOwned';
-import { configurationToSend, evaluateRestore } from '../../../config/verdict/evaluateConfiguration';
+import { evaluateRestore, splitConfigurationToSend } from '../../../config/verdict/evaluateConfiguration';
 import { checkMaxWaitingCrash } from '../../../config/verdict/server/serverCrashRules';
 import { BackupError } from '../../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
@@ -63,7 +62,7 @@ export async function checkConfiguration(stream: StreamToRestore, server: Target
 /** Describes how a restored consumer differs from the saved one. Each text continues "is restored". */
 function describeConsumerChanges(saved: ConsumerConfig, stream: StreamConfig, version: string): string[] {
   const adapted = isSourcingConsumer(saved) ? '' : Object.keys(adaptConsumer(saved, stream, version) ?? {}).join(', ');
-  const { unknown } = splitUnknownFields('consumer', configurationToSend('consumer', saved, version), version);
+  const { unknown } = splitConfigurationToSend('consumer', saved, version);
   const dropped = unknown.map(({ field }) => field).join(', ');
   return [
     ...(adapted === '' ? [] : [`without ${adapted}, because the server would otherwise reject the stream`]),
