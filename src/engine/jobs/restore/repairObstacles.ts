@@ -54,7 +54,7 @@ export function findFollowerObstacles(
   for (const { config } of uploadsOf(streams)) {
     const origin = origins.find((each) => readsFromOrigin(config, each))?.config.name;
     if (origin === undefined) continue;
-    const text = `Stream ${config.name} was left for the next repair, because it would skip new messages of its origin. Repair ${origin} first.`;
+    const text = `Stream ${config.name} was left for the next repair, because it would skip new messages of its origin. Repair ${origin} first, or select only ${config.name}.`;
     errors.set(config.name, new BackupError('postponed', text));
   }
   return errors;

@@ -51,6 +51,11 @@ export class SwapGuard {
     this.target = withoutStreamIdentity(request, stream);
   }
 
+  /** Whether clients cannot create the stream after {@link interrupt}, and another run can finish the operation. */
+  get canStayClosed(): boolean {
+    return this.fence?.isRaised === true && this.record !== undefined;
+  }
+
   /** Writes the record. Call this before the first write to the server. @throws BackupError `fileAccess`, `diskFull` */
   async beginRecord(
     details: Pick<OperationRecord, 'kind' | 'server' | 'original' | 'replacement' | 'isRepair' | 'isRecreation'>,

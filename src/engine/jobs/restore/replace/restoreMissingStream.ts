@@ -67,14 +67,8 @@ async function endFailedRestore(
   result: StreamRestoreResult,
   ctx: OperationContext,
 ): Promise<StreamRestoreResult> {
-  // Only a repair has a record from which it can be finished.
-  const reason = planned.isRepair && findReasonToStayClosed(planned, guard);
-  if (reason !== undefined) {
-    await guard.interrupt();
-    const { stream, target } = guard;
-    const steps: NextStep[] = [{ kind: 'resolve', stream, resolution: 'finish', location: target.safetyFolder }];
-    return { ...result, nextSteps: [...(result.nextSteps ?? []), reason], steps };
-  }
+  const reason = findReasonToStayClosed(planned, result, guard);
+  const staysClosed = reason !== undefined && !(await guard.isTakenOver());
   let { leftBehind } = result;
   try {
     if (leftBehind !== 'nothing') {
@@ -82,9 +76,12 @@ async function endFailedRestore(
       if (!(await withApi(guard.target, neverAborted, (api) => findAssignedStream(api, guard.stream))))
         leftBehind = 'nothing';
     }
-    await guard.end({ keepsFence: guard.isFenceInherited });
+    await (staysClosed ? guard.interrupt() : guard.end({ keepsFence: guard.isFenceInherited }));
   } catch {
     await guard.interrupt();
   }
-  return { ...result, leftBehind };
+  if (!staysClosed) return { ...result, leftBehind };
+  const { stream, target } = guard;
+  const steps: NextStep[] = [{ kind: 'resolve', stream, resolution: 'finish', location: target.safetyFolder }];
+  return { ...result, leftBehind, nextSteps: [...(result.nextSteps ?? []), reason], steps };
 }

@@ -19,7 +19,13 @@ import { startsWithArchiveData } from '../upload/attempts/classifyLeftover';
 import { awaitEndOfRestore, hasInputsOf, isDisposable, pauseAndDelete } from '../upload/attempts/removeUpload';
 import { backUpAndDelete } from './backUpAndDelete';
 import { deleteClosedUpload } from './deleteClosedUpload';
-import { findReasonToStayClosed, recreateEmptyStream, rollBackStream, type FailedUpload } from './rollback';
+import {
+  describeReadersAhead,
+  findReasonToStayClosed,
+  recreateEmptyStream,
+  rollBackStream,
+  type FailedUpload,
+} from './rollback';
 
 /**
  * Puts a deleted stream back after the restore of its replacement failed. Ends or interrupts `deletion`.
@@ -53,11 +59,16 @@ export async function rollBackReplacement(
     },
   };
   if (emptyOriginal !== undefined) {
-    const reason = findReasonToStayClosed(planned, guard);
-    if (reason === undefined)
-      return { now: await rollBackEmptyStream(emptyOriginal, result, failed, deletion, ctx), nextSteps, steps };
-    await deletion.interrupt();
-    return { now: 'deleted', nextSteps: [reason], steps };
+    const reason = findReasonToStayClosed(planned, result, guard);
+    if (reason !== undefined) {
+      // Finishing the operation deletes an upload that remains.
+      await deleteClosedUpload(guard, ctx).catch(() => undefined);
+      await deletion.interrupt();
+      return { now: 'deleted', nextSteps: [reason], steps };
+    }
+    if (guard.readableLastSeq > emptyOriginal.fingerprint.info.state.lastSeq)
+      nextSteps.push(describeReadersAhead(guard));
+    return { now: await rollBackEmptyStream(emptyOriginal, result, failed, deletion, ctx), nextSteps, steps };
   }
   const { savedIn } = deletion.report;
   if (savedIn !== undefined) {

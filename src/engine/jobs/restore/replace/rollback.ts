@@ -77,9 +77,7 @@ export async function rollBackStream(
       try {
         planned = await continueSequences(plan, { ...planned, nextSequence: autoNextSequence }, lastSeq, ctx);
       } catch (error) {
-        problems.push(
-          `The mirrors, sourcing streams and ordered consumers of ${stream} may skip its new messages up to sequence ${lastSeq}. ${messageOf(error)}`,
-        );
+        problems.push(`${describeReadersAhead(guard)} ${messageOf(error)}`);
       }
     }
     const result = planned && (await uploadClosed({ request: uploadRequest, plan, planned, guard }, ctx));
@@ -98,12 +96,22 @@ export async function rollBackStream(
   });
 }
 
+/** Returns the warning for a stream that does not continue after the sequences of the failed upload. */
+export function describeReadersAhead({ stream, readableLastSeq }: SwapGuard): string {
+  return `The mirrors, sourcing streams and ordered consumers of ${stream} may skip its new messages up to sequence ${readableLastSeq}.`;
+}
+
 /**
- * Returns why a stream without a safety backup must stay closed after a failed upload, as after a kill. An empty stream would use
+ * Returns why a stream without a safety backup stays closed after a failed upload, as after a kill. An empty stream would use
  * the upload's sequences again.
  */
-export function findReasonToStayClosed({ name, isFollowed }: PlannedStream, guard: SwapGuard): string | undefined {
-  if (!isFollowed || guard.readableLastSeq === 0n) return undefined;
+export function findReasonToStayClosed(
+  { name, isFollowed }: PlannedStream,
+  { error }: StreamRestoreResult,
+  guard: SwapGuard,
+): string | undefined {
+  if (!isFollowed || guard.readableLastSeq === 0n || !guard.canStayClosed || error?.code === 'streamExists')
+    return undefined;
   return `Stream ${name} stays closed until you finish the operation, because its mirrors and sourcing streams may have read the failed upload, and would skip new messages.`;
 }
 

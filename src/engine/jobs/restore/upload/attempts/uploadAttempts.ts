@@ -51,8 +51,10 @@ export class UploadAttempts {
     const variants = this.selectSmallerVariants(failed, failure);
     if (variants.length > 0) return { attempt: { ...failed, variants }, text: 'Retrying with a temporary max_bytes.' };
     const { summary, usesSmallBlocks } = failed.upload;
-    if (summary.format === 'v1' && !usesSmallBlocks && isStalledRestore(failure.error))
+    if (summary.format === 'v1' && !usesSmallBlocks && isStalledRestore(failure.error)) {
+      this.hasStalled = true;
       return retryInSmallBlocks(failed);
+    }
     if (this.isConverted(failed)) {
       await this.dispose();
       return mayDependOnArchive(failure) ? this.retryAsV2() : undefined;
