@@ -4,8 +4,8 @@ import { flagsByOption } from '../flags';
 import { workerFile } from '../installation';
 import { needsRelaunch } from './needsRelaunch';
 
-const maxYoungGenerationBytes = 32 * 1024 * 1024;
-const heapCheckIntervalMs = 250;
+const maxYoungGenerationBytes = 16 * 1024 * 1024;
+const heapCheckIntervalMs = 100;
 
 /**
  * Makes the settings that all threads share, and creates the owner of the worker threads. If the first argument is a
@@ -32,7 +32,7 @@ function limitHeapGrowth(): void {
   // A running process can no longer set a maximum. A changed flag invalidates the cache of compiled code, so short runs set none.
   setInterval(() => {
     const size = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_size ?? 0;
-    if (size >= maxYoungGenerationBytes) setFlagsFromString('--semi-space-growth-factor=1 --heap-growing-percent=25');
+    if (size >= maxYoungGenerationBytes) setFlagsFromString('--semi-space-growth-factor=1 --heap-growing-percent=10');
   }, heapCheckIntervalMs).unref();
 }
 
