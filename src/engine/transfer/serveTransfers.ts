@@ -24,10 +24,11 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
   /** Callbacks that continue the tasks that are waiting for a reply from the main thread. */
   const waiters = new Map<number, () => void>();
   const connections = new TransferConnectionPool();
+  const spoolThread = new SpoolThread(workerFile);
   const thread = {
     workerFile,
     connections,
-    backups: new BackupReceiver(connections, new SpoolThread(workerFile)),
+    backups: new BackupReceiver(connections, spoolThread),
     restores: new RestoreSender(connections),
   };
   const send = (message: FromWorkerMessage) => port.postMessage(message);
@@ -56,6 +57,8 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
   }
 
   function run(id: number, task: TransferTask): void {
+    // A merge follows a backup, and needs more memory than any other task.
+    if (task.kind === 'merge') spoolThread.stopIfIdle();
     const abort = new AbortController();
     runningTasks.set(id, abort);
     const request = (message: FromWorkerMessage) =>

@@ -53,6 +53,11 @@ export class SpoolThread {
     return (this.worker = worker.on('error', forget).on('exit', forget));
   }
 
+  /** Frees the memory of the thread, about 20 MB, if it has completed its last archive. */
+  stopIfIdle(): void {
+    if (this.worker !== undefined && this.unusedMemory !== undefined) this.abandon(this.worker);
+  }
+
   private abandon(worker: Worker): void {
     this.forgetWorker(worker);
     void worker.terminate();
