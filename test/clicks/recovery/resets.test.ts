@@ -10,6 +10,7 @@ import { startNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 import { openWithContexts } from '../../support/vscode/openWithContexts';
+import { HistoryPage } from '../../support/vscode/pages/historyPage';
 import { writeSet } from '../../unit/catalog/catalogSets';
 
 describe('Stream resets and pruning in the workbench', () => {
@@ -59,7 +60,7 @@ describe('Stream resets and pruning in the workbench', () => {
     await vscode.screenshot('other-server-review');
   });
 
-  it('marks the backup of another server in the backup picker, and offers no repair', async () => {
+  it('marks the backup of another server in the backup picker and the history, and offers no repair', async () => {
     const production = await startScenario();
     const local = await startScenario();
     await production.create('ORDERS', 200);
@@ -73,6 +74,11 @@ describe('Stream resets and pruning in the workbench', () => {
     assert.match(text, /· seems to be from another server.*before the mismatch of ORDERS/s);
     assert.doesNotMatch(text, /lost data|data loss/);
     await vscode.screenshot('other-server-picker');
+    await vscode.page.keyboard.press('Escape');
+
+    await vscode.runContextMenuEntry('Contexts', /^shop/, 'Show Backup History');
+    await new HistoryPage(vscode.page).waitForHeadline(/seems to be from another server/);
+    await vscode.screenshot('other-server-history');
   });
 
   it('marks a stream as reset until the user restores it or accepts the reset', async () => {
