@@ -58,7 +58,7 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
 
   function run(id: number, task: TransferTask): void {
     // A merge follows a backup, and needs more memory than any other task.
-    if (task.kind === 'merge') spoolThread.stopIfIdle();
+    if (task.kind === 'mergeStream') spoolThread.stopIfIdle();
     const abort = new AbortController();
     runningTasks.set(id, abort);
     const request = (message: FromWorkerMessage) =>
