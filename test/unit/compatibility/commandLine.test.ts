@@ -158,3 +158,11 @@ describe('the command line of release eed0a13', () => {
       assert.ok(flagTable.resolve.choices.includes(action), action);
   });
 });
+
+describe('the command line of release 0.6.0', () => {
+  itKeepsFlags({
+    'export [folder]': '--exclude-consumer=+',
+    'drift [source]': '--exclude-consumer=+',
+    'apply [source]': '--exclude-consumer=+ --check',
+  });
+});
