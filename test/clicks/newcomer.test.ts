@@ -72,10 +72,7 @@ describe('a user who has not read the manual', () => {
     const vscode = await openContext();
     const remove = async (command: string) => {
       await vscode.runContextMenuEntry('Contexts', /^ORDERS100/, command);
-      await vscode.quickInput
-        .getByText(/ORDERS/)
-        .first()
-        .waitFor();
+      await vscode.quickInput.getByPlaceholder('Back up ORDERS in shop first?').waitFor();
       await vscode.screenshot(`newcomer-${command.split(' ')[0]!.toLowerCase()}-prompt`);
       await vscode.pickQuickPick('Back up first, then delete');
       await vscode.waitForInputPrompt(/Type ORDERS/);

@@ -54,7 +54,7 @@ export class DeletePrompts {
     const backUpFirst = await pickOne(title, t('Back up {0} in {1} first?', formatFirstNames(streams, 3), context), [
       {
         label: t('Back up first, then delete'),
-        detail: t('Creates a verified backup of the entire stream. Anything that cannot be backed up is not deleted.'),
+        detail: t('Deletes nothing until a backup of the entire stream is verified.'),
         value: true,
       },
       { label: t('Delete without a backup'), detail: t('This cannot be undone.'), value: false },
