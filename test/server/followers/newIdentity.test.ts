@@ -102,12 +102,13 @@ describe('a stream that sources a restored origin on nats-server 2.15.2', () => 
         async (_, jsm) => (await jsm.streams.info('ORDERS_ARCHIVE')).config.sources?.[0]?.opt_start_seq,
       );
     const starts: unknown[] = [];
-    const takeSubjects = async () => {
+    const takeSubjects = async (request: string) => {
+      const subjects = [/"subjects":\["([^"]*)"/.exec(request)![1]!];
       starts.push(await readStart());
-      await withClient(site.url(), (_, jsm) => jsm.streams.add({ name: 'OTHER', subjects: ['ORDERS.*'] }));
+      await withClient(site.url(), (_, jsm) => jsm.streams.add({ name: 'OTHER', subjects }));
     };
-    const { out } = await site.start(['repair', '--stream', 'ORDERS'], (step) =>
-      step === 'before the upload' ? takeSubjects() : undefined,
+    const { out } = await site.start(['repair', '--stream', 'ORDERS'], (step, traffic) =>
+      step === 'before the upload' ? takeSubjects(traffic) : undefined,
     ).ended;
     assert.deepEqual([...starts, await readStart()], [31, undefined], out);
   });

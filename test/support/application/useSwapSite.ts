@@ -135,7 +135,7 @@ export function useSwapSite(version: string, replicas: number, serverConfig = ''
       (app = await DeclaringApplication.start(servers.url, { ...declarations, habit, isWorkerIdle })),
 
     /** Starts the tool, and holds it the first time that it reaches each step until `onStep` resolves. */
-    start(args: string[], onStep: (step: SwapStep) => Promise<unknown> | undefined) {
+    start(args: string[], onStep: (step: SwapStep, traffic: string) => Promise<unknown> | undefined) {
       const reached = new Set<SwapStep | undefined>([undefined]);
       hold = (bytes) => {
         const text = bytes.toString('latin1');
@@ -143,7 +143,7 @@ export function useSwapSite(version: string, replicas: number, serverConfig = ''
           (each) => !reached.has(each) && reached.has(predecessors[each]) && swapSteps[each].test(text),
         );
         reached.add(step);
-        return step && onStep(step);
+        return step && onStep(step, text);
       };
       const { child, ended } = tool.start(...approved(args));
       return { child, reached, ended: ended.finally(() => (hold = undefined)) };
