@@ -53,9 +53,10 @@ export class SpoolThread {
     return (this.worker = worker.on('error', forget).on('exit', forget));
   }
 
-  /** Frees the memory of the thread, about 20 MB, if it has completed its last archive. */
+  /** Frees the memory of the thread and its ring, if it has completed its last archive. */
   stopIfIdle(): void {
     if (this.worker !== undefined && this.unusedMemory !== undefined) this.abandon(this.worker);
+    this.unusedMemory = undefined;
   }
 
   private abandon(worker: Worker): void {
