@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { JsonObject, JsonValue } from '../../model';
 import { backslash, closeList, closeObject, comma, openList, openObject, quote } from './jsonCharacters';
 import { JsonComplexityGuard, type JsonLimits } from './jsonComplexityGuard';
-import { canParseNatively, parseReplyJson, stringifyJson } from './losslessJson';
+import { parseReplyJson, parseReplyNatively, stringifyJson } from './losslessJson';
 import { foldName, RepeatedNameCheck, RepeatedNameError } from './repeatedName';
 
 /**
@@ -46,9 +46,8 @@ export async function parseJsonInSlices(bytes: Buffer, limits?: JsonLimits): Pro
  * names.
  */
 export async function parseReplyInSlices(bytes: Buffer): Promise<JsonValue> {
-  const text = bytes.length <= nativeSliceBytes ? bytes.toString() : undefined;
-  if (text !== undefined && canParseNatively(text)) return JSON.parse(text) as JsonValue;
-  return await parseSpan(bytes, 0, bytes.length, 1, undefined);
+  const reply = bytes.length <= nativeSliceBytes ? parseReplyNatively(bytes.toString()) : undefined;
+  return reply ?? (await parseSpan(bytes, 0, bytes.length, 1, undefined));
 }
 
 /**

@@ -40,13 +40,15 @@ export function tryParseJson(text: string): JsonValue | undefined {
  * @throws SyntaxError that includes the position, as JSON.parse does.
  */
 export function parseReplyJson(text: string): JsonValue {
-  if (canParseNatively(text)) return JSON.parse(text) as JsonValue;
-  return parse(text, undefined, { parseNumber, onDuplicateKey: ({ newValue }) => newValue }) as JsonValue;
+  return (
+    parseReplyNatively(text) ??
+    (parse(text, undefined, { parseNumber, onDuplicateKey: ({ newValue }) => newValue }) as JsonValue)
+  );
 }
 
-/** The native parser is ten times as fast, and is exact if no integer can exceed 2^53. */
-export function canParseNatively(text: string): boolean {
-  return !longIntegerPattern.test(text);
+/** Uses the native parser, which is ten times as fast. Returns undefined if an integer may exceed 2^53. */
+export function parseReplyNatively(text: string): JsonValue | undefined {
+  return longIntegerPattern.test(text) ? undefined : (JSON.parse(text) as JsonValue);
 }
 
 function parseNumber(digits: string): number | bigint {
