@@ -39,7 +39,7 @@ export class Notifier {
 
   /**
    * Logs an error and shows it with the given actions, followed by *Edit Context* if a context caused it, *Add Context*
-   * if the context is missing, the error's steps, and *Show Log* or *Show Details*.
+   * if the context is missing, the error's steps, and *Show Log* if there is room.
    * A cancellation is not an error and shows nothing.
    */
   error(summary: string, error: unknown, ...actions: NotificationAction[]): void {
@@ -53,17 +53,17 @@ export class Notifier {
         ? [createCommandAction(t('Add Context'), 'addContext')]
         : [];
     const remedies = createStepActions(isBackupError(error) ? [{ error }] : [], context);
+    const steps = [
+      ...actions,
+      ...editActions,
+      ...addActions,
+      ...remedies.filter(({ title }) => !actions.some((action) => action.title === title)),
+    ];
     const text = messageOf(error);
     this.showNotification(
       window.showErrorMessage,
       { text, headline: condenseError(text, isBackupError(error) ? error.hint : undefined) },
-      [
-        ...actions,
-        ...editActions,
-        ...addActions,
-        ...remedies.filter(({ title }) => !actions.some((action) => action.title === title)),
-        this.showLogAction(),
-      ],
+      steps.length < maxButtons ? [...steps, this.showLogAction()] : steps,
     );
   }
 
