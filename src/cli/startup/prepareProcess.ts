@@ -30,9 +30,11 @@ export function prepareProcess(command: string | undefined): WorkerThreads {
  */
 function limitHeapGrowth(): void {
   // A running process can no longer set a maximum. A changed flag invalidates the cache of compiled code, so short runs set none.
-  setInterval(() => {
+  const timer = setInterval(() => {
     const size = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_size ?? 0;
-    if (size >= maxYoungGenerationBytes) setFlagsFromString('--semi-space-growth-factor=1 --heap-growing-percent=10');
+    if (size < maxYoungGenerationBytes) return;
+    clearInterval(timer);
+    setFlagsFromString('--semi-space-growth-factor=1 --heap-growing-percent=10');
   }, heapCheckIntervalMs).unref();
 }
 

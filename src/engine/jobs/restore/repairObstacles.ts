@@ -39,7 +39,7 @@ export async function findQueueObstacle(
  * Returns an error for each of `streams` whose origin has failed in this repair. Its backup would put it ahead of that origin.
  * An origin that the plan rejected does not count, because the follower's backup may be the only usable copy.
  */
-export function findFollowerObstacles(
+export function findPostponedFollowers(
   streams: readonly PlannedStream[],
   planned: readonly PlannedStream[],
   earlier: readonly StreamRestoreResult[],

@@ -23,7 +23,7 @@ import {
 } from './plan/restorePlan';
 import { PlanMeter } from './planMeter';
 import { recordRestore } from './recordRestore';
-import { findFollowerObstacles, findQueueObstacle } from './repairObstacles';
+import { findPostponedFollowers, findQueueObstacle } from './repairObstacles';
 import { replaceStream, type ReplaceRequest } from './replace/replaceStream';
 import { restoreMissingStream } from './replace/restoreMissingStream';
 import { buildRestoreObservations } from './replace/restoreObservations';
@@ -171,7 +171,7 @@ class PlanRun {
 
   /** Leaves the followers of an origin that has failed for the next repair, and returns the other streams. */
   postponeFollowers(streams: readonly PlannedStream[]): PlannedStream[] {
-    const errors = findFollowerObstacles(streams, this.plan.streams, this.results);
+    const errors = findPostponedFollowers(streams, this.plan.streams, this.results);
     this.fail(
       streams.filter(({ name }) => errors.has(name)),
       (name) => errors.get(name),

@@ -3,7 +3,7 @@ import type { ConfigurationKind } from '../../../results/configurationResults';
 import { isObject } from '../../../util/isObject';
 import { integerOrZero } from '../../../util/json/isInteger';
 import type { Field } from '../../fields/fieldTypes';
-import { fieldsOf, memberFields } from '../../fields/knownFields';
+import { fieldsOf, memberFields, type FieldTable } from '../../fields/knownFields';
 import { isZeroTime } from '../../fields/serverFields';
 import { toUserConfiguration } from '../../text/canonicalJson';
 
@@ -38,13 +38,11 @@ function normalizeConsumer(form: JsonObject): void {
   if (form['name'] === '') form['name'] = form['durable_name'] ?? '';
 }
 
-type Fields = Readonly<Record<string, Field>>;
-
 /** Most fields are omitted, and a restore normalizes thousands of consumers. */
-const defaultsByFields = new Map<Fields, JsonObject>();
+const defaultsByFields = new Map<FieldTable, JsonObject>();
 
 /** Fills in every known field and keeps unknown fields unchanged. */
-function fillFields(config: JsonObject, fields: Fields): JsonObject {
+function fillFields(config: JsonObject, fields: FieldTable): JsonObject {
   const form = { ...defaultsOf(fields), ...config };
   for (const [name, value] of Object.entries(config)) {
     const field = Object.hasOwn(fields, name) ? fields[name] : undefined;
@@ -54,7 +52,7 @@ function fillFields(config: JsonObject, fields: Fields): JsonObject {
   return form;
 }
 
-function defaultsOf(fields: Fields): JsonObject {
+function defaultsOf(fields: FieldTable): JsonObject {
   const defaults =
     defaultsByFields.get(fields) ??
     Object.fromEntries(
