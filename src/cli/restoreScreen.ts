@@ -15,7 +15,6 @@ import {
 import {
   countOf,
   formatAge,
-  formatFirstNames,
   groupBy,
   groupDigits,
   isInsideFolder,
@@ -107,7 +106,7 @@ function formatRows(rows: readonly OutlineRow[]): string[] {
   const cells = listed.map((row) => {
     const { name, renamedFrom, action, emptyOriginal } = row.planned;
     const label = emptyOriginal ? 'replace empty' : action === 'skip' ? 'merge' : action;
-    const deliveries = formatFirstNames(row.deliveries.map(formatDelivery), maxNames);
+    const deliveries = formatDeliveries(row.deliveries);
     return [renamedFrom === undefined ? name : `${renamedFrom} as ${name}`, label, ...formatFigures([row]), deliveries];
   });
   if (listed.length < rows.length) {
@@ -136,6 +135,13 @@ function formatFigures(rows: readonly OutlineRow[]): string[] {
     format(({ kept }) => kept),
     rows.some(({ removed }) => removed === undefined) ? 'unknown' : format(({ removed }) => removed, 'up to '),
   ];
+}
+
+function formatDeliveries(deliveries: OutlineRow['deliveries']): string {
+  const listed = deliveries.slice(0, maxNames).map(formatDelivery).join(', ');
+  return deliveries.length > maxNames
+    ? `${listed} and ${countOf(deliveries.length - maxNames, 'more consumer')}`
+    : listed;
 }
 
 function formatDelivery({ name, owed, again }: OutlineRow['deliveries'][number]): string {
