@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { AckPolicy, RetentionPolicy, StoreCompression } from 'nats';
 import { inParallel } from '../../../../src/engine/util/async/inParallel';
 import { drainConsumer } from '../../../support/application/checkAftermath';
+import { readFollower } from '../../../support/application/followers';
 import { assertReceived } from '../../../support/application/ledger';
 import { findPrintedCommand, useConfigurationTool } from '../../../support/cli/useConfigurationTool';
 import { readPayloads } from '../../../support/engine/replaceRun';
@@ -26,6 +27,7 @@ describe(`a restore with sync_interval always on a slow disk, on nats-server ${v
   let payloads: string[];
   const url = () => servers[0]!.url;
   const readInfo = () => withClient(url(), (_, jsm) => jsm.streams.info('ORDERS'));
+  const addMirror = () => withClient(url(), (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' } }));
   const run = async (exitCode: number, ...args: string[]) => {
     const { out, log } = await tool.run(exitCode, ...args, '--yes', '--verbose');
     return out + log;
@@ -96,6 +98,32 @@ describe(`a restore with sync_interval always on a slow disk, on nats-server ${v
     await deleteStream(url(), 'ORDERS');
     assert.match(await run(0, 'restore'), /Retrying as a V1 archive/);
     await assertRestored();
+  });
+
+  it('deletes the leftover if its mirror already had all messages', async () => {
+    await start();
+    await restart({});
+    await addMirror();
+    await readFollower(url(), 'COPY', payloads.at(-1)!);
+    await deleteStream(url(), 'ORDERS');
+    await restart();
+    assert.match(await run(0, 'restore'), /Retrying as a V1 archive/);
+  });
+
+  it('keeps a leftover that a mirror can copy, so that the mirror skips no new message', async () => {
+    await start();
+    await deleteStream(url(), 'ORDERS');
+    await addMirror();
+    const output = await run(1, 'restore', '--confirm', 'ORDERS');
+    await restart({});
+    const { seq } = await withClient(url(), (nc) => nc.jetstream().publish('ORDERS', 'new'));
+    assert.deepEqual(await readFollower(url(), 'COPY', 'new'), await readPayloads(url(), 'ORDERS'));
+
+    const out = await tool.runInShell(`${findPrintedCommand(output)} --yes --confirm ORDERS`);
+    assert.match(out, /already passed: COPY/);
+    await withClient(url(), (nc) => nc.jetstream().publish('ORDERS', 'last'));
+    assert.deepEqual(await readPayloads(url(), 'ORDERS'), [...payloads, 'new', 'last']);
+    assert.deepEqual(await readFollower(url(), 'COPY', 'last'), [...payloads.with(seq - 1, 'new'), 'new', 'last']);
   });
 
   it('restores a stream without consumers into a cluster after a stall', async () => {

@@ -205,6 +205,8 @@ export interface PlannedStream extends WarningFields {
   displacedConfig?: StreamConfig;
   /** Set if an existing stream mirrors or sources this one, even if the plan replaces that stream too. */
   isFollowed?: true;
+  /** The lowest position of the existing mirrors, if one of them is behind the upload. */
+  mirroredSeq?: bigint;
   /** Existing sourcing streams that get a start sequence, so that they do not copy the restored stream again. */
   resumedFollowers?: string[];
   /** Existing followers for which the restored queue keeps no message until they have connected to it. */

@@ -192,7 +192,9 @@ export class StreamRestorer {
     lock: ServerLockHandle,
   ): Promise<StreamRestoreResult> {
     const { name, upload } = planned;
-    const cleanup = this.cleanupOf(name);
+    // A swap has its own ways to deal with a leftover.
+    const isSwap = this.request.assertOwner !== undefined;
+    const cleanup = { ...this.cleanupOf(name), mirroredSeq: isSwap ? undefined : planned.mirroredSeq };
     const signal = cleanup.isConfirmed ? this.cleanupSignal : this.querySignal;
     const leftBehind = await cleanUpFailedRestore(this.api, upload, failure, cleanup, signal);
     // A replace removes the leftover in its rollback, or else keeps its own record.
@@ -217,8 +219,7 @@ export class StreamRestorer {
     const text = `${withFinalPeriod(error.message)} ${describeLeftBehind(name, leftBehind)}`;
     this.ctx.emit({ kind: 'message', level: 'error', text });
     const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
-    // A swap has its own ways to deal with a leftover.
-    const isKept = leftBehind !== 'nothing' && this.request.assertOwner === undefined;
+    const isKept = leftBehind !== 'nothing' && !isSwap;
     const steps = isKept ? listCompletionSteps(this.api, this.plan, planned, { ...failure, leftBehind }) : [];
     return { ...notRestored, outcome, leftBehind, error, ...stepsFieldOf([{ steps }]) };
   }

@@ -5,8 +5,8 @@ import { bigintOf, toStreamState } from '../../../../nats/api/replies';
 import type { ServerRules } from '../../../../nats/api/serverRules';
 import { EventLoopYielder } from '../../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../../util/async/inParallel';
-import { maxBigint } from '../../../../util/bigintBounds';
-import { countOf, joinNames } from '../../../../util/text/format';
+import { maxBigint, minBigint } from '../../../../util/bigintBounds';
+import { countOf, joinFirstNames, joinNames } from '../../../../util/text/format';
 import { uploadsOf, type PlannedStream, type PlannedUpload, type RestoreRequest } from '../restorePlan';
 import {
   adviseRecreatingDependent,
@@ -73,6 +73,7 @@ export async function planDependents(
     const stream = {
       ...each,
       ...(existingDependents.some(({ config }) => readsFromOrigin(config, upload)) && { isFollowed: true as const }),
+      ...findMirroredSeq(followers, upload),
       ...(await planFollowers(api, upload, followers, mayUpdate)),
       upload: withIdentityNeed(api, upload, [...followers, ...restoredDependents]),
     };
@@ -90,6 +91,15 @@ export async function planDependents(
     const nextSteps = [...(stream.nextSteps ?? []), ...liveWarnings];
     return { ...stream, warnings: [...liveWarnings, ...stream.warnings, ...warnings], nextSteps };
   });
+}
+
+function findMirroredSeq(
+  followers: readonly StreamInfo[],
+  { summary }: PlannedUpload,
+): Pick<PlannedStream, 'mirroredSeq'> {
+  const mirrors = followers.filter(({ config }) => config.mirror !== undefined);
+  const mirroredSeq = mirrors.reduce((lowest, { state }) => minBigint(lowest, state.lastSeq), summary.lastSeq);
+  return mirroredSeq < summary.lastSeq ? { mirroredSeq } : {};
 }
 
 function filterMirrorsAndSourcingStreams<T extends Pick<StreamInfo, 'config'>>(streams: readonly T[]): T[] {
@@ -111,10 +121,21 @@ async function collectLiveDependentWarnings(
   return [
     ...dependentWarnings.flat(),
     ...describeKeptCopies(origin, dependents),
+    ...describePassedSequences(planned, dependents),
     ...(unlistedCount > 0
       ? [`${origin.config.name} is read by ${countOf(unlistedCount, 'more stream')}, which you should also check.`]
       : []),
   ];
+}
+
+/** Names the streams that may have read newer messages at the sequences to which a merge returns the backup's. */
+function describePassedSequences({ merge }: PlannedOrigin, dependents: readonly StreamInfo[]): string[] {
+  if (merge?.report.renumbered === undefined || dependents.length === 0) return [];
+  const names = joinFirstNames(
+    dependents.map(({ config }) => config.name),
+    maxReportedDependents,
+  );
+  return [`These streams do not copy a returning message whose sequence they have already passed: ${names}.`];
 }
 
 /** Names the streams that still hold the messages that their origin no longer has after the restore. */

@@ -60,7 +60,7 @@ export async function cleanUpFailedRestore(
 export function listCompletionSteps(
   { clustered }: JetStreamApi,
   plan: RestorePlan,
-  { name, upload, renamedFrom, filtered }: UploadedStream,
+  { name, upload, renamedFrom, filtered, mirroredSeq }: UploadedStream,
   failure: RestoreTaskFailure & { leftBehind: LeftBehind },
 ): NextStep[] {
   if (renamedFrom !== undefined || filtered !== undefined) return [];
@@ -68,8 +68,9 @@ export function listCompletionSteps(
   // A cluster never starts the leftover of a single replica, so it can neither receive a message nor be backed up.
   const isStopped =
     clustered && (config.num_replicas ?? 1) === 1 && classifyLeftover(failure, summary.format, clustered) === 'part';
-  // A merge needs the pause that was impossible for a `partial` leftover.
-  const canMerge = !isStopped && failure.leftBehind !== 'partial' && mirrorAndSourcesOf(config).length === 0;
+  // A merge needs a pause. That was impossible for a `partial` leftover, unless it was kept for a mirror.
+  const canPause = failure.leftBehind !== 'partial' || mirroredSeq !== undefined;
+  const canMerge = !isStopped && canPause && mirrorAndSourcesOf(config).length === 0;
   return [
     {
       kind: 'restore',

@@ -20,6 +20,11 @@ export interface Cleanup {
   target: ServerTarget;
   /** Whether the user has confirmed the deletion, so that it also applies to a stream that cannot be paused. */
   isConfirmed: boolean;
+  /**
+   * A running stream that has passed this sequence is kept. A mirror may have copied it, and would skip the first messages of a
+   * stream that a client creates in its place. Only 2.15 leaves such a part, and its sourcing streams detect a new origin.
+   */
+  mirroredSeq?: bigint | undefined;
   assertOwner: (api: JetStreamApi) => Promise<void>;
   ctx: OperationContext;
 }
@@ -32,7 +37,7 @@ export interface Cleanup {
  */
 export async function removeUpload(api: JetStreamApi, upload: PlannedUpload, cleanup: Cleanup): Promise<boolean> {
   const { name, num_replicas: replicas = 1 } = upload.config;
-  const { isConfirmed, assertOwner, ctx } = cleanup;
+  const { isConfirmed, mirroredSeq, assertOwner, ctx } = cleanup;
   const isClosed = upload.openConfig !== undefined;
   // The other replicas of a failed upload elect a leader, and then accept messages.
   const mayOpen = replicas > 1 && !isClosed && !isConfirmed;
@@ -47,6 +52,7 @@ export async function removeUpload(api: JetStreamApi, upload: PlannedUpload, cle
       : isDisposable(info, upload) || (isConfirmed && holdsOnlyArchiveData(info.state, upload));
     if (!isUnused) return false;
     if (found.kind === 'available' && !isClosed) {
+      if (mirroredSeq !== undefined && info.state.lastSeq > mirroredSeq) return false;
       const listing = await orDenial(api.readConsumerListing(name));
       if (!isBackupError(listing)) return await pauseAndDelete(api, toFingerprint(info, listing), cleanup);
     }
