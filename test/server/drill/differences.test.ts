@@ -164,7 +164,9 @@ eachServer('the comparison of a drill', (server, version) => {
 
   for (const stream of ['QUEUE', 'INTEREST', 'IDLE_LIMIT']) {
     it(`does not attribute the loss of an unacknowledged message of ${stream} to its retention`, async () => {
-      assert.deepEqual(await drillWithLostMessage({ messages: 15 }, stream), ['failed', 'message 7']);
+      assert.deepEqual(await drillWithLostMessage({ messages: 15 }, stream), ['failed', 'messages']);
+      // If the counts agree, only the comparison of the messages can find the loss.
+      assert.deepEqual(await drillWithLostMessage({}, stream), ['failed', 'message 7']);
     });
   }
 
