@@ -1,4 +1,4 @@
-import { BackupError, type PlainError } from '../../../errors';
+import { BackupError, messageOf, type PlainError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamState } from '../../../nats/api/replies';
@@ -9,6 +9,9 @@ import type { Snapshot } from './completeSnapshot';
 const maxAttempts = 4;
 
 const removalPollIntervalMs = 25;
+
+/** The server aborts a snapshot that reaches a removed block, whose file names `dirtyCloseWithRemove` has cleared. */
+const removedBlockError = /Could not read message block .*: open : /;
 
 const advice =
   'Servers before 2.15 skip a block of messages if the stream removes another block during the snapshot. ' +
@@ -26,24 +29,27 @@ interface RetakeContext {
  * Takes snapshots until the server skips no block. See `findBlockGap` for the fault. The last attempt is returned even
  * if it lacks a block, which {@link findSkippedBlockError} then reports.
  *
- * @throws BackupError `changedMeanwhile` if the last attempt has a block twice, and is therefore not a valid archive.
+ * @throws BackupError `changedMeanwhile` if the last attempt is not a valid archive, because it was aborted or has a block twice.
  */
 export async function retakeUntilNoBlockIsSkipped(
+  name: string,
   takeSnapshot: () => Promise<Snapshot>,
   context: RetakeContext,
 ): Promise<Snapshot> {
   for (let attempts = 1; ; attempts += 1) {
-    const snapshot = await takeSnapshot();
-    if (!mayHaveSkippedBlock(snapshot)) return snapshot;
-    const { name } = snapshot.config;
+    const snapshot = await takeSnapshot().catch((error: unknown) => {
+      if (!removedBlockError.test(messageOf(error))) throw error;
+      return undefined;
+    });
+    if (snapshot && !mayHaveSkippedBlock(snapshot)) return snapshot;
     if (attempts === maxAttempts) {
-      if (snapshot.summary.blockGap?.hasRepeatedBlock !== true) return snapshot;
+      if (snapshot && snapshot.summary.blockGap?.hasRepeatedBlock !== true) return snapshot;
       const text = `Stream ${name} was not backed up, because the server may have skipped messages in each of ${attempts} snapshots.`;
       throw new BackupError('changedMeanwhile', `${text} ${advice}`);
     }
     context.log('warning', `Retrying the backup of stream ${name}, because the server may have skipped messages.`);
     await context.discard();
-    await waitForBlockRemoval(snapshot, context);
+    if (snapshot) await waitForBlockRemoval(snapshot, context);
   }
 }
 

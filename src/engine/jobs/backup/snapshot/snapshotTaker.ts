@@ -129,7 +129,7 @@ export class SnapshotTaker {
         await discard();
         await this.run.server.waitUntilReachable(`The backup of stream ${name}`);
       });
-    const snapshot = await retakeUntilNoBlockIsSkipped(takeSnapshot, { ...this.context, discard });
+    const snapshot = await retakeUntilNoBlockIsSkipped(name, takeSnapshot, { ...this.context, discard });
     const saved = await acceptSnapshot(this.context, backup, snapshot, { ...earlier, isRetry });
     return { saved, isFlushed: snapshot.isFlushed };
   }
