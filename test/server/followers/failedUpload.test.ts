@@ -57,31 +57,68 @@ describe('the rollback of a repair whose upload could be read on nats-server 2.1
   });
 });
 
-describe('a failed repair of an origin without a safety backup on nats-server 2.14.9', () => {
-  const site = useSwapSite('2.14.9', 1);
+function useFailingUpload(version: string, replicas: number, command: string, exitCode: number) {
+  const site = useSwapSite(version, replicas);
   const publish = (payload: string) => withClient(site.url(), (nc) => nc.jetstream().publish('ORDERS.new', payload));
   const remove = (name: string) => withClient(site.url(), (_, jsm) => jsm.streams.delete(name));
 
   /** Deletes the upload and its repetition before they are opened, as some applications do. */
-  async function failRepair(beforeDeletion?: () => Promise<unknown>): Promise<string> {
+  async function fail(beforeDeletion?: () => Promise<unknown>): Promise<string> {
     let deletions = 0;
-    const repair = site.start(['repair'], async (step) => {
+    const run = site.start([command], async (step) => {
       if (step !== 'directly after the upload') return;
       await beforeDeletion?.();
       await remove('ORDERS');
-      if ((deletions += 1) === 1) repair.reached.delete(step);
+      if ((deletions += 1) === 1) run.reached.delete(step);
     });
-    const { code, out, log } = await repair.ended;
-    assert.equal(code, 3, out + log);
+    const { code, out, log } = await run.ended;
+    assert.equal(code, exitCode, out + log);
     return out;
   }
 
-  async function assertRepairReaches(followers: readonly string[]): Promise<void> {
-    await site.run(0, 'repair');
+  async function assertRepetitionReaches(followers: readonly string[]): Promise<void> {
+    await site.run(0, command);
     await publish('after');
     for (const name of followers)
       assert.deepEqual(await readFollower(site.url(), name, 'after'), [...history, ...backlog, 'after']);
   }
+
+  return { site, publish, remove, fail, assertRepetitionReaches };
+}
+
+describe('a failed restore of a missing, sourced origin on a cluster of nats-server 2.15.2', () => {
+  const { site, remove, fail, assertRepetitionReaches } = useFailingUpload('2.15.2', 3, 'restore', 1);
+  let mirror: string;
+  beforeEach(async () => {
+    await site.createBacklog();
+    await site.tool.run(0, 'backup', ...site.target());
+    await remove('ORDERS');
+    await site.declare();
+    [mirror] = await createFollowers(site.url(), 'ORDERS');
+    await remove('ORDERS');
+  });
+
+  it('keeps the origin closed until the restore is repeated', async () => {
+    const out = await fail(() => readFollower(site.url(), mirror, backlog.at(-1)!));
+
+    await assert.rejects(site.declare(), /overlap/);
+    assert.match(out, /stays closed until you repeat/);
+    await assertRepetitionReaches([mirror]);
+  });
+
+  it('can be rolled back, so that an application can create the origin', async () => {
+    await fail();
+    await assert.rejects(site.declare(), /overlap/);
+
+    await site.run(0, 'restore', '--resolve', 'roll-back');
+
+    await site.declare();
+    assert.equal((await site.readInfo()).state.messages, 0);
+  });
+});
+
+describe('a failed repair of an origin without a safety backup on nats-server 2.14.9', () => {
+  const { site, publish, remove, fail, assertRepetitionReaches } = useFailingUpload('2.14.9', 1, 'repair', 3);
 
   for (const state of ['unused', 'missing'])
     it(`keeps an origin that was ${state} closed once its followers have read the upload`, async () => {
@@ -92,12 +129,12 @@ describe('a failed repair of an origin without a safety backup on nats-server 2.
       const followers = await createFollowers(site.url(), 'ORDERS');
       if (state === 'missing') await remove('ORDERS');
 
-      const out = await failRepair(() => readFollower(site.url(), followers[0], backlog.at(-1)!));
+      const out = await fail(() => readFollower(site.url(), followers[0], backlog.at(-1)!));
 
       await assert.rejects(site.declare(), /overlap/);
       await assert.rejects(publish('skipped'));
       assert.match(out, /stays closed[^]*--resolve finish/);
-      await assertRepairReaches(followers);
+      await assertRepetitionReaches(followers);
     });
 
   it('leaves the lost followers for the next repair', async () => {
@@ -108,10 +145,10 @@ describe('a failed repair of an origin without a safety backup on nats-server 2.
     for (const name of [...followers, 'ORDERS']) await remove(name);
     await site.declare();
 
-    const out = await failRepair();
+    const out = await fail();
 
     assert.deepEqual(await site.listStreams(), ['ORDERS']);
     assert.match(out, /left for the next repair/);
-    await assertRepairReaches(followers);
+    await assertRepetitionReaches(followers);
   });
 });

@@ -51,9 +51,9 @@ export class SwapGuard {
     this.target = withoutStreamIdentity(request, stream);
   }
 
-  /** Whether clients cannot create the stream after {@link interrupt}, and another run can finish the operation. */
-  get canStayClosed(): boolean {
-    return this.fence?.isRaised === true && this.record !== undefined;
+  /** Whether another run can finish the operation after {@link interrupt}. Otherwise, it must be repeated. */
+  get hasRecord(): boolean {
+    return this.record !== undefined;
   }
 
   /** Writes the record. Call this before the first write to the server. @throws BackupError `fileAccess`, `diskFull` */

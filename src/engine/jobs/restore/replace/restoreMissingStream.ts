@@ -83,5 +83,5 @@ async function endFailedRestore(
   if (!staysClosed) return { ...result, leftBehind };
   const { stream, target } = guard;
   const steps: NextStep[] = [{ kind: 'resolve', stream, resolution: 'finish', location: target.safetyFolder }];
-  return { ...result, leftBehind, nextSteps: [...(result.nextSteps ?? []), reason], steps };
+  return { ...result, leftBehind, nextSteps: [...(result.nextSteps ?? []), reason], ...(guard.hasRecord && { steps }) };
 }

@@ -106,13 +106,15 @@ export function describeReadersAhead({ stream, readableLastSeq }: SwapGuard): st
  * the upload's sequences again.
  */
 export function findReasonToStayClosed(
-  { name, isFollowed }: PlannedStream,
+  { name, isFollowed, mirroredSeq }: PlannedStream,
   { error }: StreamRestoreResult,
   guard: SwapGuard,
 ): string | undefined {
-  if (!isFollowed || guard.readableLastSeq === 0n || !guard.canStayClosed || error?.code === 'streamExists')
+  // Fewer commands report a fence without a record, so it stays only for a mirror that is known to lag.
+  const isAtRisk = guard.hasRecord ? isFollowed : mirroredSeq !== undefined;
+  if (!isAtRisk || guard.readableLastSeq === 0n || !guard.fence?.isRaised || error?.code === 'streamExists')
     return undefined;
-  return `Stream ${name} stays closed until you finish the operation, because its mirrors and sourcing streams may have read the failed upload, and would skip new messages.`;
+  return `Stream ${name} stays closed until you ${guard.hasRecord ? 'finish' : 'repeat'} the operation, because its mirrors and sourcing streams may have read the failed upload, and would skip new messages.`;
 }
 
 function listRollbackProblems({
