@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { DeliverPolicy, RetentionPolicy } from 'nats';
 import { drainConsumer } from '../../support/application/checkAftermath';
 import { createFollowers, readFollower } from '../../support/application/followers';
@@ -136,6 +138,21 @@ describe('a failed repair of an origin without a safety backup on nats-server 2.
       assert.match(out, /stays closed[^]*--resolve finish/);
       await assertRepetitionReaches(followers);
     });
+
+  it('keeps an origin closed for a sourcing stream if no record can be written', async () => {
+    await site.createBacklog();
+    await site.tool.run(0, 'backup', ...site.target());
+    const [mirror, archive] = await createFollowers(site.url(), 'ORDERS');
+    for (const name of [mirror, 'ORDERS']) await remove(name);
+    const records = join(site.tool.folder('sets'), '.operations');
+    writeFileSync(records, '');
+
+    assert.match(await fail(), /stays closed until you repeat/);
+
+    await assert.rejects(site.declare(), /overlap/);
+    rmSync(records);
+    await assertRepetitionReaches([archive]);
+  });
 
   it('leaves the lost followers for the next repair', async () => {
     await site.createBacklog();

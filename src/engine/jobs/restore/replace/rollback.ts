@@ -106,12 +106,12 @@ export function describeReadersAhead({ stream, readableLastSeq }: SwapGuard): st
  * the upload's sequences again.
  */
 export function findReasonToStayClosed(
-  { name, isFollowed, mirroredSeq }: PlannedStream,
+  { name, isFollowed, isRepair, mirroredSeq }: PlannedStream,
   { error }: StreamRestoreResult,
   guard: SwapGuard,
 ): string | undefined {
-  // Fewer commands report a fence without a record, so it stays only for a mirror that is known to lag.
-  const isAtRisk = guard.hasRecord ? isFollowed : mirroredSeq !== undefined;
+  // A plain restore is closed for the sourcing streams of 2.15, which detect a new origin. Only a mirror needs its fence.
+  const isAtRisk = guard.hasRecord || isRepair ? isFollowed : mirroredSeq !== undefined;
   if (!isAtRisk || guard.readableLastSeq === 0n || !guard.fence?.isRaised || error?.code === 'streamExists')
     return undefined;
   return `Stream ${name} stays closed until you ${guard.hasRecord ? 'finish' : 'repeat'} the operation, because its mirrors and sourcing streams may have read the failed upload, and would skip new messages.`;
