@@ -51,7 +51,6 @@ export {
   formatAge,
   formatBytes,
   formatDuration,
-  formatFirstNames,
   groupDigits,
   joinFirstNames,
   joinNames,
