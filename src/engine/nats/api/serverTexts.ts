@@ -32,6 +32,11 @@ export function isConsumerGone({ serverText = '' }: ServerError): boolean {
   return /Could not encode consumer state|couldn't load consumer/.test(serverText);
 }
 
+/** Returns whether the server aborted a snapshot at a removed block, whose file names `dirtyCloseWithRemove` has cleared. */
+export function isBlockGone({ serverText = '' }: ServerError): boolean {
+  return /Could not read message block .*: open : /.test(serverText);
+}
+
 /** Returns whether the server rejected a snapshot because another one of the same stream is in progress. */
 export function isSnapshotInProgress({ serverText = '' }: ServerError): boolean {
   return serverText.includes('snapshot in progress');

@@ -13,7 +13,9 @@ describe('a snapshot that the server aborts at a block', () => {
     discarded = 0;
     const takeSnapshot = () => {
       const text = serverTexts.shift();
-      return text === undefined ? Promise.resolve(complete) : Promise.reject(new BackupError('archiveTruncated', text));
+      return text === undefined
+        ? Promise.resolve(complete)
+        : Promise.reject(new BackupError('archiveTruncated', text, { serverText: text }));
     };
     return retakeUntilNoBlockIsSkipped('ORDERS', takeSnapshot, {
       api: {} as JetStreamApi,

@@ -1,7 +1,8 @@
-import { BackupError, messageOf, type PlainError } from '../../../errors';
+import { BackupError, toBackupError, type PlainError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamState } from '../../../nats/api/replies';
+import { isBlockGone } from '../../../nats/api/serverTexts';
 import { poll } from '../../../util/async/retry';
 import { describeSkippedBlocks } from '../../source/describeOmittedBlock';
 import type { Snapshot } from './completeSnapshot';
@@ -9,9 +10,6 @@ import type { Snapshot } from './completeSnapshot';
 const maxAttempts = 4;
 
 const removalPollIntervalMs = 25;
-
-/** The server aborts a snapshot that reaches a removed block, whose file names `dirtyCloseWithRemove` has cleared. */
-const removedBlockError = /Could not read message block .*: open : /;
 
 const advice =
   'Servers before 2.15 skip a block of messages if the stream removes another block during the snapshot. ' +
@@ -38,7 +36,7 @@ export async function retakeUntilNoBlockIsSkipped(
 ): Promise<Snapshot> {
   for (let attempts = 1; ; attempts += 1) {
     const snapshot = await takeSnapshot().catch((error: unknown) => {
-      if (!removedBlockError.test(messageOf(error))) throw error;
+      if (!isBlockGone(toBackupError(error))) throw error;
       return undefined;
     });
     if (snapshot && !mayHaveSkippedBlock(snapshot)) return snapshot;
