@@ -244,7 +244,7 @@ async function applyInDependencyOrder(
 async function applyConfigurationItem(
   api: JetStreamApi,
   item: PlannedConfiguration,
-  isRecreated: boolean,
+  isRecreation: boolean,
   isDeclared: (stream: string) => boolean,
 ): Promise<AppliedChange> {
   const { change, live, server } = item;
@@ -263,7 +263,7 @@ async function applyConfigurationItem(
     const config = toApply as ConsumerConfig;
     // A recreation has normally configured the consumer already. Before 2.14, a standalone server would reject the update
     // if the work queue has a follower.
-    const recreated = isRecreated ? await api.findConsumer(stream, consumer ?? '') : undefined;
+    const recreated = isRecreation ? await api.findConsumer(stream, consumer ?? '') : undefined;
     const send = () => ((live ?? recreated) ? api.updateConsumer(stream, config) : api.createConsumer(stream, config));
     const info = recreated && responseDifferences(item, recreated.config).length === 0 ? recreated : await send();
     returned = info.config;
