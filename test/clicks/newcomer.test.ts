@@ -7,6 +7,7 @@ import { eventually } from '../support/eventually';
 import { startNatsServer } from '../support/servers/natsServer';
 import { startRelay } from '../support/servers/network/relay';
 import { natsServerVersions } from '../support/servers/tools';
+import { createBigStream } from '../support/streams/bigStream';
 import { withClient } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 
@@ -156,6 +157,25 @@ describe('a user who has not read the manual', () => {
     assert.doesNotMatch(await result.innerText(), /more problem/);
     await vscode.clickNotification(/rolled back/, 'Try Again');
     await vscode.review.row('ORDERS').getByText('100 messages').waitFor();
+  });
+
+  it('is offered the merge that completes an upload which was canceled on a slow link', async () => {
+    await createBigStream(url, { name: 'BIG', megabytes: 24 });
+    await backUp();
+    await deleteStream('BIG');
+    const relay = await startRelay({ target: new URL(url).host, bytesPerSecond: 512 * 1024 });
+    cleanUp(relay, (each) => each.cut());
+    const vscode = await openContext(relay.url);
+    await vscode.runContextMenuEntry('Backups', /\d6 streams/, 'Restore Streams…');
+    await vscode.review.waitFor(/BIG will be restored/);
+    await vscode.review.press('Restore');
+    await relay.waitForBytes(3 * 2 ** 20);
+    await (await vscode.waitForNotification(/MiB of/)).hover();
+    await vscode.clickNotification(/MiB of/, 'Cancel');
+    // The server's reply to the cancellation waits behind the chunks in flight.
+    const result = await vscode.waitForNotification(/left all or part of stream BIG/);
+    await vscode.screenshot('newcomer-canceled');
+    assert.match(await result.innerText(), /Merge BIG from/);
   });
 
   it('sees the name of a stream that has vanished', async () => {

@@ -84,7 +84,9 @@ describe('Contexts view in the workbench', () => {
     await vscode.clickTitleButton('Contexts', 'Refresh');
     await expectRejections(3);
     await vscode.runContextMenuEntry('Contexts', /^wrong-user/, 'Test Connection');
-    await vscode.clickNotification(/the server rejected the user name or password/, 'Edit Context');
+    await vscode.waitForNotification(/the server rejected the user name or password/);
+    await vscode.screenshot('contexts-rejected');
+    await vscode.clickNotification(/the server rejected/, 'Edit Context');
     await vscode.waitForInputPrompt(/Server URLs/);
     await vscode.page.keyboard.press('Escape');
 
