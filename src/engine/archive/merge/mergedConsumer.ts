@@ -82,9 +82,12 @@ export class MergedConsumer {
     this.maxEntries = live.isOmitted ? 0 : findMaxPendingEntries(config) - live.state.pending.length;
     this.livePosition = findMergedPosition(live, layout);
     // A consumer keeps its position if the stream loses its end, and then skips the messages that reuse those sequences.
-    const { firstNewerSeq } = layout.history;
+    // So does one that was restored with only the start of its stream, which then has a new creation time.
+    const { firstNewerSeq, lastOlderSeq } = layout.history;
     const wasAhead =
-      hasOutlivedBackup && layout.shifts.newer > 0 && (saved?.state.delivered.stream ?? 0) >= firstNewerSeq;
+      (hasOutlivedBackup || lastOlderSeq > 0) &&
+      layout.shifts.newer > 0 &&
+      (saved?.state.delivered.stream ?? 0) >= firstNewerSeq;
     const beforeNewer = layout.toMergedSeq(firstNewerSeq) - 1;
     this.position = wasAhead && this.canBeOwed ? Math.min(this.livePosition, beforeNewer) : this.livePosition;
   }

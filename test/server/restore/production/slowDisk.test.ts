@@ -27,7 +27,8 @@ describe(`a restore with sync_interval always on a slow disk, on nats-server ${v
   let payloads: string[];
   const url = () => servers[0]!.url;
   const readInfo = () => withClient(url(), (_, jsm) => jsm.streams.info('ORDERS'));
-  const addMirror = () => withClient(url(), (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' } }));
+  const addMirror = (name = 'ORDERS') =>
+    withClient(url(), (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name } }));
   const run = async (exitCode: number, ...args: string[]) => {
     const { out, log } = await tool.run(exitCode, ...args, '--yes', '--verbose');
     return out + log;
@@ -49,7 +50,7 @@ describe(`a restore with sync_interval always on a slow disk, on nats-server ${v
   });
 
   /** Fills and backs up ORDERS while the disk is still fast. */
-  async function start({ count = 6000, size = 200, stream = {}, config = '' } = {}) {
+  async function start({ count = 6000, size = 200, stream = {}, config = '', isProcessed = false } = {}) {
     servers = [await startNatsServer({ version, config })];
     relay = await startRelay({ target: new URL(url()).host, hold: (bytes) => hold?.(bytes) });
     tool.select(relay.url);
@@ -60,6 +61,7 @@ describe(`a restore with sync_interval always on a slow disk, on nats-server ${v
       const js = nc.jetstream();
       await inParallel(payloads, 500, (payload) => js.publish('ORDERS', payload));
     });
+    if (isProcessed) await drainConsumer(url(), 'ORDERS', 'worker');
     await tool.run(0, 'backup');
     await restart();
   }
@@ -124,6 +126,45 @@ describe(`a restore with sync_interval always on a slow disk, on nats-server ${v
     await withClient(url(), (nc) => nc.jetstream().publish('ORDERS', 'last'));
     assert.deepEqual(await readPayloads(url(), 'ORDERS'), [...payloads, 'new', 'last']);
     assert.deepEqual(await readFollower(url(), 'COPY', 'last'), [...payloads.with(seq - 1, 'new'), 'new', 'last']);
+  });
+
+  it('delivers the new messages that a consumer skipped because it was ahead of a kept leftover', async () => {
+    await start({ isProcessed: true });
+    await deleteStream(url(), 'ORDERS');
+    await addMirror();
+    const output = await run(1, 'restore');
+    const length = payloads.length + 1 - (await readInfo()).state.last_seq;
+    const newer = Array.from({ length }, (_, index) => `new ${index}`);
+    await withClient(url(), (nc) => inParallel(newer, 50, (payload) => nc.jetstream().publish('ORDERS', payload)));
+    assert.deepEqual(await drainConsumer(url(), 'ORDERS', 'worker'), newer.slice(-1));
+    await restart({});
+
+    await tool.runInShell(`${findPrintedCommand(output)} --yes --confirm ORDERS`);
+
+    assertReceived('worker', await drainConsumer(url(), 'ORDERS', 'worker'), { payloads: newer });
+  });
+
+  it('completes the kept leftover of a bucket without bringing a deleted key back', async () => {
+    await start({ count: 1 });
+    await restart({});
+    await withClient(url(), async (nc) => {
+      const bucket = await nc.jetstream().views.kv('users', { history: 2 });
+      await bucket.put('gone', 'value');
+      const keys = Array.from({ length: 6000 }, (_, index) => `key${index}`);
+      await inParallel(keys, 500, (key) => bucket.put(key, randomBytes(100).toString('hex')));
+      await bucket.delete('gone');
+    });
+    await tool.run(0, 'backup');
+    await deleteStream(url(), 'KV_users');
+    await addMirror('KV_users');
+    await restart();
+    const output = await run(1, 'restore', '--stream', 'KV_users');
+    await restart({});
+
+    await tool.runInShell(`${findPrintedCommand(output)} --yes --confirm KV_users`);
+
+    const entry = await withClient(url(), async (nc) => (await nc.jetstream().views.kv('users')).get('gone'));
+    assert.deepEqual([entry?.operation, entry?.revision], ['DEL', 6002]);
   });
 
   it('restores a stream without consumers into a cluster after a stall', async () => {

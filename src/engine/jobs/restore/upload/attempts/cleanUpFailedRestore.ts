@@ -1,4 +1,3 @@
-import { mirrorAndSourcesOf } from '../../../../config/names/origins';
 import type { StreamInfo } from '../../../../model';
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { isStalledRestore } from '../../../../nats/api/serverTexts';
@@ -6,9 +5,11 @@ import type { NextStep } from '../../../../nextStep';
 import type { LeftBehind } from '../../../../results/runResults';
 import type { RestoreTaskFailure } from '../../../../transfer/threads/transferTasks';
 import { neverAborted } from '../../../../util/async/abort';
+import { findMergeObstacle } from '../../../repairPlan/findMergeObstacle';
 import { isAssignedInCluster } from '../../../server/findAssignedStream';
 import { retryRequest } from '../../../server/retryRequest';
 import type { UploadedStream } from '../../plan/copyUpload';
+import { findBucket } from '../../plan/merge/mergePlanning';
 import { findBackupPath, type PlannedUpload, type RestorePlan } from '../../plan/restorePlan';
 import { classifyLeftover, holdsOnlyArchiveData, isLoadedFromExistingFiles } from './classifyLeftover';
 import { awaitEndOfRestore, removeUpload, type Cleanup } from './removeUpload';
@@ -70,7 +71,8 @@ export function listCompletionSteps(
     clustered && (config.num_replicas ?? 1) === 1 && classifyLeftover(failure, summary.format, clustered) === 'part';
   // A merge needs a pause. That was impossible for a `partial` leftover, unless it was kept for a mirror.
   const canPause = failure.leftBehind !== 'partial' || mirroredSeq !== undefined;
-  const canMerge = !isStopped && canPause && mirrorAndSourcesOf(config).length === 0;
+  // A bucket is merged in place, which would not apply the deletions of the missing part.
+  const canMerge = !isStopped && canPause && (findBucket(config) ?? findMergeObstacle(config)) === undefined;
   return [
     {
       kind: 'restore',
@@ -89,7 +91,7 @@ export function describeLeftBehind(stream: string, leftover: LeftBehind): string
     case 'nothing':
       return 'The upload left no partial stream on the server.';
     case 'partial':
-      return `The server has an incomplete copy of stream ${stream}. Replace it, or delete it before you restore it again.`;
+      return `The server has an incomplete copy of stream ${stream}. Stop its publishers until you have restored all of it.`;
     case 'name':
       return `The name ${stream} is still assigned in the cluster. Delete that stream before you restore it again, even if it does not appear to exist.`;
     case 'unknown':
