@@ -154,7 +154,8 @@ export { mergeRevisions, type KnownRevision } from './jobs/entries/mergeRevision
 export { planSelectedEntries } from './jobs/entries/planSelectedEntries';
 export { findOperations, type UnfinishedOperation } from './jobs/journal/findOperations';
 export { listClosedStreams } from './jobs/journal/closedStreams';
-export type { FinishedWork, Proposal } from './jobs/recovery/finishInterrupted';
+export type { Proposal } from './jobs/recovery/finishInterrupted';
+export { createFinishedWork, type FinishedWork } from './jobs/recovery/interrupted/finishedWork';
 export { mayHaveLeftStreamClosed, resolutionsOf, type Resolution } from './jobs/journal/resolutionsOf';
 export { describeOperation } from './jobs/journal/operationWarnings';
 export { BackupMessageReader, type BackedUpStream } from './jobs/messages/backupMessageReader';

@@ -105,7 +105,8 @@ async function reopenWithoutRecord(
     return preview.length === 0;
   };
   const { streams, exclude } = invocation;
-  const found = await reopenStreams({ ...target, streams, exclude, approve }, ctx);
+  const isRollback = readResolution(invocation) === 'rollBack';
+  const found = await reopenStreams({ ...target, streams, exclude, isRollback, approve }, ctx);
   if (found.length === 0) return reportNoOperation(target, problems);
   const attempted = found.filter(({ outcome }) => outcome !== 'planned');
   const operations = attempted.map(({ stream, outcome }) => ({ stream, isResolved: outcome === 'reopened' }));
@@ -113,8 +114,9 @@ async function reopenWithoutRecord(
   return {
     status: resolvedCount === operations.length && problems.length === 0 ? 'ok' : 'incomplete',
     details: [...preview, ...attempted.map(({ text }) => text), ...problems],
-    summary:
-      resolvedCount === 0 ? 'Nothing was changed.' : `Ended ${resolvedCount} of ${countOf(found.length, 'operation')}.`,
+    summary: attempted.every(({ outcome }) => outcome === 'closed')
+      ? 'Nothing was changed.'
+      : `Ended ${resolvedCount} of ${countOf(found.length, 'operation')}.`,
     result: { operations },
   };
 }

@@ -105,6 +105,8 @@ describe('a failed restore of a missing, sourced origin on a cluster of nats-ser
 
     await assert.rejects(site.declare(), /overlap/);
     assert.match(out, /stays closed until you repeat/);
+    assert.match((await site.run(3, 'restore', '--resolve', 'finish')).out, /stays closed until it is restored/);
+    await assert.rejects(site.declare(), /overlap/);
     await assertRepetitionReaches([mirror]);
   });
 
@@ -152,6 +154,21 @@ describe('a failed repair of an origin without a safety backup on nats-server 2.
     await assert.rejects(site.declare(), /overlap/);
     rmSync(records);
     await assertRepetitionReaches([archive]);
+  });
+
+  it('keeps an origin closed while another machine repairs it', async () => {
+    await site.createBacklog();
+    await site.tool.run(0, 'backup', ...site.target());
+    const followers = await createFollowers(site.url(), 'ORDERS');
+    await remove('ORDERS');
+    await fail();
+
+    const elsewhere = ['--server', site.url(), '--name', 'test', '--directory', site.tool.folder('elsewhere')];
+    await site.tool.run(3, 'repair', ...elsewhere, '--yes');
+
+    await assert.rejects(site.declare(), /overlap/);
+    await assertRepetitionReaches(followers);
+    assert.deepEqual((await site.listStreams()).sort(), [...followers, 'ORDERS'].sort());
   });
 
   it('leaves the lost followers for the next repair', async () => {

@@ -1,6 +1,4 @@
 import { isCancelled, messageOf } from '../../errors';
-import type { Advice } from '../../nextStep';
-import type { StreamRestoreResult } from '../../results/runResults';
 import { withWorkers } from '../../transfer/threads/workerPool';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { findOperations, type UnfinishedOperation } from '../journal/findOperations';
@@ -9,6 +7,7 @@ import type { OperationContext } from '../run/operationContext';
 import { withApi } from '../server/withApi';
 import { awaitAbandonedOperation } from './interrupted/abandonedOperation';
 import { describeResolution } from './interrupted/describeResolution';
+import type { FinishedWork } from './interrupted/finishedWork';
 import { planResolution, type ResolutionPlan, type ResolutionRequest } from './interrupted/planResolution';
 import { reopenStreams } from './interrupted/reopenStreams';
 import { resolveOperation } from './interrupted/resolveOperation';
@@ -27,19 +26,6 @@ export interface Proposal {
 interface FinishRequest extends Omit<ResolutionRequest, 'folder' | 'resolution'>, StreamSelection {
   dryRun?: boolean | undefined;
   approve(proposal: Proposal): Promise<void>;
-}
-
-/** The work that a repair does before it compares the server with its backups. */
-export interface FinishedWork {
-  /** The results of the restores and merges. */
-  streams: StreamRestoreResult[];
-  seconds: number;
-  /** One sentence for each operation that was ended. */
-  finished: string[];
-  /** The reason why a stream is left as it is, by its name. */
-  obstacles: Map<string, Advice>;
-  /** The lines of the plans of a dry run. */
-  preview: string[];
 }
 
 /**
@@ -61,7 +47,7 @@ export async function finishInterrupted(
   };
   for (const { stream, outcome, text } of await reopenStreams({ ...request, approve }, ctx)) {
     if (outcome === 'reopened') work.finished.push(text);
-    else work.obstacles.set(stream, { text });
+    else (outcome === 'reserved' ? work.reserved : work.obstacles).set(stream, { text });
   }
   const operations = (await findOperations(request.safetyFolder)).operations.filter(
     (each) =>

@@ -23,7 +23,8 @@ import { autoNextSequence } from '../restore/rewrite/nextSequence';
 import type { OperationContext } from '../run/operationContext';
 import { describeLeftOut, offerReplacement } from './assessRepair';
 import { compareWithBackups, type RepairComparison, type ComparisonRequest } from './compareWithBackups';
-import { finishInterrupted, type FinishedWork, type Proposal } from './finishInterrupted';
+import { finishInterrupted, type Proposal } from './finishInterrupted';
+import { createFinishedWork, type FinishedWork } from './interrupted/finishedWork';
 import { toDetail } from '../run/planNotes';
 
 export interface RepairRequest
@@ -67,7 +68,7 @@ const escalation: readonly RepairAction[] = ['restore', 'replaceEmpty', 'merge',
  * @throws BackupError if the server or the backups cannot be read, or the first plan is not approved.
  */
 export async function repair(options: RepairRequest, ctx: OperationContext): Promise<RepairResult> {
-  const work: FinishedWork = { streams: [], seconds: 0, finished: [], obstacles: new Map(), preview: [] };
+  const work = createFinishedWork();
   const request: RepairRun = {
     ...options,
     obstacles: work.obstacles,
@@ -81,7 +82,7 @@ export async function repair(options: RepairRequest, ctx: OperationContext): Pro
   } catch (error) {
     // A machine without the operation's record may have no backups either.
     const hasFinding = work.obstacles.size > 0 && toBackupError(error).code === 'notABackup';
-    if (work.finished.length + work.streams.length === 0 && !hasFinding) throw error;
+    if (work.finished.length + work.streams.length + work.reserved.size === 0 && !hasFinding) throw error;
     const unfinished = [...work.obstacles.values()];
     result = {
       plan: [],
@@ -92,8 +93,10 @@ export async function repair(options: RepairRequest, ctx: OperationContext): Pro
       seconds: 0,
     };
   }
+  for (const { name, actual } of result.streams) if (actual !== undefined) work.reserved.delete(name);
   return {
     ...result,
+    ...(work.reserved.size > 0 && { unfinished: [...(result.unfinished ?? []), ...work.reserved.values()] }),
     streams: [...result.streams, ...work.streams],
     seconds: result.seconds + work.seconds,
     ...(work.finished.length > 0 && { finished: work.finished }),

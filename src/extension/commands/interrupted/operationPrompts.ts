@@ -86,9 +86,9 @@ export class OperationPrompts {
   /** Acts on the fences of a context, whose operations may have run on another machine. */
   private async resolveWithoutRecord(selected: Selection['contexts'][number] | undefined): Promise<void> {
     const work = selected && (await promptToFinish(this.services, selected.context, selected));
-    if (work === undefined || work.finished.length + work.obstacles.size === 0)
+    if (work === undefined || work.finished.length + work.obstacles.size + work.reserved.size === 0)
       return this.notifier.info(t('There are no unfinished operations.'));
-    for (const { text } of work.obstacles.values()) this.notifier.warn(text);
+    for (const { text } of [...work.obstacles.values(), ...work.reserved.values()]) this.notifier.warn(text);
   }
 
   private async dismiss(operation: UnfinishedOperation): Promise<void> {

@@ -1,6 +1,7 @@
 import {
   assessRestore,
   BackupError,
+  createFinishedWork,
   finishInterrupted,
   type FinishedWork,
   type Proposal,
@@ -29,7 +30,7 @@ export async function promptToFinish(
   context: string,
   { streams, exclude }: Pick<RepairRequest, 'streams' | 'exclude'>,
 ): Promise<FinishedWork> {
-  const work: FinishedWork = { streams: [], seconds: 0, finished: [], obstacles: new Map(), preview: [] };
+  const work = createFinishedWork();
   let wasApproved = false;
   const approve = async (proposal: Proposal) => {
     if (!(await confirmProposal(new WritePrompts(guard), context, proposal)))

@@ -1,3 +1,4 @@
+import { originStreamNamesOf } from '../../../config/names/origins';
 import { hasPlaceholderSubject, isClosedUpload } from '../../../config/names/pausedSubject';
 import { BackupError, isBackupError, isCancelled, messageOf } from '../../../errors';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
@@ -16,18 +17,21 @@ import { hasVerifiedState, restoreOriginalSubjects } from '../../safety/intakePa
 import { unavailableStreamError } from '../../server/findAssignedStream';
 import { describeKnownServer, identifyServer } from '../../server/knownServer';
 import { awaitStreamLeader, isUnreachable } from '../../server/streamAvailability';
-import { withApi, type ServerTarget } from '../../server/withApi';
+import { withApi } from '../../server/withApi';
 import { belongsTo } from './abandonedOperation';
 
 interface ReopenRequest extends StreamSelection, Pick<SafetyBackupRequest, 'settings' | 'safetyFolder'> {
+  /** Whether to free a name even if that lets a follower skip messages. Default: false. */
+  isRollback?: boolean;
   /** Returns whether to run a plan. */
   approve(lines: string[], streams: string[]): Promise<boolean>;
 }
 
-/** The result for a stream whose operation has no record in this location. `planned` means that the plan did not run. */
+/** The result for a stream whose operation has no record in this location. */
 export interface ReopenedStream {
   stream: string;
-  outcome: 'reopened' | 'planned' | 'closed';
+  /** `planned` means that the plan did not run, and `reserved` that only the fence is left, for a restore to take over. */
+  outcome: 'reopened' | 'planned' | 'reserved' | 'closed';
   text: string;
 }
 
@@ -35,6 +39,8 @@ interface Reopening {
   fence: FoundFence;
   /** `open` gives the stream its subjects, and `discard` deletes an upload that has nothing but a backup's messages. */
   action: 'open' | 'discard' | 'removeFence';
+  /** Whether a follower may have read the discarded upload, and would skip the first messages of an empty stream. */
+  isFollowed: boolean;
 }
 
 /**
@@ -55,7 +61,8 @@ export async function reopenStreams(request: ReopenRequest, ctx: OperationContex
       const { stream } = fence.state;
       try {
         await watches[index];
-        plans.push({ fence, action: await chooseAction(api, fence, ctx.signal) });
+        const action = await chooseAction(api, fence, ctx.signal);
+        plans.push({ fence, action, isFollowed: action === 'discard' && (await guardsFollowedUpload(api, fence)) });
       } catch (error) {
         if (isCancelled(error)) throw error;
         results.push({ stream, outcome: 'closed', text: messageOf(error) });
@@ -67,7 +74,7 @@ export async function reopenStreams(request: ReopenRequest, ctx: OperationContex
   const heading = `Plan for ${request.settings.context} (${describeKnownServer({ ...server, isUnlisted: true })}):`;
   const lines = [
     heading,
-    ...plans.flatMap((plan) => [`  ${describeAction(plan)}`, `    ${describeFence(plan.fence)}`]),
+    ...plans.flatMap((plan) => [`  ${describeAction(plan, request)}`, `    ${describeFence(plan.fence)}`]),
   ];
   const isApproved = await request.approve(
     lines,
@@ -127,9 +134,16 @@ async function chooseAction(api: JetStreamApi, fence: FoundFence, signal: AbortS
   return 'discard';
 }
 
+async function guardsFollowedUpload(api: JetStreamApi, fence: FoundFence): Promise<boolean> {
+  const { stream, phase } = fence.state;
+  if (phase === 'original' || !isRaised(fence)) return false;
+  const listing = await orDenial(api.listStreams());
+  return !isBackupError(listing) && listing.streams.some(({ config }) => originStreamNamesOf(config).includes(stream));
+}
+
 /** The unchanged heartbeat of the fence identifies the server, and shows that no other process has acted since the plan. */
 async function reopen(
-  target: ServerTarget,
+  target: ReopenRequest,
   plan: Reopening,
   ctx: OperationContext,
 ): Promise<Omit<ReopenedStream, 'stream'>> {
@@ -139,6 +153,13 @@ async function reopen(
     const taken = (fence = await Fence.takeOver(target, plan.fence, ctx));
     if (plan.action === 'discard')
       await deleteClosedUpload({ target, stream, fence, assertOwner: (api) => taken.assertOwned(api) }, ctx);
+    if (plan.isFollowed && !target.isRollback) {
+      await fence.abandon();
+      const text =
+        `Stream ${stream} stays closed until it is restored, because its mirrors and sourcing streams could skip new messages. ` +
+        `If it has no backup, delete the stream ${plan.fence.config.name} with the NATS CLI.`;
+      return { outcome: 'reserved', text };
+    }
     if (plan.action === 'open' && closed !== undefined) {
       await withApi(target, ctx.signal, async (api) => {
         if ((await chooseAction(api, plan.fence, ctx.signal)) !== 'open') throw missingBackupError(plan.fence);
@@ -162,11 +183,13 @@ async function reopen(
   }
 }
 
-function describeAction({ fence: { state }, action }: Reopening): string {
+function describeAction({ fence: { state }, action, isFollowed }: Reopening, { isRollback }: ReopenRequest): string {
   if (action === 'open') return `give ${state.stream} its own subjects again`;
-  return action === 'discard'
-    ? `discard the interrupted restore of ${state.stream}`
-    : `end the operation on ${state.stream}, which is open`;
+  if (action === 'removeFence') return `end the operation on ${state.stream}, which is open`;
+  const effect = isRollback
+    ? ', whose mirrors and sourcing streams may then skip new messages'
+    : ', and keep it closed';
+  return `discard the interrupted restore of ${state.stream}${isFollowed ? effect : ''}`;
 }
 
 function missingBackupError(fence: FoundFence): BackupError {

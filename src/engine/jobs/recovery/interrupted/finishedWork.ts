@@ -1,0 +1,21 @@
+import type { Advice } from '../../../nextStep';
+import type { StreamRestoreResult } from '../../../results/runResults';
+
+/** The work that a repair does before it compares the server with its backups. */
+export interface FinishedWork {
+  /** The results of the restores and merges. */
+  streams: StreamRestoreResult[];
+  seconds: number;
+  /** One sentence for each operation that was ended. */
+  finished: string[];
+  /** The reason why a stream is left as it is, by its name. */
+  obstacles: Map<string, Advice>;
+  /** The reason why a missing stream stays closed unless the repair restores it, by its name. */
+  reserved: Map<string, Advice>;
+  /** The lines of the plans of a dry run. */
+  preview: string[];
+}
+
+export function createFinishedWork(): FinishedWork {
+  return { streams: [], seconds: 0, finished: [], obstacles: new Map(), reserved: new Map(), preview: [] };
+}
