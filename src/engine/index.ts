@@ -155,7 +155,7 @@ export { planSelectedEntries } from './jobs/entries/planSelectedEntries';
 export { findOperations, type UnfinishedOperation } from './jobs/journal/findOperations';
 export { listClosedStreams } from './jobs/journal/closedStreams';
 export type { Proposal } from './jobs/recovery/finishInterrupted';
-export { createFinishedWork, type FinishedWork } from './jobs/recovery/interrupted/finishedWork';
+export { createFinishedWork, listStillReserved, type FinishedWork } from './jobs/recovery/interrupted/finishedWork';
 export { mayHaveLeftStreamClosed, resolutionsOf, type Resolution } from './jobs/journal/resolutionsOf';
 export { describeOperation } from './jobs/journal/operationWarnings';
 export { BackupMessageReader, type BackedUpStream } from './jobs/messages/backupMessageReader';

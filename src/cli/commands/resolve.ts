@@ -110,13 +110,16 @@ async function reopenWithoutRecord(
   if (found.length === 0) return reportNoOperation(target, problems);
   const attempted = found.filter(({ outcome }) => outcome !== 'planned');
   const operations = attempted.map(({ stream, outcome }) => ({ stream, isResolved: outcome === 'reopened' }));
+  const reserved = found.flatMap(({ stream, outcome }) => (outcome === 'reserved' ? stream : []));
   const resolvedCount = operations.filter(({ isResolved }) => isResolved).length;
   return {
     status: resolvedCount === operations.length && problems.length === 0 ? 'ok' : 'incomplete',
     details: [...preview, ...attempted.map(({ text }) => text), ...problems],
-    summary: attempted.every(({ outcome }) => outcome === 'closed')
-      ? 'Nothing was changed.'
-      : `Ended ${resolvedCount} of ${countOf(found.length, 'operation')}.`,
+    summary:
+      resolvedCount + reserved.length === 0
+        ? 'Nothing was changed.'
+        : `Ended ${resolvedCount} of ${countOf(found.length, 'operation')}.`,
+    ...(reserved.length > 0 && { steps: [{ kind: 'repair', streams: reserved }] }),
     result: { operations },
   };
 }

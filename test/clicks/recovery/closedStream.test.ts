@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
+import { createFollowers } from '../../support/application/followers';
 import { backlog, history, mergeCommand, useSwapSite, type SwapStep } from '../../support/application/useSwapSite';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { readPayloads } from '../../support/engine/replaceRun';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { openWithContexts } from '../../support/vscode/openWithContexts';
 
-describe('A stream that a killed merge has left closed', () => {
+describe('A stream that a killed operation has left closed', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const site = useSwapSite('2.14.9', 1);
@@ -18,6 +19,10 @@ describe('A stream that a killed merge has left closed', () => {
     await site.loseBacklog();
     await site.tool.run(0, 'backup', '--server', relayUrl(), '--name', 'test', '--directory', ownLocation());
     await site.kill([...mergeCommand, '--stream', 'ORDERS', '--safety-directory', safetyFolder], step);
+    return await open();
+  }
+
+  async function open() {
     const vscode = cleanUp(await openWithContexts(folder(), { test: { url: relayUrl() } }), (each) => each.close());
     await vscode.openContainer('JetStream');
     await vscode.expandTreeRow('Contexts', /^test/);
@@ -60,6 +65,28 @@ describe('A stream that a killed merge has left closed', () => {
     await vscode.review.waitFor(/EVENTS/);
     await deleteStream(site.url(), 'EVENTS');
     await assertMerged();
+  });
+
+  it('stays closed for its followers until the offered repair restores it', async () => {
+    await site.createBacklog();
+    for (const location of [folder('sets'), ownLocation()])
+      await site.tool.run(0, 'backup', '--server', relayUrl(), '--name', 'test', '--directory', location);
+    await createFollowers(site.url(), 'ORDERS');
+    await deleteStream(site.url(), 'ORDERS');
+    await site.kill(['repair'], 'before the comparison');
+    const vscode = await open();
+    await (await vscode.treeRow('Contexts', resolveRow)).click();
+    await vscode.answerDialog('Resolve');
+    await vscode.waitForNotification(/ORDERS stays closed until it is restored/);
+    await vscode.screenshot('closed-followed');
+    await vscode.clickNotification(/ORDERS stays closed/, 'Restore Lost Messages of ORDERS…');
+    await vscode.answerDialog('Resolve');
+    await vscode.review.waitFor(/ORDERS will be restored/);
+    await assert.rejects(site.declare(), /overlap/);
+    await vscode.review.repair('Restore', 'test');
+    assert.doesNotMatch(await (await vscode.waitForNotification(/Restored ORDERS/)).innerText(), /stays closed/);
+    await vscode.waitForTreeRowRemoval('Contexts', resolveRow);
+    assert.deepEqual(await readPayloads(site.url(), 'ORDERS'), [...history, ...backlog]);
   });
 
   it('stays closed until the machine with its safety backup resolves it', async () => {

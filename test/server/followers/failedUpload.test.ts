@@ -105,7 +105,10 @@ describe('a failed restore of a missing, sourced origin on a cluster of nats-ser
 
     await assert.rejects(site.declare(), /overlap/);
     assert.match(out, /stays closed until you repeat/);
-    assert.match((await site.run(3, 'restore', '--resolve', 'finish')).out, /stays closed until it is restored/);
+    assert.match(
+      (await site.run(3, 'restore', '--resolve', 'finish')).out,
+      /stays closed until it is restored[^]*repair .*ORDERS/,
+    );
     await assert.rejects(site.declare(), /overlap/);
     await assertRepetitionReaches([mirror]);
   });
@@ -164,8 +167,10 @@ describe('a failed repair of an origin without a safety backup on nats-server 2.
     await fail();
 
     const elsewhere = ['--server', site.url(), '--name', 'test', '--directory', site.tool.folder('elsewhere')];
-    await site.tool.run(3, 'repair', ...elsewhere, '--yes');
+    const { out } = await site.tool.run(3, 'repair', ...elsewhere, '--yes');
 
+    assert.match(out, /stays closed until it is restored/);
+    assert.doesNotMatch(out, /Nothing was changed/);
     await assert.rejects(site.declare(), /overlap/);
     await assertRepetitionReaches(followers);
     assert.deepEqual((await site.listStreams()).sort(), [...followers, 'ORDERS'].sort());

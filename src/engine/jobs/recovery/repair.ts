@@ -24,8 +24,9 @@ import type { OperationContext } from '../run/operationContext';
 import { describeLeftOut, offerReplacement } from './assessRepair';
 import { compareWithBackups, type RepairComparison, type ComparisonRequest } from './compareWithBackups';
 import { finishInterrupted, type Proposal } from './finishInterrupted';
-import { createFinishedWork, type FinishedWork } from './interrupted/finishedWork';
+import { createFinishedWork, listStillReserved, type FinishedWork } from './interrupted/finishedWork';
 import { toDetail } from '../run/planNotes';
+import { describeDiscardedRestore } from './interrupted/reopenStreams';
 
 export interface RepairRequest
   extends
@@ -78,11 +79,12 @@ export async function repair(options: RepairRequest, ctx: OperationContext): Pro
   let result: RepairResult;
   try {
     await finishInterrupted(request, work, ctx);
+    work.finished.push(...[...work.reserved.keys()].map(describeDiscardedRestore));
     result = await repairLosses(request, ctx);
   } catch (error) {
     // A machine without the operation's record may have no backups either.
     const hasFinding = work.obstacles.size > 0 && toBackupError(error).code === 'notABackup';
-    if (work.finished.length + work.streams.length + work.reserved.size === 0 && !hasFinding) throw error;
+    if (work.finished.length + work.streams.length === 0 && !hasFinding) throw error;
     const unfinished = [...work.obstacles.values()];
     result = {
       plan: [],
@@ -93,10 +95,10 @@ export async function repair(options: RepairRequest, ctx: OperationContext): Pro
       seconds: 0,
     };
   }
-  for (const { name, actual } of result.streams) if (actual !== undefined) work.reserved.delete(name);
+  const reserved = listStillReserved(work, result.streams);
   return {
     ...result,
-    ...(work.reserved.size > 0 && { unfinished: [...(result.unfinished ?? []), ...work.reserved.values()] }),
+    ...(reserved.length > 0 && { unfinished: [...(result.unfinished ?? []), ...reserved] }),
     streams: [...result.streams, ...work.streams],
     seconds: result.seconds + work.seconds,
     ...(work.finished.length > 0 && { finished: work.finished }),

@@ -13,7 +13,7 @@ import type { Services } from '../../createServices';
 import type { Operations } from '../../services/runs/operations';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createCommandAction, type Notifier } from '../../ui/notify';
+import { createCommandAction, createStepActions, type Notifier } from '../../ui/notify';
 import { confirm, pickOne, runPromptSteps } from '../../ui/questions/ask';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { operationLabel } from '../../ui/texts/operationLabel';
@@ -88,7 +88,12 @@ export class OperationPrompts {
     const work = selected && (await promptToFinish(this.services, selected.context, selected));
     if (work === undefined || work.finished.length + work.obstacles.size + work.reserved.size === 0)
       return this.notifier.info(t('There are no unfinished operations.'));
-    for (const { text } of [...work.obstacles.values(), ...work.reserved.values()]) this.notifier.warn(text);
+    for (const { text } of work.obstacles.values()) this.notifier.warn(text);
+    for (const [stream, { text }] of work.reserved)
+      this.notifier.warn(
+        text,
+        ...createStepActions([{ steps: [{ kind: 'repair', streams: [stream] }] }], selected?.context),
+      );
   }
 
   private async dismiss(operation: UnfinishedOperation): Promise<void> {

@@ -5,6 +5,7 @@ import {
   compareWithBackups,
   isOvertaken,
   listSecondAttempts,
+  listStillReserved,
   messageOf,
   type RepairComparison,
   type RepairRequest,
@@ -50,7 +51,8 @@ async function reviewRepair(
   { config, ...options }: Pick<RepairRequest, 'streams' | 'exclude' | 'existing'> & { config?: string },
 ): Promise<void> {
   const { losses, backupSets, transfers, notifier } = services;
-  const { obstacles } = await promptToFinish(services, context, options);
+  const work = await promptToFinish(services, context, options);
+  const { obstacles } = work;
   const compare = async (isFollowUp: boolean) => {
     const request = { ...options, obstacles, isFollowUp, readBackups: () => backupSets.readForRestore(context) };
     const title = t('Checking {0} for data loss', context);
@@ -62,6 +64,7 @@ async function reviewRepair(
   };
   const comparison = await compare(false);
   const { plan, gaps, unfinished, absences = [], catalog } = comparison;
+  const listUnfinished = (results: RepairResult['streams']) => [...unfinished, ...listStillReserved(work, results)];
   const listed = plan.filter(({ reason }) => reason !== 'intact');
   const isReviewed = ({ action, loss, reason, configuration }: StreamRepair) =>
     action !== 'none' ||
@@ -69,7 +72,8 @@ async function reviewRepair(
     reason === 'possibleLoss' ||
     (loss !== undefined && reason !== 'mqtt' && !configuration);
   // Without a loss, a review would show only streams that it skips.
-  if (!listed.some(isReviewed)) return reportNoRepair(notifier, context, comparison);
+  if (!listed.some(isReviewed))
+    return reportNoRepair(notifier, context, { ...comparison, unfinished: listUnfinished([]) });
   const sources = groupByBackup(listed);
   const unrestorable = describeUnrestorable(listed);
   if (sources.length === 0) {
@@ -90,7 +94,11 @@ async function reviewRepair(
     findRemainder: (restored) =>
       compare(true).then(
         (afterward) =>
-          findRemainder(context, { ...restored, plan: reviewed.plan, unfinished, absences }, afterward.plan),
+          findRemainder(
+            context,
+            { ...restored, plan: reviewed.plan, unfinished: listUnfinished(restored.streams), absences },
+            afterward.plan,
+          ),
         (error: unknown) => {
           const text = t('Could not check {0} for remaining data loss. {1}', context, messageOf(error));
           return { findings: [{ severity: 'warning', text }], steps: [] };

@@ -19,3 +19,9 @@ export interface FinishedWork {
 export function createFinishedWork(): FinishedWork {
   return { streams: [], seconds: 0, finished: [], obstacles: new Map(), reserved: new Map(), preview: [] };
 }
+
+/** Returns the reasons why the reserved streams that a repair has not restored are still closed. */
+export function listStillReserved({ reserved }: FinishedWork, results: readonly StreamRestoreResult[]): Advice[] {
+  const restored = new Set(results.flatMap(({ restoredAs, actual }) => (actual === undefined ? [] : restoredAs)));
+  return [...reserved].flatMap(([stream, advice]) => (restored.has(stream) ? [] : advice));
+}

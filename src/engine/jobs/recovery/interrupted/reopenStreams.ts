@@ -173,7 +173,7 @@ async function reopen(
     const contents = phase === 'verified' ? 'had restored and verified it' : 'had not deleted it';
     const texts = {
       open: `Stream ${stream} accepts messages again. The interrupted operation ${contents}.`,
-      discard: `The interrupted restore of stream ${stream} was discarded.`,
+      discard: describeDiscardedRestore(stream),
       removeFence: `The interrupted operation on stream ${stream} was ended. The stream is unchanged.`,
     };
     return { outcome: 'reopened', text: texts[plan.action] };
@@ -181,6 +181,10 @@ async function reopen(
     await fence?.abandon();
     return { outcome: 'closed', text: `Stream ${stream} could not be reopened. ${messageOf(error)}` };
   }
+}
+
+export function describeDiscardedRestore(stream: string): string {
+  return `The interrupted restore of stream ${stream} was discarded.`;
 }
 
 function describeAction({ fence: { state }, action, isFollowed }: Reopening, { isRollback }: ReopenRequest): string {

@@ -71,8 +71,9 @@ export function listCompletionSteps(
     clustered && (config.num_replicas ?? 1) === 1 && classifyLeftover(failure, summary.format, clustered) === 'part';
   // A merge needs a pause. That was impossible for a `partial` leftover, unless it was kept for a mirror.
   const canPause = failure.leftBehind !== 'partial' || mirroredSeq !== undefined;
-  // A bucket is merged in place, which would not apply the deletions of the missing part.
-  const canMerge = !isStopped && canPause && (findBucket(config) ?? findMergeObstacle(config)) === undefined;
+  // A merge in place does not apply the deletion of a key whose earlier value is in the leftover.
+  const hasKeyHistory = findBucket(config)?.kind === 'kv' && config['max_msgs_per_subject'] !== 1;
+  const canMerge = !isStopped && canPause && !hasKeyHistory && findMergeObstacle(config) === undefined;
   return [
     {
       kind: 'restore',
@@ -80,7 +81,7 @@ export function listCompletionSteps(
       streams: [name],
       existing: canMerge ? 'merge' : 'replace',
       ...(isStopped && { assumeLost: [name] }),
-      goal: `complete ${name}${failure.leftBehind === 'unknown' ? ' if it came from this restore' : ''}`,
+      goal: `complete ${name}${failure.leftBehind === 'unknown' ? ' if it came from this restore' : ''}${hasKeyHistory ? ', and set any newer values aside' : ''}`,
     },
   ];
 }
