@@ -50,7 +50,7 @@ async function showRestore(vscode: VscodePage): Promise<void> {
   await vscode.runContextMenuEntry('Backups', /^ORDERS/, 'Restore Streams…');
   await restoreOrdersUnderNewName(vscode);
   await vscode.expandTreeRow('Contexts', /^shop/);
-  await vscode.treeRow('Contexts', /^Accountbackup/);
+  await vscode.treeRow('Contexts', /^Account3 of 4 backed up/);
   await vscode.expandTreeRow('Contexts', /^ORDERS/);
   await vscode.treeRow('Contexts', /^NEW/);
 }
