@@ -99,7 +99,8 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.review.waitFor(/2 streams will be restored/);
     await vscode.review.repair('Delete and Replace', 'shop');
     for (const { name } of followers) {
-      await vscode.waitForInputPrompt(new RegExp(`^${name} will be deleted`));
+      // A follower can reconnect to its origin during the review. The prompt then reports its new messages first.
+      await vscode.waitForInputPrompt(new RegExp(`(^|new ones arrived in .+ )${name} will be deleted`));
       await vscode.typeInput(name);
     }
     await vscode.waitForNotification(/Restored 2 streams/);
