@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DeliverPolicy, RetentionPolicy } from 'nats';
+import { BackupError, readLocation, repair } from '../../../src/engine';
 import { drainConsumer } from '../../support/application/checkAftermath';
 import { createFollowers, readFollower } from '../../support/application/followers';
 import { assertReceived } from '../../support/application/ledger';
 import { backlog, history, mergeCommand, useSwapSite } from '../../support/application/useSwapSite';
+import { createContext, plainSettings } from '../../support/engine/engineRun';
 import { withClient } from '../../support/streams/sampleStreams';
 
 describe('the rollback of a repair whose upload could be read on nats-server 2.15.2', () => {
@@ -174,6 +176,45 @@ describe('a failed repair of an origin without a safety backup on nats-server 2.
     await assert.rejects(site.declare(), /overlap/);
     await assertRepetitionReaches(followers);
     assert.deepEqual((await site.listStreams()).sort(), [...followers, 'ORDERS'].sort());
+  });
+
+  it('reports the closed origin if the user declines to finish another operation', async () => {
+    await site.createBacklog();
+    const other = 'ORDERS_EU';
+    const createOther = (payload: string) =>
+      withClient(site.url(), async (nc, jsm) => {
+        await jsm.streams.add({ name: other, subjects: ['eu'] });
+        await nc.jetstream().publish('eu', payload);
+      });
+    await createOther('lost');
+    await site.tool.run(0, 'backup', ...site.target());
+    await createFollowers(site.url(), 'ORDERS');
+    await remove('ORDERS');
+    await site.declare();
+    await fail();
+    const location = site.tool.folder('sets');
+    rmSync(join(location, '.operations'), { recursive: true });
+    await remove(other);
+    await createOther('new');
+    await site.kill(['repair', '--stream', other, '--confirm', other], 'before the deletion');
+    const prompts: string[][] = [];
+
+    const { unfinished = [] } = await repair(
+      {
+        settings: plainSettings(site.target()[1]!, 'test'),
+        overrides: {},
+        parallel: 1,
+        safetyFolder: location,
+        toolVersion: 'test',
+        readBackups: () => readLocation(location, 'test', {}),
+        approve: ({ streams }) =>
+          prompts.push(streams) === 1 ? Promise.resolve() : Promise.reject(new BackupError('cancelled', 'Declined.')),
+      },
+      createContext(),
+    );
+
+    assert.deepEqual(prompts, [['ORDERS'], [other]]);
+    assert.match(unfinished[0]?.text ?? '', /ORDERS stays closed until it is restored/);
   });
 
   it('leaves the lost followers for the next repair', async () => {

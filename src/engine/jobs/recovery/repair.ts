@@ -26,7 +26,6 @@ import { compareWithBackups, type RepairComparison, type ComparisonRequest } fro
 import { finishInterrupted, type Proposal } from './finishInterrupted';
 import { createFinishedWork, listStillReserved, type FinishedWork } from './interrupted/finishedWork';
 import { toDetail } from '../run/planNotes';
-import { describeDiscardedRestore } from './interrupted/reopenStreams';
 
 export interface RepairRequest
   extends
@@ -79,7 +78,6 @@ export async function repair(options: RepairRequest, ctx: OperationContext): Pro
   let result: RepairResult;
   try {
     await finishInterrupted(request, work, ctx);
-    work.finished.push(...[...work.reserved.keys()].map(describeDiscardedRestore));
     result = await repairLosses(request, ctx);
   } catch (error) {
     // A machine without the operation's record may have no backups either.

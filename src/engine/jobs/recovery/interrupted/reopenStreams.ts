@@ -57,12 +57,14 @@ export async function reopenStreams(request: ReopenRequest, ctx: OperationContex
     // Watch the heartbeats together, because each takes a minute.
     const watches = fences.map((fence) => Fence.awaitAbandoned(api, fence, ctx));
     await Promise.allSettled(watches);
+    let origins: Set<string> | undefined;
     for (const [index, fence] of fences.entries()) {
-      const { stream } = fence.state;
+      const { stream, phase } = fence.state;
       try {
         await watches[index];
         const action = await chooseAction(api, fence, ctx.signal);
-        plans.push({ fence, action, isFollowed: action === 'discard' && (await guardsFollowedUpload(api, fence)) });
+        const wasReadable = action === 'discard' && phase !== 'original' && isRaised(fence);
+        plans.push({ fence, action, isFollowed: wasReadable && (origins ??= await listOrigins(api)).has(stream) });
       } catch (error) {
         if (isCancelled(error)) throw error;
         results.push({ stream, outcome: 'closed', text: messageOf(error) });
@@ -134,11 +136,9 @@ async function chooseAction(api: JetStreamApi, fence: FoundFence, signal: AbortS
   return 'discard';
 }
 
-async function guardsFollowedUpload(api: JetStreamApi, fence: FoundFence): Promise<boolean> {
-  const { stream, phase } = fence.state;
-  if (phase === 'original' || !isRaised(fence)) return false;
+async function listOrigins(api: JetStreamApi): Promise<Set<string>> {
   const listing = await orDenial(api.listStreams());
-  return !isBackupError(listing) && listing.streams.some(({ config }) => originStreamNamesOf(config).includes(stream));
+  return new Set(isBackupError(listing) ? [] : listing.streams.flatMap(({ config }) => originStreamNamesOf(config)));
 }
 
 /** The unchanged heartbeat of the fence identifies the server, and shows that no other process has acted since the plan. */
