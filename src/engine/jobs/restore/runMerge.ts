@@ -54,7 +54,7 @@ export async function runMerge(
 /** Reports the repeated deliveries and the new sequences that the plan did not show, because the stream was in use after it. */
 function withUnplannedEffects(result: StreamRestoreResult, { report }: PlannedMerge): StreamRestoreResult {
   const { merged = report, advice = [] } = result;
-  const repeats = `Its consumers receive ${countOf(merged.redelivered, 'message')} again, because it was still in use.`;
+  const repeats = `Its consumers receive ${countOf(merged.redelivered, 'message')} again. That is more than planned, because it was still in use.`;
   const texts = [
     ...(merged.redelivered > report.redelivered ? [repeats] : []),
     ...(describeRenumbering(report).length === 0 ? describeRenumbering(merged) : []),
