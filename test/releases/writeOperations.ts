@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RestoreRequest } from '../../src/engine';
+import { findOperations } from '../../src/engine/jobs/journal/findOperations';
 import { fenceNameOf } from '../../src/engine/util/fenceName';
 import { finishRun, plainSettings, restoreRequest } from '../support/engine/engineRun';
 import { withNatsServer } from '../support/servers/natsServer';
@@ -95,13 +96,18 @@ async function writeOperation(
   const configurations = await (interruption ??
     assert.fail(`The release sent no request that matches ${scenario.request}.`));
   const { [stream]: closedConfig, [fenceName]: config, [`${fenceName}/fence`]: consumer } = configurations;
+  const finished = await readServerContents(url);
+  const [record] = (await findOperations(join(folder, path))).operations;
+  // A release that records this sequence promises that a rollback continues after the upload.
+  if (record?.replacement?.rollbackSequence !== undefined)
+    original.streams[stream]!.lastSeq = finished.streams[stream]!.lastSeq;
   return {
     path,
     address: new URL(relay.url).host,
     ...(closedConfig &&
       (scenario.request === opening ? { uploadConfig: closedConfig } : { pausedConfig: closedConfig })),
     ...(config && consumer && { fence: { config, consumer } }),
-    outcomes: { finish: await readServerContents(url), ...(!isEmpty && { 'roll-back': original }) },
+    outcomes: { finish: finished, ...(!isEmpty && { 'roll-back': original }) },
   };
 }
 
