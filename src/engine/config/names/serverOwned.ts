@@ -10,6 +10,11 @@ export function isSourcingConsumer(config: JsonObject): boolean {
   return config['sourcing'] === true && typeof name === 'string' && isSourcingConsumerName(name);
 }
 
+/** Returns whether a user created this consumer for a mirror or a source to name. Nothing else uses its ack policy (2.14+). */
+export function isUsersFollowerConsumer(config: JsonObject): boolean {
+  return config['ack_policy'] === 'flow_control' && !isSourcingConsumer(config);
+}
+
 export function isSourcingConsumerName(name: string): boolean {
   return /^JS_(SRC|MIRROR)_/.test(name);
 }

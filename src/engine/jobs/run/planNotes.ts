@@ -30,7 +30,7 @@ export const noteSummaries = {
   copyStore: "First copy the server's data directory, which may still hold newer messages.",
 } as const;
 
-const nextSequenceName = (): string => (isCommandLine() ? '--next-sequence' : 'the next sequence');
+export const nextSequenceName = (): string => (isCommandLine() ? '--next-sequence' : 'the next sequence');
 
 export type NoteKind = keyof typeof noteSummaries;
 

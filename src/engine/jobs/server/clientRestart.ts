@@ -1,4 +1,4 @@
-import { isSourcingConsumer } from '../../config/names/serverOwned';
+import { isSourcingConsumer, isUsersFollowerConsumer } from '../../config/names/serverOwned';
 import type { ConsumerInfo } from '../../model';
 import { joinFirstNames } from '../../util/text/format';
 
@@ -14,7 +14,9 @@ export const clientRestartReminder = 'Now restart the clients that consume or wa
 
 /** Returns the names of the consumers that a client is reading from. */
 export function listConsumersInUse(consumers: readonly ConsumerInfo[]): string[] {
-  return consumers.filter(({ isInUse, config }) => isInUse && !isSourcingConsumer(config)).map(({ name }) => name);
+  return consumers
+    .filter(({ isInUse, config }) => isInUse && !isSourcingConsumer(config) && !isUsersFollowerConsumer(config))
+    .map(({ name }) => name);
 }
 
 /**

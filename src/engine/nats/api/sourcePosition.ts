@@ -55,10 +55,18 @@ export function findArchivedSourcePosition(
   { sources = [] }: Pick<ArchiveSummary, 'sources'>,
   source: JsonObject,
 ): SourcePosition | undefined {
-  const external = textOf(objectOf(source['external'])['api']);
-  const name = `${textOf(source['name'])}${external === '' ? '' : `:${shortHash(external)}`}`;
+  const name = originKeyOf(source);
   const candidateKeys = [`${name} ${sourceKeyOf(source)}`, name];
   return sources.find((position) => candidateKeys.includes(position.source));
+}
+
+/** Returns the name that an origin has in the headers of sourced messages. */
+function originKeyOf(source: JsonObject): string {
+  const external = textOf(objectOf(source['external'])['api']);
+  const consumer = textOf(objectOf(source['consumer'])['name']);
+  return [textOf(source['name']), external && shortHash(external), consumer && `C=${shortHash(consumer)}`]
+    .filter(Boolean)
+    .join(':');
 }
 
 /**
@@ -97,6 +105,6 @@ async function readLastSourceHeader(api: JetStreamApi, stream: string, subject: 
  */
 function parseSourcePosition(header: string, source: JsonObject): bigint | undefined {
   const [name, sequence = '', ...index] = header.split(' ');
-  if (name !== source['name'] || !/^\d+$/.test(sequence)) return undefined;
+  if (name !== originKeyOf(source) || !/^\d+$/.test(sequence)) return undefined;
   return index.length === 0 || index.slice(0, 2).join(' ') === sourceKeyOf(source) ? BigInt(sequence) : 0n;
 }

@@ -7,11 +7,12 @@ import {
 } from '../../../config/fields/consumerSettings';
 import { limitFields, limitOf } from '../../../config/fields/streamLimits';
 import { isTemporaryReader } from '../../../config/names/isTemporaryReader';
-import { isSourcingConsumer, isUsersDurableConsumer } from '../../../config/names/serverOwned';
+import { isSourcingConsumer, isUsersDurableConsumer, isUsersFollowerConsumer } from '../../../config/names/serverOwned';
 import type {
   ArchiveSummary,
   ConsumerConfig,
   ConsumerInfo,
+  ConsumerPosition,
   ConsumerSnapshot,
   SequencePair,
   StreamInfo,
@@ -117,6 +118,7 @@ export function findRestartedConsumers(
     // The stream has no message that the consumer had finished.
     const hasNoHistory = (saved.ackPending > 0 ? saved.ackFloor : saved.delivered).stream < firstSeq;
     if (count === 0n || hasNoHistory || !isUsersDurableConsumer(config)) return [];
+    if (mayBeResetByFollower(config, saved, seq)) return [];
     const owedCount = seq - saved.delivered.stream + BigInt(saved.ackPending);
     const historyCount = BigInt(summary.messages) - (summary.lastSeq - seq);
     const maxFirstDeliveries = saved.delivered.consumer + owedCount;
@@ -227,6 +229,11 @@ function explainRemoval(config: ConsumerSnapshot['config'], ageMs: number): stri
   return isOrdered ? 'a connected client replaces its ordered consumer' : undefined;
 }
 
+/** A follower that connects to a user's consumer resets it to its ack floor, and never to an earlier sequence. */
+function mayBeResetByFollower(config: ConsumerConfig, saved: ConsumerPosition, deliveredSeq: bigint): boolean {
+  return isUsersFollowerConsumer(config) && deliveredSeq >= saved.ackFloor.stream;
+}
+
 /** Explains why a consumer's position differs from the backup. Returns undefined if there is no explanation. */
 function explainPositionChange(
   { config, position: saved }: ConsumerSnapshot,
@@ -238,7 +245,9 @@ function explainPositionChange(
   if (isSourcingConsumer(config) && live.delivered.consumer === 0n && live.delivered.stream <= saved.delivered.stream)
     return 'the server resets its own sourcing consumers';
   // A follower restarts the delivery count when it connects.
-  const isFollowed = isSourcingConsumer(config) && !isAwaitingFollower(liveConfig);
+  const isFollowed = isSourcingConsumer(config)
+    ? !isAwaitingFollower(liveConfig)
+    : mayBeResetByFollower(config, saved, live.delivered.stream);
   if (isFollowed || live.delivered.consumer > saved.delivered.consumer) return consumerActivity.used;
   // A V2 archive records a position beyond the end of the stream as its last sequence. The server then starts an unused
   // consumer from its configuration again (measured on 2.15.2).

@@ -50,6 +50,7 @@ import { convertUpload } from './attempts/convertUpload';
 import { FinalStateDetector } from './attempts/finalStateDetector';
 import { removeUpload, type Cleanup } from './attempts/removeUpload';
 import { UploadAttempts } from './attempts/uploadAttempts';
+import { awaitFollowerStep } from './awaitFollowerStep';
 import type { RestoreSuccessReply } from './compareRestoredStream';
 import { RestoreFinisher } from './restoreFinisher';
 import { isSmallUpload } from './restoreScheduler';
@@ -100,7 +101,9 @@ export class StreamRestorer {
     const followsDeletion = this.request.followsDeletion === true;
     const attempts = new UploadAttempts(this.api, { ...planned, upload }, followsDeletion, () => this.convert(upload));
     try {
-      return await this.attempt(await attempts.chooseFirst(), attempts, lock);
+      const result = await this.attempt(await attempts.chooseFirst(), attempts, lock);
+      if (result.outcome === 'restored') await awaitFollowerStep('reconnect', planned, this.ctx);
+      return result;
     } finally {
       await attempts.dispose();
     }
@@ -115,13 +118,16 @@ export class StreamRestorer {
     return await this.conversions.run(() => convertUpload(this.plan, upload, { ...ctx, emit, sharedPool: this.pool }));
   }
 
-  /** Sets the starts of the followers for each attempt, because they may have read from the previous one. */
-  private attempt(
+  /** Prepares the followers for each attempt, because they may have read from the previous one. */
+  private async attempt(
     planned: UploadedStream,
     attempts: UploadAttempts,
     lock: ServerLockHandle,
   ): Promise<StreamRestoreResult> {
-    return restoreWithFollowerStarts(this.api, planned, (adjusted) => this.uploadAndFinish(adjusted, attempts, lock));
+    await awaitFollowerStep('disconnect', planned, this.ctx);
+    return await restoreWithFollowerStarts(this.api, planned, (adjusted) =>
+      this.uploadAndFinish(adjusted, attempts, lock),
+    );
   }
 
   private async uploadAndFinish(

@@ -52,6 +52,14 @@ export function describeFullRecopy({ origin, reader }: OriginDependentPair, vers
   return `${reader} will copy all of ${origin} again, because nats-server ${version} treats a restored stream as a new stream.`;
 }
 
+export function describeConsumerRepeats({ origin, reader }: OriginDependentPair, consumer: string): string {
+  return `${reader} may copy some messages of ${origin} again, because it continues at the restored position of consumer ${consumer}.`;
+}
+
+export function describeMissingConsumer({ origin, reader }: OriginDependentPair, consumer: string): string {
+  return `${reader} cannot copy ${origin} until consumer ${consumer} exists, which the backup's archive lacks.`;
+}
+
 export function describeRepeatedHistory({ origin, reader }: OriginDependentPair): string {
   return `${reader} may skip or repeat messages of the backup, because it started over when ${origin} was created again.`;
 }

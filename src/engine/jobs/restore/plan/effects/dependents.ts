@@ -20,9 +20,10 @@ import {
   describeUnknownPosition,
   type OriginDependentPair,
 } from './dependentTexts';
-import { getsNewIdentity, planFollowers, withIdentityNeed } from './planFollowers';
+import { getsNewIdentity, planFollowers, withIdentityNeed, withFollowerWaits } from './planFollowers';
 import {
   buildMirrorAndSourceWarnings,
+  buildOwnConsumerWarnings,
   buildUnrestoredOriginWarnings,
   findSourcesReadingOrigin,
   readResumePosition,
@@ -70,8 +71,9 @@ export async function planDependents(
     const original = replaced.get(each.name);
     const followers = liveDependents.filter(({ config }) => readsFromOrigin(config, upload));
     const mayUpdate = original !== undefined || lost.has(each.name) || followsDeletion === true || isRepair === true;
+    const mayBeSubscribed = original !== undefined || followsDeletion === true || followers.length > 0;
     const stream = {
-      ...each,
+      ...(mayBeSubscribed ? withFollowerWaits(each) : each),
       ...(existingDependents.some(({ config }) => readsFromOrigin(config, upload)) && { isFollowed: true as const }),
       ...findMirroredSeq(followers, upload),
       ...(await planFollowers(api, upload, followers, mayUpdate)),
@@ -230,6 +232,8 @@ function buildSourceWarnings(
   position: bigint | undefined,
 ): string[] {
   const { rules } = api;
+  if (source['consumer'] !== undefined)
+    return buildOwnConsumerWarnings(upload, pair, source, position, getsNewIdentity(api, upload.summary));
   // If a source is reset while the stream to be replaced still exists, it copies that stream's newer messages again and
   // ends up at the same position. Resetting it after the restore works in either case.
   const adviseReset = original === undefined ? adviseResettingSource : adviseResettingSourceAfterRestore;

@@ -3,10 +3,12 @@ import { originStreamNamesOf } from '../../../../config/names/origins';
 import { effectiveSubjects } from '../../../../config/names/subjects';
 import type { ArchiveSummary, JsonObject, StreamConfig, StreamInfo } from '../../../../model';
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
-import { textOf } from '../../../../nats/api/replies';
+import { objectOf, textOf } from '../../../../nats/api/replies';
 import type { ServerRules } from '../../../../nats/api/serverRules';
 import { findArchivedSourcePosition, readSourcePosition } from '../../../../nats/api/sourcePosition';
 import { computeStreamIdentity } from '../../../../nats/api/streamIdentity';
+import { minBigint } from '../../../../util/bigintBounds';
+import { nextSequenceName } from '../../../run/planNotes';
 import type { PlannedUpload } from '../restorePlan';
 import {
   describeMissingOrigin,
@@ -15,6 +17,10 @@ import {
   adviseConfigurationOnly,
   adviseResettingSourceAfterRestore,
   describeSourceResumeRisk,
+  describeConsumerRepeats,
+  describeMissingConsumer,
+  describeUnknownPosition,
+  type OriginDependentPair,
 } from './dependentTexts';
 
 /**
@@ -37,13 +43,43 @@ export function buildMirrorAndSourceWarnings(
   }
   return findSourcesReadingOrigin(reader.config, origin).flatMap((source) => {
     const position = findArchivedSourcePosition(reader.summary, source);
-    if (position === undefined || position.seq <= pair.end) return [];
+    if (position === undefined) return [];
     // A V1 archive restores the origin with the same identity that the sourcing stream recorded.
     const isSameOrigin = position.identity === computeStreamIdentity(origin.summary.created ?? '');
-    if (mayRecopySource(rules, reader.summary, source) && !isSameOrigin) return [];
+    if (source['consumer'] !== undefined) {
+      const isNewOrigin = rules.identifiesSourcesByCreationTime && position.identity !== undefined && !isSameOrigin;
+      return buildOwnConsumerWarnings(origin, pair, source, position.seq, isNewOrigin);
+    }
+    if (position.seq <= pair.end || (mayRecopySource(rules, reader.summary, source) && !isSameOrigin)) return [];
     if (!rules.sourcesSkipReadSequences) return [describeSourceResumeRisk(pair, position.seq)];
     return [`${describeSkippedMessages(pair, position.seq, true)} ${adviseResettingSourceAfterRestore(pair)}`];
   });
+}
+
+/**
+ * Returns the warnings for a source that names a user's consumer. The server accepts neither a start nor a filter for it.
+ *
+ * @param isNewOrigin Whether the source forgets its position, and continues after the consumer's ack floor.
+ */
+export function buildOwnConsumerWarnings(
+  { summary }: PlannedUpload,
+  pair: OriginDependentPair,
+  source: JsonObject,
+  position: bigint | undefined,
+  isNewOrigin: boolean,
+): string[] {
+  const name = textOf(objectOf(source['consumer'])['name']);
+  const consumer = summary.consumers.find((each) => each.name === name);
+  if (consumer === undefined) return [describeMissingConsumer(pair, name)];
+  if (isNewOrigin) {
+    const isBehind = consumer.position.ackFloor.stream < minBigint(position ?? pair.end, pair.end);
+    return isBehind ? [describeConsumerRepeats(pair, name)] : [];
+  }
+  if (position === undefined) return [describeUnknownPosition(pair)];
+  if (position <= pair.end) return [];
+  return [
+    `${describeSkippedMessages(pair, position, true)} To prevent that, set ${nextSequenceName()} to ${position + 1n}.`,
+  ];
 }
 
 /**

@@ -1,0 +1,21 @@
+/**
+ * The two waits that make a follower reset a user's consumer before it gets a new message. A follower in another account cannot
+ * be observed, so each wait lasts for the longest time that a server needs. Cancellation ends a wait.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { OperationContext } from '../../run/operationContext';
+import { followerWaitSeconds } from '../plan/effects/planFollowers';
+import type { PlannedStream } from '../plan/restorePlan';
+
+/** Waits for one step of the followers' reconnection, if the stream needs it. Never throws. */
+export async function awaitFollowerStep(
+  step: keyof typeof followerWaitSeconds,
+  { name, reconnectsFollowers }: PlannedStream,
+  { emit, signal }: OperationContext,
+): Promise<void> {
+  if (!reconnectsFollowers) return;
+  const seconds = followerWaitSeconds[step];
+  const text = `Waiting ${seconds} seconds for the streams that copy ${name} to ${step}`;
+  emit({ kind: 'message', level: 'info', text, brief: text });
+  await delay(1000 * seconds, undefined, { signal }).catch(() => undefined);
+}

@@ -1,0 +1,121 @@
+import assert from 'node:assert/strict';
+import { RetentionPolicy, type ConsumerConfig, type StreamSource } from 'nats';
+import { awaitConnection, readFollower } from '../../support/application/followers';
+import { describeServers, mergeCommand, useSwapSite } from '../../support/application/useSwapSite';
+import { eventually } from '../../support/eventually';
+import { deleteStream, withClient } from '../../support/streams/sampleStreams';
+
+const replaceCommand = ['restore', '--stream', 'ORDERS', '--existing', 'replace', '--next-sequence', 'auto'];
+
+function useSourceWithConsumer(version: string, replicas: number) {
+  const site = useSwapSite(version, replicas);
+  const publish = (payload: string) =>
+    withClient(site.url(), (nc) => eventually(() => nc.jetstream().publish('ORDERS.new', payload)));
+  const publishAndCopy = (payload: string) => publish(payload).then(() => readFollower(site.url(), 'ARCHIVE', payload));
+  const backUp = () => site.tool.run(0, 'backup', ...site.target());
+  const restore = async (...args: string[]) => (await site.run(0, 'restore', '--stream', 'ORDERS', ...args)).out;
+
+  async function createOrigin(retention = RetentionPolicy.Limits) {
+    await site.declare({ retention });
+    const feed = { durable_name: 'feed', deliver_subject: 'fed', ack_policy: 'flow_control' };
+    await withClient(site.url(), (_, jsm) => jsm.consumers.add('ORDERS', feed as Partial<ConsumerConfig>));
+    await publish('saved');
+  }
+
+  /** Creates the sourcing stream, and waits until it has acknowledged the first message. */
+  const createArchive = () =>
+    withClient(site.url(), async (_, jsm) => {
+      const source = { name: 'ORDERS', consumer: { name: 'feed', deliver_subject: 'fed' } } as StreamSource;
+      await jsm.streams.add({ name: 'ARCHIVE', sources: [source] });
+      await eventually(async () => assert.equal((await jsm.consumers.info('ORDERS', 'feed')).ack_floor.stream_seq, 1));
+    });
+
+  /** Leaves the sourcing stream one message ahead of the backup. */
+  async function copyPastBackup(retention?: RetentionPolicy) {
+    await createOrigin(retention);
+    await createArchive();
+    await backUp();
+    await publishAndCopy('later');
+  }
+
+  const assertContinued = async () => assert.deepEqual(await publishAndCopy('new'), ['saved', 'later', 'new']);
+  return { ...site, backUp, restore, createOrigin, createArchive, copyPastBackup, publishAndCopy, assertContinued };
+}
+
+for (const version of ['2.14.9', '2.15.2'])
+  for (const replicas of [1, 3])
+    describe(`a source with a user's consumer on ${describeServers(version, replicas)}`, () => {
+      const site = useSourceWithConsumer(version, replicas);
+
+      it('skips no new message after a replace', async () => {
+        await site.copyPastBackup();
+        const { out } = await site.run(0, ...replaceCommand);
+        await site.assertContinued();
+        assert.doesNotMatch(out, /opt_start_seq|stop the clients/);
+      });
+
+      it('may reset that consumer before an interest stream is compared', async () => {
+        await site.copyPastBackup(RetentionPolicy.Interest);
+        const { code, out, log } = await site.start(replaceCommand, (step) =>
+          step === 'directly after the upload' ? awaitConnection(site.url(), ['ARCHIVE']) : undefined,
+        ).ended;
+        assert.equal(code, 0, out + log);
+        assert.equal((await site.readInfo()).state.messages, 1);
+        await site.assertContinued();
+      });
+    });
+
+describe("the plan for a source with a user's consumer on nats-server 2.15.2", () => {
+  const site = useSourceWithConsumer('2.15.2', 1);
+
+  it('has no warning about reused sequences, which the source copies', async () => {
+    await site.copyPastBackup();
+    await deleteStream(site.url(), 'ORDERS');
+    const out = await site.restore();
+    await site.assertContinued();
+    assert.doesNotMatch(out, /ARCHIVE (will|may|has)/);
+  });
+
+  it('names a consumer that the backup lacks', async () => {
+    await site.copyPastBackup();
+    await withClient(site.url(), (_, jsm) => jsm.consumers.delete('ORDERS', 'feed'));
+    await site.backUp();
+    await deleteStream(site.url(), 'ORDERS');
+    assert.match(await site.restore('--dry-run'), /ARCHIVE cannot copy ORDERS until consumer feed exists/);
+  });
+
+  it('states the longer outage of a merge', async () => {
+    await site.copyPastBackup();
+    await withClient(site.url(), (_, jsm) => jsm.streams.deleteMessage('ORDERS', 1));
+    const { out } = await site.run(0, ...mergeCommand, '--stream', 'ORDERS');
+    await site.assertContinued();
+    assert.match(out, /Publishers of ORDERS must wait 30 more seconds/);
+  });
+});
+
+describe("the plan for a source with a user's consumer on nats-server 2.14.9", () => {
+  const site = useSourceWithConsumer('2.14.9', 1);
+
+  it('gives the next sequence with which the source skips nothing', async () => {
+    await site.copyPastBackup();
+    await deleteStream(site.url(), 'ORDERS');
+    assert.match(await site.restore('--dry-run'), /will never receive.*set --next-sequence to 3/);
+    await site.restore('--next-sequence', '3');
+    await site.assertContinued();
+  });
+});
+
+// Server 2.15.2 sometimes skips the repeats; see `followerWaitSeconds`.
+describe("the plan for a source with a user's consumer on nats-server 2.15.4", () => {
+  const site = useSourceWithConsumer('2.15.4', 1);
+
+  it('predicts the repeats of a consumer that was behind in the backup', async () => {
+    await site.createOrigin();
+    await site.backUp();
+    await site.createArchive();
+    await deleteStream(site.url(), 'ORDERS');
+    const out = await site.restore();
+    assert.deepEqual(await site.publishAndCopy('new'), ['saved', 'saved', 'new']);
+    assert.match(out, /ARCHIVE may copy some messages of ORDERS again/);
+  });
+});
