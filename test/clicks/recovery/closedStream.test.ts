@@ -89,6 +89,29 @@ describe('A stream that a killed operation has left closed', () => {
     assert.deepEqual(await readPayloads(site.url(), 'ORDERS'), [...history, ...backlog]);
   });
 
+  it('is reported as closed if the user declines to finish another operation', async () => {
+    const other = 'ORDERS_EU';
+    await site.createBacklog();
+    await withClient(site.url(), (_, jsm) => jsm.streams.add({ name: other }));
+    await withClient(site.url(), (nc) => nc.jetstream().publish(other));
+    await site.tool.run(0, 'backup', ...site.target());
+    await createFollowers(site.url(), 'ORDERS');
+    await deleteStream(site.url(), 'ORDERS');
+    await site.kill(['repair', '--stream', 'ORDERS'], 'before the comparison');
+    await withClient(site.url(), (_, jsm) => jsm.streams.purge(other));
+    const options = ['--stream', other, '--confirm', other, '--safety-directory', ownLocation()];
+    await site.kill([...mergeCommand, ...options], 'before the deletion');
+    const vscode = cleanUp(await openWithContexts(folder(), { test: { url: relayUrl() } }), (each) => each.close());
+    await vscode.openContainer('JetStream');
+    await vscode.treeRow('Contexts', /^test/);
+    await vscode.runCommand('Restore Lost Streams');
+    await vscode.answerDialog('Resolve');
+    await vscode.waitForDialog(/unfinished operation on ORDERS_EU/);
+    await vscode.answerDialog('Cancel');
+    await vscode.waitForNotification(/ORDERS stays closed until it is restored/);
+    await vscode.screenshot('closed-declined');
+  });
+
   it('stays closed until the machine with its safety backup resolves it', async () => {
     const vscode = await killAndOpen(folder('other'), 'before the upload');
     await (await vscode.treeRow('Contexts', resolveRow)).click();

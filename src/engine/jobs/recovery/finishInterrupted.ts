@@ -9,7 +9,7 @@ import { awaitAbandonedOperation } from './interrupted/abandonedOperation';
 import { describeResolution } from './interrupted/describeResolution';
 import type { FinishedWork } from './interrupted/finishedWork';
 import { planResolution, type ResolutionPlan, type ResolutionRequest } from './interrupted/planResolution';
-import { describeDiscardedRestore, reopenStreams } from './interrupted/reopenStreams';
+import { reopenStreams } from './interrupted/reopenStreams';
 import { resolveOperation } from './interrupted/resolveOperation';
 
 /** A plan that changes a server. */
@@ -48,7 +48,6 @@ export async function finishInterrupted(
   for (const { stream, outcome, text } of await reopenStreams({ ...request, approve }, ctx)) {
     if (outcome === 'reopened') work.finished.push(text);
     else (outcome === 'reserved' ? work.reserved : work.obstacles).set(stream, { text });
-    if (outcome === 'reserved') work.finished.push(describeDiscardedRestore(stream));
   }
   const operations = (await findOperations(request.safetyFolder)).operations.filter(
     (each) =>

@@ -26,6 +26,7 @@ import { compareWithBackups, type RepairComparison, type ComparisonRequest } fro
 import { finishInterrupted, type Proposal } from './finishInterrupted';
 import { createFinishedWork, listStillReserved, type FinishedWork } from './interrupted/finishedWork';
 import { toDetail } from '../run/planNotes';
+import { describeDiscardedRestore } from './interrupted/reopenStreams';
 
 export interface RepairRequest
   extends
@@ -77,7 +78,9 @@ export async function repair(options: RepairRequest, ctx: OperationContext): Pro
   };
   let result: RepairResult;
   try {
-    await finishInterrupted(request, work, ctx);
+    await finishInterrupted(request, work, ctx).finally(() =>
+      work.finished.push(...[...work.reserved.keys()].map(describeDiscardedRestore)),
+    );
     result = await repairLosses(request, ctx);
   } catch (error) {
     // A machine without the operation's record may have no backups either.

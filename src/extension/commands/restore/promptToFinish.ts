@@ -41,6 +41,10 @@ export async function promptToFinish(
     await transfers.run(context, { title: t('Checking {0} for unfinished operations', context) }, (target, ctx) =>
       finishInterrupted({ ...target, streams, exclude, approve }, work, ctx),
     );
+  } catch (error) {
+    // The caller gets no result, but these streams have already been changed.
+    if (work.reserved.size > 0) notifier.warn([...work.reserved.values()].map(({ text }) => text).join(' '));
+    throw error;
   } finally {
     if (wasApproved) requests.request({ context, hasChangedMessages: true });
     if (work.streams.length > 0) {
