@@ -15,9 +15,9 @@ function useSourceWithConsumer(version: string, replicas: number) {
   const backUp = () => site.tool.run(0, 'backup', ...site.target());
   const restore = async (...args: string[]) => (await site.run(0, 'restore', '--stream', 'ORDERS', ...args)).out;
 
-  async function createOrigin(retention = RetentionPolicy.Limits) {
+  async function createOrigin(retention = RetentionPolicy.Limits, consumer: Partial<ConsumerConfig> = {}) {
     await site.declare({ retention });
-    const feed = { durable_name: 'feed', deliver_subject: 'fed', ack_policy: 'flow_control' };
+    const feed = { durable_name: 'feed', deliver_subject: 'fed', ack_policy: 'flow_control', ...consumer };
     await withClient(site.url(), (_, jsm) => jsm.consumers.add('ORDERS', feed as Partial<ConsumerConfig>));
     await publish('saved');
   }
@@ -31,8 +31,8 @@ function useSourceWithConsumer(version: string, replicas: number) {
     });
 
   /** Leaves the sourcing stream one message ahead of the backup. */
-  async function copyPastBackup(retention?: RetentionPolicy) {
-    await createOrigin(retention);
+  async function copyPastBackup(...options: Parameters<typeof createOrigin>) {
+    await createOrigin(...options);
     await createArchive();
     await backUp();
     await publishAndCopy('later');
@@ -76,6 +76,24 @@ describe("the plan for a source with a user's consumer on nats-server 2.15.2", (
     assert.doesNotMatch(out, /ARCHIVE (will|may|has)/);
   });
 
+  it('keeps a missing origin closed until the source has reconnected, even after a cancellation', async () => {
+    await site.copyPastBackup();
+    await deleteStream(site.url(), 'ORDERS');
+    const { child, ended } = site.start(['restore', '--stream', 'ORDERS'], () => undefined);
+    const logged = (text: string) =>
+      new Promise<void>((resolve) => child.stderr?.on('data', (bytes) => String(bytes).includes(text) && resolve()));
+    await logged('to disconnect');
+    await assert.rejects(site.declare(), /overlap/);
+    await logged('to reconnect');
+    child.kill('SIGINT');
+    await ended;
+
+    const { sources } = await withClient(site.url(), (_, jsm) => jsm.streams.info('ARCHIVE'));
+    const silenceNs = sources?.[0]?.active ?? -1;
+    assert.ok(silenceNs > 0 && silenceNs < 20e9, 'ARCHIVE has not reconnected');
+    await site.assertContinued();
+  });
+
   it('names a consumer that the backup lacks', async () => {
     await site.copyPastBackup();
     await withClient(site.url(), (_, jsm) => jsm.consumers.delete('ORDERS', 'feed'));
@@ -95,6 +113,13 @@ describe("the plan for a source with a user's consumer on nats-server 2.15.2", (
 
 describe("the plan for a source with a user's consumer on nats-server 2.14.9", () => {
   const site = useSourceWithConsumer('2.14.9', 1);
+
+  it('waits for a consumer that the snapshot omits', async () => {
+    await site.copyPastBackup(RetentionPolicy.Limits, { mem_storage: true });
+    const { out } = await site.run(0, ...replaceCommand);
+    await site.assertContinued();
+    assert.doesNotMatch(out, /cannot copy/);
+  });
 
   it('gives the next sequence with which the source skips nothing', async () => {
     await site.copyPastBackup();

@@ -142,3 +142,35 @@ describe('compareRestoredStream for a consumer that has been used since the rest
     assert.deepEqual([await listDifferences(21n), await listDifferences(31n)], [[], ['consumer C: position']]);
   });
 });
+
+describe("the comparison of a user's consumer that its follower resets", () => {
+  const consumerAt = (consumer: bigint, stream: bigint) =>
+    ({
+      name: 'feed',
+      config: { durable_name: 'feed', deliver_policy: 'new', ack_policy: 'flow_control' },
+      position: { delivered: { consumer, stream }, ackFloor: { consumer, stream }, ackPending: 0, redelivered: 0 },
+    }) as unknown as ConsumerInfo;
+  const summary = { consumers: [consumerAt(100n, 100n)], messages: 105, firstSeq: 1n, lastSeq: 105n };
+  const upload = { source: { missingConsumers: [] }, config: {}, summary } as unknown as PlannedUpload;
+  const hasDifference = (live: ConsumerInfo) =>
+    [
+      ...compareConsumers(
+        { messages: 105, bytes: 0, firstSeq: '1', lastSeq: '105', consumers: 1 },
+        upload,
+        { state: { firstSeq: 1n }, config: {} } as StreamInfo,
+        [live],
+        0,
+      ).differences,
+      ...findSkippingConsumers(upload, [live], 1n),
+      ...findRestartedConsumers(summary, [live], 1n),
+    ].length > 0;
+
+  it('accepts a new delivery count, before and after the backlog is delivered', () => {
+    assert.deepEqual([consumerAt(0n, 100n), consumerAt(5n, 105n)].map(hasDifference), [false, false]);
+  });
+
+  it('reports a position before the ack floor, and a backlog that was skipped', () => {
+    const consumers = [consumerAt(0n, 0n), consumerAt(7n, 7n), consumerAt(0n, 105n), consumerAt(1n, 106n)];
+    assert.deepEqual(consumers.map(hasDifference), [true, true, true, true]);
+  });
+});

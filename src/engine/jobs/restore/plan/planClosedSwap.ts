@@ -41,7 +41,8 @@ export async function planClosedSwaps(
       !hasFence(listing, name) &&
       !followsDeletion &&
       !(isRepair && isAtRisk) &&
-      !upload.needsOneIdentity
+      !upload.needsOneIdentity &&
+      !planned.reconnectsFollowers
     )
       return { ...planned, warnings: [...planned.warnings, ...describeAwaitedFollowers(planned, false)] };
     const needs = findSingleReplicaNeeds(planned);

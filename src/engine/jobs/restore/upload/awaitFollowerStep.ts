@@ -1,6 +1,6 @@
 /**
  * The two waits that make a follower reset a user's consumer before it gets a new message. A follower in another account cannot
- * be observed, so each wait lasts for the longest time that a server needs. Cancellation ends a wait.
+ * be observed, so each wait lasts for the longest time that a server needs.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { OperationContext } from '../../run/operationContext';
@@ -10,12 +10,14 @@ import type { PlannedStream } from '../plan/restorePlan';
 /** Waits for one step of the followers' reconnection, if the stream needs it. Never throws. */
 export async function awaitFollowerStep(
   step: keyof typeof followerWaitSeconds,
-  { name, reconnectsFollowers }: PlannedStream,
+  { name, upload, reconnectsFollowers }: PlannedStream,
   { emit, signal }: OperationContext,
 ): Promise<void> {
   if (!reconnectsFollowers) return;
   const seconds = followerWaitSeconds[step];
   const text = `Waiting ${seconds} seconds for the streams that copy ${name} to ${step}`;
   emit({ kind: 'message', level: 'info', text, brief: text });
-  await delay(1000 * seconds, undefined, { signal }).catch(() => undefined);
+  // A closed stream that has been restored is opened even after a cancellation.
+  const mustComplete = step === 'reconnect' && upload?.openConfig !== undefined;
+  await delay(1000 * seconds, undefined, mustComplete ? {} : { signal }).catch(() => undefined);
 }

@@ -118,7 +118,7 @@ export function findRestartedConsumers(
     // The stream has no message that the consumer had finished.
     const hasNoHistory = (saved.ackPending > 0 ? saved.ackFloor : saved.delivered).stream < firstSeq;
     if (count === 0n || hasNoHistory || !isUsersDurableConsumer(config)) return [];
-    if (mayBeResetByFollower(config, saved, seq)) return [];
+    if (mayBeResetByFollower(config, saved, { consumer: count, stream: seq })) return [];
     const owedCount = seq - saved.delivered.stream + BigInt(saved.ackPending);
     const historyCount = BigInt(summary.messages) - (summary.lastSeq - seq);
     const maxFirstDeliveries = saved.delivered.consumer + owedCount;
@@ -153,8 +153,8 @@ export function findSkippingConsumers(
       const { consumer: count = 0n, stream: seq = 0n } = positions.get(name) ?? {};
       if (count === 0n || seq <= saved.stream || hasResettablePolicy(config) || !isUsersDurableConsumer(config))
         return [];
-      // A server restarts the count itself if the ack floor is before the first message.
-      const keepsCount = ackFloor.stream >= firstSeq - 1n;
+      // A server restarts the count itself if the ack floor is before the first message, and so does a follower.
+      const keepsCount = ackFloor.stream >= firstSeq - 1n && !isUsersFollowerConsumer(config);
       const hasLostCount = keepsCount && count < saved.consumer && saved.stream < lastSeq;
       const hadBacklog =
         filterSubjectsOf(config).length === 0 && messages > Math.max(0, Number(saved.stream - firstSeq) + 1);
@@ -230,8 +230,11 @@ function explainRemoval(config: ConsumerSnapshot['config'], ageMs: number): stri
 }
 
 /** A follower that connects to a user's consumer resets it to its ack floor, and never to an earlier sequence. */
-function mayBeResetByFollower(config: ConsumerConfig, saved: ConsumerPosition, deliveredSeq: bigint): boolean {
-  return isUsersFollowerConsumer(config) && deliveredSeq >= saved.ackFloor.stream;
+function mayBeResetByFollower(config: ConsumerConfig, saved: ConsumerPosition, delivered: SequencePair): boolean {
+  // A client that creates the consumer first can start it at the end of the stream.
+  const mayHaveSkipped =
+    !hasResettablePolicy(config) && delivered.consumer === 0n && delivered.stream > saved.delivered.stream;
+  return isUsersFollowerConsumer(config) && delivered.stream >= saved.ackFloor.stream && !mayHaveSkipped;
 }
 
 /** Explains why a consumer's position differs from the backup. Returns undefined if there is no explanation. */
@@ -247,7 +250,7 @@ function explainPositionChange(
   // A follower restarts the delivery count when it connects.
   const isFollowed = isSourcingConsumer(config)
     ? !isAwaitingFollower(liveConfig)
-    : mayBeResetByFollower(config, saved, live.delivered.stream);
+    : mayBeResetByFollower(config, saved, live.delivered);
   if (isFollowed || live.delivered.consumer > saved.delivered.consumer) return consumerActivity.used;
   // A V2 archive records a position beyond the end of the stream as its last sequence. The server then starts an unused
   // consumer from its configuration again (measured on 2.15.2).

@@ -57,7 +57,7 @@ export function describeConsumerRepeats({ origin, reader }: OriginDependentPair,
 }
 
 export function describeMissingConsumer({ origin, reader }: OriginDependentPair, consumer: string): string {
-  return `${reader} cannot copy ${origin} until consumer ${consumer} exists, which the backup's archive lacks.`;
+  return `${reader} cannot copy ${origin} until consumer ${consumer} exists, which the backup lacks.`;
 }
 
 export function describeRepeatedHistory({ origin, reader }: OriginDependentPair): string {

@@ -70,13 +70,13 @@ export async function planDependents(
     if (upload === undefined || isTrial) return each;
     const original = replaced.get(each.name);
     const followers = liveDependents.filter(({ config }) => readsFromOrigin(config, upload));
-    const mayUpdate = original !== undefined || lost.has(each.name) || followsDeletion === true || isRepair === true;
-    const mayBeSubscribed = original !== undefined || followsDeletion === true || followers.length > 0;
+    const isFollowed = existingDependents.some(({ config }) => readsFromOrigin(config, upload));
+    const isDeletedFirst = original !== undefined || lost.has(each.name) || followsDeletion === true;
     const stream = {
-      ...(mayBeSubscribed ? withFollowerWaits(each) : each),
-      ...(existingDependents.some(({ config }) => readsFromOrigin(config, upload)) && { isFollowed: true as const }),
+      ...(isFollowed || isDeletedFirst ? withFollowerWaits(each) : each),
+      ...(isFollowed && { isFollowed: true as const }),
       ...findMirroredSeq(followers, upload),
-      ...(await planFollowers(api, upload, followers, mayUpdate)),
+      ...(await planFollowers(api, upload, followers, isDeletedFirst || isRepair === true)),
       upload: withIdentityNeed(api, upload, [...followers, ...restoredDependents]),
     };
     // A recreated stream ends where the original does, so its readers are ahead only of the backup that tests the plan.

@@ -3,6 +3,7 @@ import type { StreamConfig, StreamInfo } from '../../../../model';
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { objectOf } from '../../../../nats/api/replies';
 import { canUpdateStream } from '../../../safety/intakeWarnings';
+import { listDurableConsumers } from '../planClosedSwap';
 import type { PlannedStream, PlannedUpload } from '../restorePlan';
 import { findSourcesReadingOrigin } from './restoredReaders';
 import { findSourcingConsumers } from './sourcingConsumers';
@@ -46,7 +47,8 @@ export async function planFollowers(
 /** Adds the waits to a stream whose upload has a consumer that needs them. */
 export function withFollowerWaits(planned: PlannedStream): PlannedStream {
   const { name, upload, warnings } = planned;
-  if (!upload?.summary.consumers.some(({ config }) => isUsersFollowerConsumer(config))) return planned;
+  if (upload === undefined || !listDurableConsumers(upload).some(({ config }) => isUsersFollowerConsumer(config)))
+    return planned;
   const seconds = followerWaitSeconds.disconnect + followerWaitSeconds.reconnect;
   const text = `Publishers of ${name} must wait ${seconds} more seconds, so that the streams that copy it reconnect to their consumers.`;
   return { ...planned, reconnectsFollowers: true, warnings: [...warnings, text] };

@@ -9,6 +9,7 @@ import { findArchivedSourcePosition, readSourcePosition } from '../../../../nats
 import { computeStreamIdentity } from '../../../../nats/api/streamIdentity';
 import { minBigint } from '../../../../util/bigintBounds';
 import { nextSequenceName } from '../../../run/planNotes';
+import { listDurableConsumers } from '../planClosedSwap';
 import type { PlannedUpload } from '../restorePlan';
 import {
   describeMissingOrigin,
@@ -62,14 +63,14 @@ export function buildMirrorAndSourceWarnings(
  * @param isNewOrigin Whether the source forgets its position, and continues after the consumer's ack floor.
  */
 export function buildOwnConsumerWarnings(
-  { summary }: PlannedUpload,
+  origin: PlannedUpload,
   pair: OriginDependentPair,
   source: JsonObject,
   position: bigint | undefined,
   isNewOrigin: boolean,
 ): string[] {
   const name = textOf(objectOf(source['consumer'])['name']);
-  const consumer = summary.consumers.find((each) => each.name === name);
+  const consumer = listDurableConsumers(origin).find((each) => each.name === name);
   if (consumer === undefined) return [describeMissingConsumer(pair, name)];
   if (isNewOrigin) {
     const isBehind = consumer.position.ackFloor.stream < minBigint(position ?? pair.end, pair.end);
@@ -77,9 +78,9 @@ export function buildOwnConsumerWarnings(
   }
   if (position === undefined) return [describeUnknownPosition(pair)];
   if (position <= pair.end) return [];
-  return [
-    `${describeSkippedMessages(pair, position, true)} To prevent that, set ${nextSequenceName()} to ${position + 1n}.`,
-  ];
+  const problem = describeSkippedMessages(pair, position, true);
+  if (origin.config.mirror !== undefined) return [problem];
+  return [`${problem} To prevent that, set ${nextSequenceName()} to ${position + 1n}.`];
 }
 
 /**
