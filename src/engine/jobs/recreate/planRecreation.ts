@@ -7,10 +7,10 @@ import { readOriginLink } from '../../nats/api/mirrorState';
 import { countOf } from '../../util/text/format';
 import type { Recreation } from '../configuration/plan/recreations';
 import { withPlanningBackup } from '../restore/plan/merge/withPlanningBackup';
-import { listDurableConsumers } from '../restore/plan/planClosedSwap';
 import { planRestore } from '../restore/plan/planRestore';
 import {
   discardRestorePlan,
+  listDurableConsumers,
   type PlannedStream,
   type PlannedUpload,
   type RestorePlan,

@@ -1,5 +1,5 @@
 import { isClosedUpload } from '../../../config/names/pausedSubject';
-import type { ConsumerSnapshot, StreamListing } from '../../../model';
+import type { StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { inParallel } from '../../../util/async/inParallel';
 import { fenceNameOf } from '../../../util/fenceName';
@@ -15,7 +15,13 @@ import { hasResettablePolicy } from '../../server/consumerPositioning';
 import { minPeakBytesOf } from '../checks/listUploadVariants';
 import type { RestoreTarget } from './readTarget';
 import { subtractStreamUsage } from './replacement';
-import { uploadsOf, type PlannedStream, type PlannedUpload, type RestoreRequest } from './restorePlan';
+import {
+  listDurableConsumers,
+  uploadsOf,
+  type PlannedStream,
+  type PlannedUpload,
+  type RestoreRequest,
+} from './restorePlan';
 
 /** Marks the missing streams that are restored closed, and warns about each stream for which a step of that is impossible. */
 export async function planClosedSwaps(
@@ -110,10 +116,6 @@ export function withoutClosedUploads(target: RestoreTarget, names: readonly stri
       offline: listing.offline.filter(({ config }) => !silent.includes(config.name)),
     },
   };
-}
-
-export function listDurableConsumers({ summary, source }: PlannedUpload): ConsumerSnapshot[] {
-  return [...summary.consumers, ...source.missingConsumers].filter(({ config }) => config.durable_name !== undefined);
 }
 
 function hasFence({ fences }: StreamListing, stream: string): boolean {

@@ -3,8 +3,7 @@ import { subjectsOverlap } from '../../../config/names/subjects';
 import { BackupError, toPlainError } from '../../../errors';
 import { bucketOf } from '../../../util/bucketNames';
 import { isMqttStream } from '../../repairPlan/decideMqttRepair';
-import { listDurableConsumers } from './planClosedSwap';
-import type { PlannedStream } from './restorePlan';
+import { listDurableConsumers, type PlannedStream } from './restorePlan';
 
 /** The groups of a repair, in order. A worker that receives a job before the job's record has returned may discard it. */
 const groups = ['state', 'consumed', 'queues'] as const;

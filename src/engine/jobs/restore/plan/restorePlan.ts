@@ -7,6 +7,7 @@ import type {
   ArchiveSummary,
   ConnectionSettings,
   ConsumerConfig,
+  ConsumerSnapshot,
   JsonObject,
   LaterEnd,
   MessageFilter,
@@ -472,4 +473,8 @@ export function uploadsOf(planned: readonly PlannedStream[]): PlannedUpload[] {
 
 export function toSizedStream({ config, summary, source }: PlannedUpload): SizedStream {
   return { config, summary, state: toStreamState(source.state) };
+}
+
+export function listDurableConsumers({ summary, source }: PlannedUpload): ConsumerSnapshot[] {
+  return [...summary.consumers, ...source.missingConsumers].filter(({ config }) => config.durable_name !== undefined);
 }

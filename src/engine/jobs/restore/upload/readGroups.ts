@@ -3,8 +3,7 @@ import type { ClusterInfo } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { numberOf } from '../../../nats/api/replies';
 import { inParallel } from '../../../util/async/inParallel';
-import { listDurableConsumers } from '../plan/planClosedSwap';
-import type { PlannedUpload } from '../plan/restorePlan';
+import { listDurableConsumers, type PlannedUpload } from '../plan/restorePlan';
 
 export const groupPollIntervalMs = 250;
 /** Time without progress after which a replica is no longer waited for. A server retries a stalled catch-up within it. */

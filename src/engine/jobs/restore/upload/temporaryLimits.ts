@@ -11,8 +11,7 @@ import { RecordedOperation } from '../../journal/recordedOperation';
 import type { KnownServer } from '../../server/knownServer';
 import { retryRequest } from '../../server/retryRequest';
 import type { RelaxedLimit } from '../checks/findRelaxedLimits';
-import { listDurableConsumers } from '../plan/planClosedSwap';
-import type { PlannedUpload, RestoreRequest } from '../plan/restorePlan';
+import { listDurableConsumers, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
 
 /**

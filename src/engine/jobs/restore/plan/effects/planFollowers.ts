@@ -3,8 +3,7 @@ import type { StreamConfig, StreamInfo } from '../../../../model';
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { objectOf } from '../../../../nats/api/replies';
 import { canUpdateStream } from '../../../safety/intakeWarnings';
-import { listDurableConsumers } from '../planClosedSwap';
-import type { PlannedStream, PlannedUpload } from '../restorePlan';
+import { listDurableConsumers, type PlannedStream, type PlannedUpload } from '../restorePlan';
 import { findSourcesReadingOrigin } from './restoredReaders';
 import { findSourcingConsumers } from './sourcingConsumers';
 

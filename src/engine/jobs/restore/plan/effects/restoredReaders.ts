@@ -9,8 +9,7 @@ import { findArchivedSourcePosition, readSourcePosition } from '../../../../nats
 import { computeStreamIdentity } from '../../../../nats/api/streamIdentity';
 import { minBigint } from '../../../../util/bigintBounds';
 import { nextSequenceName } from '../../../run/planNotes';
-import { listDurableConsumers } from '../planClosedSwap';
-import type { PlannedUpload } from '../restorePlan';
+import { listDurableConsumers, type PlannedUpload } from '../restorePlan';
 import {
   describeMissingOrigin,
   describeExternalOrigin,

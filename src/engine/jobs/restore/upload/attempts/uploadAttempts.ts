@@ -6,8 +6,7 @@ import type { RestoreTaskFailure } from '../../../../transfer/threads/transferTa
 import { mayIgnoreTtls } from '../../checks/limitRemovals';
 import { reservedBytesOf, type UploadVariant } from '../../checks/listUploadVariants';
 import { raiseEndDuringUpload, withCopy, type UploadedStream } from '../../plan/copyUpload';
-import { listDurableConsumers } from '../../plan/planClosedSwap';
-import type { PlannedStream } from '../../plan/restorePlan';
+import { listDurableConsumers, type PlannedStream } from '../../plan/restorePlan';
 import { SpaceProbe } from '../../plan/space/spaceProbe';
 import type { RewrittenArchive } from '../../rewrite/rewriteArchive';
 import { describeConversion, hasEquivalentV1 } from './convertUpload';
