@@ -104,7 +104,7 @@ describe('A stream that a killed operation has left closed', () => {
     const vscode = cleanUp(await openWithContexts(folder(), { test: { url: relayUrl() } }), (each) => each.close());
     await vscode.openContainer('JetStream');
     await vscode.treeRow('Contexts', /^test/);
-    await vscode.runCommand('Restore Lost Streams');
+    await vscode.runCommand('NATS JetStream: Restore Lost Streams…');
     await vscode.answerDialog('Resolve');
     await vscode.waitForDialog(/unfinished operation on ORDERS_EU/);
     await vscode.answerDialog('Cancel');
