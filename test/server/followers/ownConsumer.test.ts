@@ -52,6 +52,7 @@ for (const version of ['2.14.9', '2.15.2'])
         const { out } = await site.run(0, ...replaceCommand);
         await site.assertContinued();
         assert.doesNotMatch(out, /opt_start_seq|stop the clients/);
+        assert.equal(out.includes('ack floor a second time'), version === '2.15.2');
       });
 
       it('may reset that consumer before an interest stream is compared', async () => {

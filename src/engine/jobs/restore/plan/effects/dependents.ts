@@ -73,7 +73,7 @@ export async function planDependents(
     const isFollowed = existingDependents.some(({ config }) => readsFromOrigin(config, upload));
     const isDeletedFirst = original !== undefined || lost.has(each.name) || followsDeletion === true;
     const stream = {
-      ...(isFollowed || isDeletedFirst ? withFollowerWaits(each) : each),
+      ...(isFollowed || isDeletedFirst ? withFollowerWaits(api, each) : each),
       ...(isFollowed && { isFollowed: true as const }),
       ...findMirroredSeq(followers, upload),
       ...(await planFollowers(api, upload, followers, isDeletedFirst || isRepair === true)),

@@ -44,13 +44,16 @@ export async function planFollowers(
 }
 
 /** Adds the waits to a stream whose upload has a consumer that needs them. */
-export function withFollowerWaits(planned: PlannedStream): PlannedStream {
+export function withFollowerWaits(api: JetStreamApi, planned: PlannedStream): PlannedStream {
   const { name, upload, warnings } = planned;
   if (upload === undefined || !listDurableConsumers(upload).some(({ config }) => isUsersFollowerConsumer(config)))
     return planned;
   const seconds = followerWaitSeconds.disconnect + followerWaitSeconds.reconnect;
   const text = `Publishers of ${name} must wait ${seconds} more seconds, so that the streams that copy it reconnect to their consumers.`;
-  return { ...planned, reconnectsFollowers: true, warnings: [...warnings, text] };
+  const repeats = getsNewIdentity(api, upload.summary)
+    ? " A sourcing stream then copies any messages after its consumer's ack floor a second time."
+    : '';
+  return { ...planned, reconnectsFollowers: true, warnings: [...warnings, text + repeats] };
 }
 
 /**
