@@ -22,11 +22,11 @@ describe('A stream that a killed operation has left closed', () => {
     return await open();
   }
 
-  async function open() {
+  async function open(row = resolveRow) {
     const vscode = cleanUp(await openWithContexts(folder(), { test: { url: relayUrl() } }), (each) => each.close());
     await vscode.openContainer('JetStream');
     await vscode.expandTreeRow('Contexts', /^test/);
-    await vscode.treeRow('Contexts', resolveRow);
+    await vscode.treeRow('Contexts', row);
     return vscode;
   }
 
@@ -92,19 +92,23 @@ describe('A stream that a killed operation has left closed', () => {
   it('is reported as closed if the user declines to finish another operation', async () => {
     const other = 'ORDERS_EU';
     await site.createBacklog();
-    await withClient(site.url(), (_, jsm) => jsm.streams.add({ name: other }));
-    await withClient(site.url(), (nc) => nc.jetstream().publish(other));
-    await site.tool.run(0, 'backup', ...site.target());
+    const create = (name: string) => withClient(site.url(), (_, jsm) => jsm.streams.add({ name }));
+    for (const name of [other, 'EVENTS']) {
+      await create(name);
+      await withClient(site.url(), (nc) => nc.jetstream().publish(name));
+    }
+    for (const location of [folder('sets'), ownLocation()])
+      await site.tool.run(0, 'backup', '--server', relayUrl(), '--name', 'test', '--directory', location);
     await createFollowers(site.url(), 'ORDERS');
     await deleteStream(site.url(), 'ORDERS');
     await site.kill(['repair', '--stream', 'ORDERS'], 'before the comparison');
     await withClient(site.url(), (_, jsm) => jsm.streams.purge(other));
     const options = ['--stream', other, '--confirm', other, '--safety-directory', ownLocation()];
     await site.kill([...mergeCommand, ...options], 'before the deletion');
-    const vscode = cleanUp(await openWithContexts(folder(), { test: { url: relayUrl() } }), (each) => each.close());
-    await vscode.openContainer('JetStream');
-    await vscode.treeRow('Contexts', /^test/);
-    await vscode.runCommand('NATS JetStream: Restore Lost Streams…');
+    await deleteStream(site.url(), 'EVENTS');
+    await create('EVENTS');
+    const vscode = await open(/^Restore Lost Streams…/);
+    await (await vscode.treeRow('Contexts', /^Restore Lost Streams…/)).click();
     await vscode.answerDialog('Resolve');
     await vscode.waitForDialog(/unfinished operation on ORDERS_EU/);
     await vscode.answerDialog('Cancel');
