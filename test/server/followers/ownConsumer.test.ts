@@ -95,6 +95,14 @@ describe("the plan for a source with a user's consumer on nats-server 2.15.2", (
     await site.assertContinued();
   });
 
+  it('waits for a follower that it cannot see, but not for an inactive copy', async () => {
+    await site.createOrigin();
+    await site.backUp();
+    await deleteStream(site.url(), 'ORDERS');
+    assert.match(await site.restore('--dry-run'), /must wait 30 more seconds/);
+    assert.doesNotMatch(await site.restore('--dry-run', '--rename-to', 'COPY'), /must wait/);
+  });
+
   it('names a consumer that the backup lacks', async () => {
     await site.copyPastBackup();
     await withClient(site.url(), (_, jsm) => jsm.consumers.delete('ORDERS', 'feed'));

@@ -71,12 +71,12 @@ export async function planDependents(
     const original = replaced.get(each.name);
     const followers = liveDependents.filter(({ config }) => readsFromOrigin(config, upload));
     const isFollowed = existingDependents.some(({ config }) => readsFromOrigin(config, upload));
-    const isDeletedFirst = original !== undefined || lost.has(each.name) || followsDeletion === true;
+    const mayUpdate = original !== undefined || lost.has(each.name) || followsDeletion === true || isRepair === true;
     const stream = {
-      ...(isFollowed || isDeletedFirst ? withFollowerWaits(api, each) : each),
+      ...(each.outputs === 'inactive' ? each : withFollowerWaits(api, each)),
       ...(isFollowed && { isFollowed: true as const }),
       ...findMirroredSeq(followers, upload),
-      ...(await planFollowers(api, upload, followers, isDeletedFirst || isRepair === true)),
+      ...(await planFollowers(api, upload, followers, mayUpdate)),
       upload: withIdentityNeed(api, upload, [...followers, ...restoredDependents]),
     };
     // A recreated stream ends where the original does, so its readers are ahead only of the backup that tests the plan.
