@@ -99,7 +99,7 @@ async function writeOperation(
   const finished = await readServerContents(url);
   const [record] = (await findOperations(join(folder, path))).operations;
   // A release that records this sequence promises that a rollback continues after the upload.
-  if (record?.replacement?.rollbackSequence !== undefined)
+  if (record?.isDeleted && record.replacement?.rollbackSequence !== undefined)
     original.streams[stream]!.lastSeq = finished.streams[stream]!.lastSeq;
   return {
     path,
