@@ -17,7 +17,7 @@ const fixtures = readFixtures();
 describe('release fixtures @quick', () => {
   it('include every release', () => {
     const commits = new Set(fixtures.map(({ record }) => record.commit));
-    for (const commit of ['066f190', 'fcc6d35', 'fe4dc63', 'fb52ec9', '20c65a5', 'eed0a13'])
+    for (const commit of ['066f190', 'fcc6d35', 'fe4dc63', 'fb52ec9', '20c65a5', 'eed0a13', 'becf9bb'])
       assert.ok(commits.has(commit), `Commit ${commit} has no fixture.`);
   });
 

@@ -159,7 +159,7 @@ describe('the command line of release eed0a13', () => {
   });
 });
 
-describe('the command line of release 0.6.0', () => {
+describe('the command line of release becf9bb', () => {
   itKeepsFlags({
     'export [folder]': '--exclude-consumer=+',
     'drift [source]': '--exclude-consumer=+',
