@@ -1,11 +1,10 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
-import { repositoryRoot } from '../support/servers/tools';
 import type { RestorableStreamState } from '../support/streams/sampleStreams';
+import { releaseCommits, unpackRelease } from './releaseArchives';
 import type { Configurations, ServerContents } from './serverConfigurations';
 
-export const releasesFolder = join(repositoryRoot, 'test', 'fixtures', 'releases');
 export const recordFileName = 'record.json';
 /** Subfolder of a fixture that holds the files written by the release. */
 export const storedFolderName = 'stored';
@@ -119,9 +118,10 @@ export interface FixtureRecord extends ServerContents {
   operations?: StoredOperation[];
 }
 
-/** Returns every checked-in fixture with its absolute folder. */
+/** Returns every checked-in fixture with its absolute folder, oldest release first. */
 export function readFixtures(): { folder: string; record: FixtureRecord }[] {
-  return listSubfolders(releasesFolder)
+  return releaseCommits
+    .map(unpackRelease)
     .flatMap(listSubfolders)
     .map((folder) => ({
       folder,

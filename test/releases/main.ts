@@ -1,11 +1,11 @@
 // npm run fixtures -- <commit>: adds the fixtures of a release. See test/fixtures/releases/README.md.
-import { cpSync, existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
 import { withNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { buildRelease } from './buildRelease';
-import { releasesFolder } from './fixtureRecord';
+import { archivePathOf, packRelease } from './releaseArchives';
 import { writeFixture } from './writeFixture';
 
 async function main(revision: string | undefined): Promise<void> {
@@ -15,7 +15,7 @@ async function main(revision: string | undefined): Promise<void> {
   const temp = realpathSync(mkdtempSync(join(os.tmpdir(), 'release-')));
   try {
     const release = await buildRelease(revision, temp);
-    const target = join(releasesFolder, release.commit);
+    const target = archivePathOf(release.commit);
     if (existsSync(target)) throw new Error(`${target} already exists. Fixtures of a release are never regenerated.`);
     const staged = join(temp, 'fixtures');
     for (const version of natsServerVersions) {
@@ -23,8 +23,8 @@ async function main(revision: string | undefined): Promise<void> {
         writeFixture(release, server, join(staged, version)),
       );
     }
-    cpSync(staged, target, { recursive: true });
-    console.log(`Add the new fixtures with: git add --force test/fixtures/releases/${release.commit}`);
+    packRelease(release.commit, staged);
+    console.log(`Wrote ${target}. Add ${release.commit} to releaseCommits in test/releases/releaseArchives.ts.`);
   } finally {
     rmSync(temp, { recursive: true, force: true });
   }

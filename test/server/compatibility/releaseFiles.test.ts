@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mock } from 'node:test';
 import { newestManifestVersion } from '../../../src/engine/backupSet/manifest/manifest';
@@ -7,6 +7,7 @@ import { findBackups, type FoundBackup } from '../../../src/engine/backupSet/rea
 import { ScheduledBackup } from '../../../src/engine/jobs/unattended/schedule/scheduledBackup';
 import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
 import { hashFolder, readFixtures, storedFolderName, type StoredItem } from '../../releases/fixtureRecord';
+import { releasesFolder } from '../../releases/releaseArchives';
 import { testKey, useKeys } from '../../support/encryption/testKeys';
 import { finishRun } from '../../support/engine/engineRun';
 import { useSpareThread } from '../../support/engine/useSpareThread';
@@ -15,10 +16,9 @@ import { useFixtureCopy } from './fixtureCopy';
 const fixtures = readFixtures();
 
 describe('release fixtures @quick', () => {
-  it('include every release', () => {
-    const commits = new Set(fixtures.map(({ record }) => record.commit));
-    for (const commit of ['066f190', 'fcc6d35', 'fe4dc63', 'fb52ec9', '20c65a5', 'eed0a13', 'becf9bb'])
-      assert.ok(commits.has(commit), `Commit ${commit} has no fixture.`);
+  it('include the files of every archive', () => {
+    const archives = readdirSync(releasesFolder).filter((name) => name !== 'README.md');
+    assert.deepEqual(new Set(fixtures.map(({ record }) => `${record.commit}.tar.gz`)), new Set(archives));
   });
 
   it('include every kind of incident', () => {
@@ -54,8 +54,7 @@ for (const { folder, record } of fixtures) {
     useSpareThread();
 
     it('match their recorded checksum', () => {
-      const message = 'A file is missing or changed. Fixtures contain .gitignore files, so add them with --force.';
-      assert.equal(hashFolder(join(folder, storedFolderName)), record.sha256, message);
+      assert.equal(hashFolder(join(folder, storedFolderName)), record.sha256);
     });
 
     it('are all found by a search for backups', async () => {
