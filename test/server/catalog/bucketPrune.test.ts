@@ -137,7 +137,7 @@ describe('deleting and pruning in a bucket', () => {
     );
   });
 
-  it('keeps older sets while an object of the newest has another ETag, and finds the damage with a rehash', async () => {
+  it('keeps older sets while an object of the newest has another ETag, and finds the damage with a rehash @quick', async () => {
     const oldest = await write();
     const older = await write();
     const newest = await write({ archive: largeArchive });

@@ -55,7 +55,7 @@ eachServerTiered('a destructive operation with encryption', (server, version) =>
     contents: await readStream(server().url, stream),
   });
 
-  it('encrypts only the safety backup if there is a private key but no recipient', async () => {
+  it('encrypts only the safety backup if there is a private key but no recipient @quick', async () => {
     setKeys([], [testKey]);
     const source = await backUpStream(server().url, stream, folder('sets'));
     const safetyBackup = (await remove({ kind: 'stream' }))?.savedIn ?? '';

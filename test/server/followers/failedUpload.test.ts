@@ -28,7 +28,7 @@ describe('the rollback of a repair whose upload could be read on nats-server 2.1
 
   for (const retention of [RetentionPolicy.Limits, RetentionPolicy.Workqueue])
     for (const [cause, rollBack] of Object.entries(rollbacks))
-      it(`continues after the upload and stays repairable after ${cause}, with ${retention} retention`, async () => {
+      it(`continues after the upload and stays repairable after ${cause}, with ${retention} retention${cause === 'a failure' && retention === RetentionPolicy.Limits ? ' @quick' : ''}`, async () => {
         await site.createBacklog({ retention }, { deliver_policy: DeliverPolicy.All });
         await site.tool.run(0, 'backup', ...site.target());
         await withClient(site.url(), (_, jsm) => jsm.streams.delete('ORDERS'));

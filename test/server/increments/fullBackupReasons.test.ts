@@ -8,7 +8,7 @@ import { otherTestKey, setKeys, testKey, useKeys } from '../../support/encryptio
 import { plainSettings } from '../../support/engine/engineRun';
 import { useChain } from '../../support/engine/useChain';
 import { withFault } from '../../support/faults/withFault';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer, eachServerTiered } from '../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../support/servers/tools';
 import { deleteStream } from '../../support/streams/sampleStreams';
 
@@ -89,14 +89,6 @@ eachServerTiered('a run with the incremental option', (server, version) => {
     await create('LOG');
     await publish(101);
     await assertFullBackup(/creation time/);
-  });
-
-  it('takes a snapshot of a stream that was rewound and has grown again', async () => {
-    const { set } = await backUp();
-    await addIncrement();
-    await replaceFrom(set);
-    await publish(2);
-    await assertFullBackup(hasArchiveV2(version) ? /creation time/ : /was replaced/);
   });
 
   it('does not mix in the messages of an abandoned history', async () => {
@@ -198,5 +190,21 @@ eachServerTiered('a run with the incremental option', (server, version) => {
       new Set(streams.map(({ fullBecause }) => fullBecause)),
       new Set(['The chain has reached 30 increments.']),
     );
+  });
+});
+
+eachServer('a run with the incremental option after a rewind', (server, version) => {
+  const { publish, backUp, addIncrement, replaceFrom } = useChain(() => server().url);
+  useKeys([], []);
+
+  // A V1 archive keeps the creation time, so that only the messages show the rewind.
+  it(`takes a snapshot of a stream that has grown again${version === '2.14.9' ? ' @quick' : ''}`, async () => {
+    const { set } = await backUp();
+    await addIncrement();
+    await replaceFrom(set);
+    await publish(2);
+    const { stream } = await backUp();
+    assert.deepEqual([stream.outcome, stream.increment], ['backedUp', undefined]);
+    assert.match(stream.fullBecause ?? '', hasArchiveV2(version) ? /creation time/ : /was replaced/);
   });
 });
