@@ -53,7 +53,7 @@ async function runTests(options) {
     tally.warnings.push(`${name} failed and then passed on this commit. See ${store?.pathOf(name)}.`);
   const seconds = Math.round(process.uptime());
   logStatus(`${tier} tier`, `${seconds} s`);
-  if (tier === 'quick' && seconds > quickBudgetSeconds)
+  if (process.env['CI'] === 'true' && tier === 'quick' && seconds > quickBudgetSeconds)
     tally.warnings.push(
       `The run took ${seconds} s, and the budget of the quick tier is ${quickBudgetSeconds} s. Unless the machine ` +
         'was busy or tools were being installed, make the slowest files faster or move tests to the full tier.',

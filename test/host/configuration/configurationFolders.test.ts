@@ -195,7 +195,7 @@ describe('configuration folders', () => {
   });
 
   describe('the target of a file', () => {
-    it('is requested for an unmapped file, and remembered on request @quick', async () => {
+    it('is requested for an unmapped file, and remembered on request', async () => {
       const file = await writeOrders('nats/streams/stream_ORDERS.json');
       const running = clickLens('Apply to…', file);
       await prompts.pick('green');

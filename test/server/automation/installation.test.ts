@@ -70,7 +70,7 @@ describe('the installed command-line tool', () => {
     return repository;
   }
 
-  it('backs up and restores after an offline install of the tarball @quick', async () => {
+  it('backs up and restores after an offline install of the tarball', async () => {
     const { tarball, files } = await packCheckout(folder());
     assert.deepEqual(files.filter((path) => !/^(dist|docs)\//.test(path)).sort(), [
       'LICENSE',

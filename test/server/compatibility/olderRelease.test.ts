@@ -15,7 +15,7 @@ import { createSampleStreams } from '../../support/streams/sampleStreams';
 /** The last release without encryption. */
 const commit = 'fcc6d35';
 
-describe(`release ${commit} @quick`, () => {
+describe(`release ${commit}`, () => {
   const buildFolder = useSuiteTempDir();
   const folder = useTempDir();
   let release: Release;

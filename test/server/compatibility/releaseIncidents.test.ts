@@ -14,6 +14,7 @@ import { finishRun, plainSettings, restoreRequest, runRestore } from '../../supp
 import { withNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { readStream } from '../../support/streams/sampleStreams';
+import { tierOfRelease } from './releaseTier';
 
 const releasesWithEarlierIndex = ['fb52ec9'];
 
@@ -122,7 +123,7 @@ for (const { folder, record } of readFixtures()) {
         assert.deepEqual([result.problems, result.whole], [[], true]);
       });
 
-      it('restores the intact messages after a warning about the lost one', async function () {
+      it(`restores the intact messages after a warning about the lost one ${tierOfRelease(commit)}`, async function () {
         if (!natsServerVersions.includes(version)) this.skip();
         await withNatsServer({ version }, async ({ url }) => {
           const { plan, result } = await runRestore(restoreRequest(plainSettings(url), pathOf(salvage.salvaged)));

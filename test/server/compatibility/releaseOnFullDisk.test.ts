@@ -18,7 +18,7 @@ import { dayMs, writeSet } from '../../unit/catalog/catalogSets';
 
 const commit = 'fe4dc63';
 
-describe(`release ${commit} in a location whose disk was full @quick`, () => {
+describe(`release ${commit} in a location whose disk was full`, () => {
   const buildFolder = useSuiteTempDir();
   const temp = useTempDir();
   let release: Release;

@@ -10,10 +10,11 @@ import { readServerContents } from '../../releases/serverConfigurations';
 import { plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { mainLocation, useToolSite, type ToolSite } from '../../support/history/toolSite';
 import { withClient } from '../../support/streams/sampleStreams';
+import { tierOfRelease } from './releaseTier';
 
 for (const { folder, record } of readFixtures()) {
   for (const operation of record.operations ?? []) {
-    describe(`the interrupted operation that ${record.commit} left in ${operation.path} @quick`, () => {
+    describe(`the interrupted operation that ${record.commit} left in ${operation.path} ${tierOfRelease(record.commit)}`, () => {
       let site: ToolSite;
       useToolSite((started) => (site = started), record.serverVersion);
       beforeEach(() => recreateInterruption(site, folder, operation));

@@ -10,6 +10,7 @@ import { withNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { readStream, withClient } from '../../support/streams/sampleStreams';
 import { useFixtureCopy } from './fixtureCopy';
+import { tierOfRelease } from './releaseTier';
 
 for (const { folder, record } of readFixtures()) {
   const { commit, serverVersion, items } = record;
@@ -18,8 +19,7 @@ for (const { folder, record } of readFixtures()) {
   const targets = natsServerVersions.filter((each) => each.localeCompare(serverVersion, 'en', { numeric: true }) >= 0);
 
   for (const version of targets) {
-    // The quick tier restores every item once. Newer servers repeat the same tests.
-    const tier = version === serverVersion ? '@quick' : '@full';
+    const tier = version === serverVersion ? tierOfRelease(commit) : '@full';
     describe(`files written by ${commit} from nats-server ${serverVersion}, on nats-server ${version} ${tier}`, () => {
       const pathInCopy = useFixtureCopy(folder);
       useKeys([], [testKey]);

@@ -11,7 +11,7 @@ import { readStream } from '../../support/streams/sampleStreams';
 const commit = 'fe4dc63';
 const version = '2.14.9';
 
-describe(`release ${commit} with a salvaged set @quick`, () => {
+describe(`release ${commit} with a salvaged set`, () => {
   const site = useStoreSite(version);
   let engine: Release['engine'];
   let location: string;

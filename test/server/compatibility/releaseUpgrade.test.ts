@@ -9,6 +9,7 @@ import { useSuiteTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings } from '../../support/engine/engineRun';
 import { mainLocation, useToolSite, type ToolSite } from '../../support/history/toolSite';
 import { natsServerVersions, repositoryRoot } from '../../support/servers/tools';
+import { tierOfRelease } from './releaseTier';
 
 /** The last release whose sets have no verdict. */
 const commit = 'fe4dc63';
@@ -16,7 +17,7 @@ const commit = 'fe4dc63';
 for (const { folder, record } of readFixtures()) {
   if (record.reset === undefined) continue;
   const { context, stream, recordedAt } = record.reset;
-  const tier = record.serverVersion === natsServerVersions.at(-1) ? '@quick' : '@full';
+  const tier = record.serverVersion === natsServerVersions.at(-1) ? tierOfRelease(record.commit) : '@full';
 
   describe(`a location with a reset accepted with ${record.commit} on nats-server ${record.serverVersion} ${tier}`, () => {
     let site: ToolSite;
@@ -38,7 +39,7 @@ for (const { folder, record } of readFixtures()) {
   });
 }
 
-describe(`a location that release ${commit} shares with the current code @quick`, () => {
+describe(`a location that release ${commit} shares with the current code`, () => {
   const buildFolder = useSuiteTempDir();
   let release: Release;
   let site: ToolSite;

@@ -51,7 +51,7 @@ describe('the public surface', () => {
       (taskSchemaOf(s).properties!['streams']!.items = { type: 'object' }),
   };
   for (const [expected, change] of Object.entries(breakingChanges)) {
-    it(`detects that ${expected}`, () => assert.deepEqual(findBreaksAfter(change), [expected]));
+    it(`detects that ${expected} @full`, () => assert.deepEqual(findBreaksAfter(change), [expected]));
   }
 
   it('does not report added commands, options, result fields or values as breaking changes', () => {

@@ -20,7 +20,7 @@ import { withClient } from '../../../support/streams/sampleStreams';
 
 const { signal } = new AbortController();
 
-eachCluster('finishing a replace whose upload left something in the cluster @quick', (cluster) => {
+eachCluster('finishing a replace whose upload left something in the cluster', (cluster) => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
 

@@ -16,7 +16,7 @@ const neverAborted = new AbortController().signal;
 
 describe('a stream whose only server is lost', () => {
   const temp = useTempDir();
-  it('can be replaced without "assumeLost" if the cluster reports its server as offline @quick', async () => {
+  it('can be replaced without "assumeLost" if the cluster reports its server as offline', async () => {
     await replaceLostStream(natsServerVersions.at(-1) ?? '', true);
   });
 
