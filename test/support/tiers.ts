@@ -7,3 +7,8 @@ import { natsServerVersions } from './servers/tools';
 export function tierSuffixFor(version: string): string {
   return version === natsServerVersions.at(-1) ? '' : ' @full';
 }
+
+/** Returns the title suffix ` @matrix`, which leaves a combination to the weekly matrix, unless the full tier needs it. */
+export function matrixUnless(isInFullTier: boolean): string {
+  return isInFullTier ? '' : ' @matrix';
+}

@@ -12,6 +12,7 @@ import { buildLimitedAccountConfig } from '../../support/servers/limitedAccounts
 import { startNatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/network/relay';
 import { connectTestClient } from '../../support/servers/testClient';
+import { matrixUnless } from '../../support/tiers';
 
 const version = '2.15.2';
 const largeBytes = 900_000;
@@ -70,7 +71,7 @@ for (const replicas of [1, 3]) {
       ['the account', withFreeConnections(2)],
       ['the server', 'max_connections: 3'],
     ] as const)
-      it(`backs up and restores large and small streams if ${limit} has two free connections`, async () => {
+      it(`backs up and restores large and small streams if ${limit} has two free connections${matrixUnless(replicas === 1)}`, async () => {
         await start(config);
         const names = numbered('S', 6);
         await create(names.slice(0, 4), 3, largeBytes);
@@ -81,7 +82,7 @@ for (const replicas of [1, 3]) {
       });
 
     for (const free of [2, 5])
-      it(`merges six streams and a bucket with ${free} free connections`, async () => {
+      it(`merges six streams and a bucket with ${free} free connections${matrixUnless(replicas === 1 || free === 2)}`, async () => {
         await start(withFreeConnections(free));
         const names = numbered('S', 6);
         await create(names.slice(0, 1), 3, largeBytes);
@@ -97,7 +98,7 @@ for (const replicas of [1, 3]) {
         await assertStreams(names, 4);
       });
 
-    it('recreates a stream with two free connections', async () => {
+    it(`recreates a stream with two free connections${matrixUnless(replicas === 1)}`, async () => {
       await start(withFreeConnections(2));
       await create(['ORDERS'], 3);
       const { config } = await jsm.streams.info('ORDERS');
@@ -108,7 +109,7 @@ for (const replicas of [1, 3]) {
       await assertStreams(['ORDERS'], 3);
     });
 
-    it('names the limit and changes nothing if only one connection is free', async () => {
+    it(`names the limit and changes nothing if only one connection is free${matrixUnless(replicas === 1)}`, async () => {
       await start(withFreeConnections(2));
       await create(['ORDERS'], 3);
       await backUpAndDelete(['ORDERS']);
@@ -147,7 +148,7 @@ for (const replicas of [1, 3]) {
     });
 
     for (const subscriptions of [3, 50])
-      it(`backs up and restores 61 streams with ${subscriptions} subscriptions for each connection`, async () => {
+      it(`backs up and restores 61 streams with ${subscriptions} subscriptions for each connection${matrixUnless(replicas === 1)}`, async () => {
         await start(buildLimitedAccountConfig({ subscriptions }));
         const names = numbered('S', 61);
         await create(names, 1);
@@ -156,7 +157,7 @@ for (const replicas of [1, 3]) {
         await assertStreams(names, 1);
       });
 
-    it('names the limit of subscriptions if one transfer does not fit', async () => {
+    it(`names the limit of subscriptions if one transfer does not fit${matrixUnless(replicas === 1)}`, async () => {
       await start(buildLimitedAccountConfig({ subscriptions: 1 }));
       await create(['ORDERS'], 1);
       const { out, log } = await run(1, 'backup');

@@ -4,6 +4,7 @@ import { awaitConnection, readFollower } from '../../support/application/followe
 import { describeServers, mergeCommand, useSwapSite } from '../../support/application/useSwapSite';
 import { eventually } from '../../support/eventually';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
+import { matrixUnless } from '../../support/tiers';
 
 const replaceCommand = ['restore', '--stream', 'ORDERS', '--existing', 'replace', '--next-sequence', 'auto'];
 
@@ -55,7 +56,7 @@ for (const version of ['2.14.9', '2.15.2'])
         assert.equal(out.includes('ack floor a second time'), version === '2.15.2');
       });
 
-      it('may reset that consumer before an interest stream is compared', async () => {
+      it(`may reset that consumer before an interest stream is compared${matrixUnless(replicas === 1)}`, async () => {
         await site.copyPastBackup(RetentionPolicy.Interest);
         const { code, out, log } = await site.start(replaceCommand, (step) =>
           step === 'directly after the upload' ? awaitConnection(site.url(), ['ARCHIVE']) : undefined,

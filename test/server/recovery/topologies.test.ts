@@ -8,6 +8,7 @@ import { runSteps } from '../../support/engine/runSteps';
 import { eventually } from '../../support/eventually';
 import { Deployment, type DeploymentOptions } from '../../support/servers/deployment';
 import { natsServerVersions } from '../../support/servers/tools';
+import { matrixUnless } from '../../support/tiers';
 
 const east = ['n1', 'n2', 'n3'];
 const topologies: Record<string, Omit<DeploymentOptions, 'version'>> = {
@@ -92,7 +93,7 @@ for (const [index, [topology, options]] of Object.entries(topologies).entries())
         await eventually(async () => assert.deepEqual(openStepsOf(await buildRunbook(await assess(true))), []));
       });
 
-      it('reports no running stream or server as lost while the meta group has no leader', async () => {
+      it(`reports no running stream or server as lost while the meta group has no leader${matrixUnless(index === 0 || options.hasLeaf === true)}`, async () => {
         await deployment.createStream('EMPTIED', 'n3');
         await deployment.createStream('KEPT', 'n1', 1, { mirror: { name: 'EMPTIED' } });
         await deployment.fill('EMPTIED', 7);

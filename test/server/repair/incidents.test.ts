@@ -30,13 +30,13 @@ function defineTests(
   const folder = useTempDir();
   for (const incident of selected) {
     const { title, setup = [] } = incident;
-    it(`resolve ${title}${setup.includes('cluster') ? ', on a cluster' : ''}`, async () => {
+    const resolve = async (isClustered: boolean) => {
       const site = await IncidentSite.start({
         ...(await createLocation()),
         folder: folder(),
         version: natsServerVersions.at(setup.includes('oldest') ? 0 : -1) ?? '',
         isEncrypted: setup.includes('encrypted'),
-        isClustered: setup.includes('cluster'),
+        isClustered,
         connection: setup.find((each) => each === 'flags' || each === 'otherUser') ?? 'context',
       });
       try {
@@ -44,7 +44,10 @@ function defineTests(
       } finally {
         await site.stop();
       }
-    });
+    };
+    it(`resolve ${title}${setup.includes('cluster') ? ', on a cluster' : ''}`, () =>
+      resolve(setup.includes('cluster')));
+    if (setup.includes('weeklyCluster')) it(`resolve ${title}, on a cluster @matrix`, () => resolve(true));
   }
 }
 

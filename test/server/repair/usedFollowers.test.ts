@@ -78,7 +78,7 @@ for (const version of natsServerVersions) {
     };
 
     for (const state of ['used', 'unused', 'refilled']) {
-      it(`get every message once from one command, if a backup found them ${state} @versions`, async () => {
+      it(`get every message once from one command, if a backup found them ${state}${state === 'used' ? ' @versions' : ''}`, async () => {
         await wipeAndUse(copies, {}, state === 'unused' ? () => site.backUp() : undefined);
         if (state === 'used') await site.backUp();
         const [command, ...others] = await repairOrigin(async () => {

@@ -14,6 +14,7 @@ import { startRelay, type Relay } from '../../support/servers/network/relay';
 import { connectTestClient } from '../../support/servers/testClient';
 import { useServerVersion } from '../../support/servers/useServerVersion';
 import { deleteStream } from '../../support/streams/sampleStreams';
+import { matrixUnless } from '../../support/tiers';
 
 const names = numbered('S', 4);
 const saved = numbered('old', 3);
@@ -116,11 +117,11 @@ const pauseRequest = /STREAM\.UPDATE\.S\d [^]*"name":"S\d".*_JETSTREAM_BACKUP_PA
 const isUpload = (text: string) => text.search(uploadRequest) >= 0;
 
 for (const { version, replicas } of swapServers.filter((each) => each.replicas === 1 || each.version !== '2.10.29')) {
-  const tag = version === '2.15.2' || (version === '2.14.9' && replicas === 1) ? '' : ' @matrix';
+  const tag = matrixUnless(version === '2.15.2' || (version === '2.14.9' && replicas === 1));
   describe(`the repair of several small streams on ${describeServers(version, replicas)}${tag}`, () => {
     const site = useWaveSite(version, replicas);
 
-    it('pauses them together', async () => {
+    it(`pauses them together${matrixUnless(replicas === 1)}`, async () => {
       await site.recreateAll();
       await site.repair(0, createBarrier(pauseRequest));
       await site.assertStreams();
@@ -159,7 +160,7 @@ for (const { version, replicas } of swapServers.filter((each) => each.replicas =
       await site.assertStreams();
     });
 
-    it('leaves each one open with its own messages after a cancellation', async () => {
+    it(`leaves each one open with its own messages after a cancellation${matrixUnless(replicas === 1)}`, async () => {
       await site.recreateAll();
       const barrier = createBarrier(pauseRequest);
       await site.repair(130, (text, child) => {

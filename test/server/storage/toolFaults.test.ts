@@ -5,6 +5,7 @@ import { namedFaults, type Fault } from '../../support/storage/faultyProxy';
 import { useS3Tool, type ToolOptions, type ToolRun } from '../../support/storage/useS3Tool';
 import { createBigStream } from '../../support/streams/bigStream';
 import { readStream, withClient } from '../../support/streams/sampleStreams';
+import { matrixUnless } from '../../support/tiers';
 
 type NamedFault = (typeof namedFaults)[number];
 type Hook = NonNullable<ToolOptions['hook']>;
@@ -102,20 +103,20 @@ describe('the command-line tool with a faulty object storage', () => {
       return failed.has(id) || isUndetectable ? undefined : (failed.add(id), fault);
     };
   };
-  /** Faults that can pass the storage client, so that each command must detect them. The client retries the others. */
+  /** Faults that can pass the storage client, so that each command must detect them. The client retries the others, as storageFaults.test.ts shows. */
   const contentFaults: NamedFault[] = ['htmlPage', 'cutReply', 'corruptReply'];
   /** Commands that together send every kind of request. */
   const coveringCommands = ['backup', 'restore', 'prune'];
   for (const fault of namedFaults) {
     const names = contentFaults.includes(fault) ? Object.keys(commands) : coveringCommands;
-    it(`completes the commands if "${fault}" hits first attempts`, async () => {
+    it(`completes the commands if "${fault}" hits first attempts${matrixUnless(contentFaults.includes(fault) || fault === 'reset')}`, async () => {
       assert.deepEqual(await runAll(failFirstAttempts(fault), names), allWith(0, names));
     });
   }
 
   const lastingFaults: NamedFault[] = ['unavailable', 'expired', 'htmlPage', 'reset', 'truncateReply'];
   for (const fault of lastingFaults) {
-    it(`fails every command if "${fault}" hits every request`, async () => {
+    it(`fails every command if "${fault}" hits every request${matrixUnless(fault !== 'reset' && fault !== 'truncateReply')}`, async () => {
       assert.deepEqual(await runAll(() => () => fault), allWith(1));
     });
   }

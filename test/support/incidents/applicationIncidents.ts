@@ -82,7 +82,7 @@ export const applicationIncidents: Incident[] = [
   },
   {
     title: 'a drained interest stream that loses its subscriber again before the next backup',
-    setup: ['cluster'],
+    setup: ['weeklyCluster'],
     async arrange(site) {
       await recreateDrainedStream(site, 0);
       assert.equal((await site.run('repair --yes')).exitCode, 0);
@@ -161,7 +161,7 @@ export const applicationIncidents: Incident[] = [
   },
   {
     title: 'a drained queue that was recreated with its consumer and default settings',
-    setup: ['cluster'],
+    setup: ['weeklyCluster'],
     async arrange(site) {
       await site.create('JOBS', 5, { ...workQueue, subjects: ['JOBS', 'second'], max_age: hour });
       await site.consume(5, 'JOBS');
@@ -216,7 +216,7 @@ export const applicationIncidents: Incident[] = [
   },
   {
     title: 'a second and a third wipe, each with new messages',
-    setup: ['cluster', 'encrypted'],
+    setup: ['weeklyCluster', 'encrypted'],
     async arrange(site) {
       await wipeAfterMerge(site);
       await site.create('ORDERS', 5);
@@ -232,7 +232,7 @@ export const applicationIncidents: Incident[] = [
   },
   {
     title: 'a few deleted messages, for which the operator names the stream',
-    setup: ['cluster'],
+    setup: ['weeklyCluster'],
     async arrange(site) {
       await site.backUp();
       for (const seq of [7, 8]) await site.connect((jsm) => jsm.streams.deleteMessage('ORDERS', seq));

@@ -82,7 +82,7 @@ export const bucketIncidents: Incident[] = [
   },
   {
     title: 'a recreated bucket whose defaults the operator rejects in the plan',
-    setup: ['cluster'],
+    setup: ['weeklyCluster'],
     async arrange(site) {
       await recreateBucket(site, [1, 1]);
       const { exitCode, output } = await site.run(`${repairAll} --existing replace`);

@@ -4,8 +4,8 @@ import type { IncidentSite } from './incidentSite';
 /** Each incident starts with the messages 1 to 40 in ORDERS and 1 to 30 in EVENTS, and without a backup. */
 export interface Incident {
   title: string;
-  /** Default: a plain folder, a context and a standalone server of the newest version. */
-  setup?: ('s3' | 'encrypted' | 'flags' | 'otherUser' | 'oldest' | 'cluster')[];
+  /** Default: a plain folder, a context and a standalone server of the newest version. With `weeklyCluster`, the matrix adds a cluster. */
+  setup?: ('s3' | 'encrypted' | 'flags' | 'otherUser' | 'oldest' | 'cluster' | 'weeklyCluster')[];
   /** May return the source of the command `start`. */
   arrange(site: IncidentSite): Promise<{ source: string }> | Promise<void>;
   /** The only command that the operator types. */

@@ -58,7 +58,7 @@ export const serverIncidents: Incident[] = [
   },
   {
     title: 'a wipe after which the application recreated its streams',
-    setup: ['cluster', 'encrypted'],
+    setup: ['weeklyCluster', 'encrypted'],
     async arrange(site) {
       await site.consume(15);
       await site.backUp();
@@ -85,7 +85,7 @@ export const serverIncidents: Incident[] = [
   },
   {
     title: 'a wipe after which a stream outgrew its backup',
-    setup: ['cluster', 's3', 'encrypted'],
+    setup: ['weeklyCluster', 's3', 'encrypted'],
     async arrange(site) {
       await site.backUp();
       await site.wipe();
@@ -100,7 +100,7 @@ export const serverIncidents: Incident[] = [
   },
   {
     title: 'a wipe after incremental backups',
-    setup: ['cluster', 's3', 'flags'],
+    setup: ['weeklyCluster', 's3', 'flags'],
     async arrange(site) {
       await site.backUp('--incremental');
       await site.publish('ORDERS', 10);
@@ -128,7 +128,7 @@ export const serverIncidents: Incident[] = [
   },
   {
     title: 'a wipe whose recreated stream makes a restore fail',
-    setup: ['cluster', 'flags'],
+    setup: ['weeklyCluster', 'flags'],
     async arrange(site) {
       await site.backUp();
       await site.wipe();
@@ -170,7 +170,7 @@ export const serverIncidents: Incident[] = [
   },
   {
     title: 'a wipe after a purge that is accepted afterward',
-    setup: ['cluster', 's3'],
+    setup: ['weeklyCluster', 's3'],
     async arrange(site) {
       await site.backUp();
       await site.purge('EVENTS');
@@ -186,7 +186,7 @@ export const serverIncidents: Incident[] = [
   },
   {
     title: 'two wipes in a row',
-    setup: ['cluster', 'encrypted'],
+    setup: ['weeklyCluster', 'encrypted'],
     async arrange(site) {
       await site.backUp();
       await site.wipe();

@@ -9,7 +9,7 @@ const inMemory = { storage: StorageType.Memory };
 export const streamIncidents: Incident[] = [
   {
     title: 'two purges of one stream',
-    setup: ['cluster', 'flags'],
+    setup: ['weeklyCluster', 'flags'],
     async arrange(site) {
       await site.backUp();
       await site.purge('ORDERS');
@@ -100,7 +100,7 @@ export const streamIncidents: Incident[] = [
   },
   {
     title: 'a partial purge',
-    setup: ['cluster', 's3'],
+    setup: ['weeklyCluster', 's3'],
     async arrange(site) {
       await site.backUp();
       await site.purge('ORDERS', 25);
@@ -111,7 +111,7 @@ export const streamIncidents: Incident[] = [
   },
   {
     title: 'a stream that was deleted by mistake',
-    setup: ['cluster', 'encrypted'],
+    setup: ['weeklyCluster', 'encrypted'],
     async arrange(site) {
       await site.backUp();
       await site.delete('ORDERS');
@@ -132,7 +132,7 @@ export const streamIncidents: Incident[] = [
   },
   {
     title: 'a recreated work queue',
-    setup: ['cluster', 'flags'],
+    setup: ['weeklyCluster', 'flags'],
     async arrange(site) {
       await site.create('JOBS', 25, workQueue);
       await site.backUp();
@@ -266,7 +266,7 @@ export const streamIncidents: Incident[] = [
   },
   {
     title: 'a consumer that the application recreated',
-    setup: ['cluster'],
+    setup: ['weeklyCluster'],
     async arrange(site) {
       await site.consume(15);
       await site.backUp();
@@ -334,7 +334,7 @@ export const streamIncidents: Incident[] = [
   },
   {
     title: 'a purged work queue that a backup has found',
-    setup: ['cluster'],
+    setup: ['weeklyCluster'],
     async arrange(site) {
       await site.create('JOBS', 25, workQueue);
       await site.backUp();

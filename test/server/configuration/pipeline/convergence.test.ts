@@ -16,6 +16,7 @@ import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 import { eachRuleGeneration } from '../../../support/servers/eachRuleGeneration';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { withClient } from '../../../support/streams/sampleStreams';
+import { matrixUnless } from '../../../support/tiers';
 import { verdictCases } from '../../../support/verdicts/itChecksPredictions';
 import type { VerdictCase } from '../../../support/verdicts/predictionChecker';
 
@@ -90,7 +91,7 @@ eachRuleGeneration('after a successful apply, a drift check, a second apply and 
 
   for (const kind of ['stream', 'consumer'] as const) {
     for (const [field] of Object.entries(fieldsOf(kind)).filter(([, each]) => isFieldSupported(each, version))) {
-      it(`for the ${kind} field ${field}`, async () => {
+      it(`for the ${kind} field ${field}${matrixUnless(!version.startsWith('2.12.'))}`, async () => {
         const cases = verdictCases.filter((each) => each.kind === kind && each.field === field);
         const successes = await inParallel(
           cases.filter(({ alone }) => !alone),

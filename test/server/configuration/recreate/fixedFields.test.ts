@@ -91,7 +91,8 @@ for (const [version, replicas] of [
       if (!isAtLeast(since) || isAtLeast(until)) continue;
       const refusal = refused && !isAtLeast(refused[1] ?? 99) ? refused[0] : undefined;
       const [from, to] = [0, 1].map((side) => JSON.stringify({ ...stream[side], ...consumer[side] }));
-      const isMain = index === 0 || (replicas === 1 && isAtLeast(14));
+      const dependsOnVersion = until < 99 || refused?.[1] !== undefined;
+      const isMain = index === 0 || (replicas === 1 && isAtLeast(dependsOnVersion ? 14 : 15));
       it(`${refusal ? 'refuses' : 'makes'} the change from ${from} to ${to} ${isMain ? '@versions' : '@matrix'}`, async () => {
         await site.createBacklog(stream[0], { deliver_policy: DeliverPolicy.All, ack_wait: 60e9, ...consumer[0] });
         await site.edit({ stream: stream[1], consumer: consumer[1] });

@@ -16,6 +16,7 @@ import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { connectTestClient } from '../../../support/servers/testClient';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { useServerVersion } from '../../../support/servers/useServerVersion';
+import { matrixUnless } from '../../../support/tiers';
 
 const messageCount = 20;
 const messageBytes = 10_000;
@@ -110,13 +111,13 @@ for (const version of ['2.10.29', '2.14.9', '2.15.2']) {
         assert.equal((await streams.info('OTHER')).config.max_bytes, maxBytes);
       });
 
-      it('merges into a stream that has the last byte', async () => {
+      it(`merges into a stream that has the last byte${matrixUnless(replicas === 1)}`, async () => {
         const { streams, restore } = await startWithFreeBytes(0);
         await streams.purge('ORDERS');
         assert.match(await restore(mergeCommand), noFenceAdvice);
       });
 
-      it('replaces a smaller stream with one that needs the last byte', async () => {
+      it(`replaces a smaller stream with one that needs the last byte${matrixUnless(kind === 'a tier' || replicas === 1)}`, async () => {
         const { streams, restore } = await startWithFreeBytes(0);
         await streams.update('ORDERS', { max_bytes: maxBytes / 2 });
         assert.match(await restore(replaceCommand), noFenceAdvice);
@@ -178,7 +179,7 @@ for (const version of ['2.14.9', '2.15.2']) {
       ['behind', 2],
       ['without', 1],
     ] as const) {
-      it(`falls back to all replicas ${fence} a fence if another stream fills the tier after the plan @versions`, async () => {
+      it(`falls back to all replicas ${fence} a fence if another stream fills the tier after the plan${fence === 'behind' ? ' @versions' : ''}`, async () => {
         const account = createTieredAccount({ R1: { disk_storage: maxBytes }, R3: { streams: maxStreams } });
         const { streams, restore, uploadedReplicas } = await start(account, -1);
         await streams.delete('ORDERS');

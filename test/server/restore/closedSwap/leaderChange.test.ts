@@ -6,6 +6,7 @@ import { numbered } from '../../../support/engine/useMergeSite';
 import { eventually } from '../../../support/eventually';
 import { moveLeader } from '../../../support/streams/moveLeader';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
+import { matrixUnless } from '../../../support/tiers';
 
 /** A new replica chooses a wrong start only if the messages reach it before the consumer, so each kind has several consumers. */
 const consumers = {
@@ -60,7 +61,7 @@ for (const version of ['2.10.29', '2.11.17', '2.12.15', '2.15.2']) {
         );
       });
 
-    it('deliver their backlog after a repair', async () => {
+    it(`deliver their backlog after a repair${matrixUnless(version !== '2.11.17')}`, async () => {
       await site.tool.run(0, 'backup', ...site.target());
       await deleteStream(site.url(), 'ORDERS');
       await site.run(0, 'repair', '--stream', 'ORDERS');

@@ -9,6 +9,7 @@ import { startCluster } from '../../../support/servers/cluster';
 import { startNatsServer } from '../../../support/servers/natsServer';
 import { useServerVersion } from '../../../support/servers/useServerVersion';
 import { deleteStream } from '../../../support/streams/sampleStreams';
+import { matrixUnless } from '../../../support/tiers';
 
 async function startStandalone(version: string) {
   let server = await startNatsServer({ version });
@@ -67,7 +68,7 @@ for (const [version, replicas] of [
     );
 
     it(
-      'misses nothing in a rollback',
+      `misses nothing in a rollback${matrixUnless(replicas === 1)}`,
       afterBackup(async (app) => {
         const target = buildDeleteStreamRequest(site.url, 'ORDERS', tool.folder('sets'));
         const request = { ...target, stream: 'ORDERS', until: { seq: 30n }, confirmed: ['ORDERS'] };
@@ -82,7 +83,7 @@ for (const [version, replicas] of [
     );
 
     it(
-      'misses no later message after a wipe and a restore with --next-sequence 100001',
+      `misses no later message after a wipe and a restore with --next-sequence 100001${matrixUnless(replicas === 1)}`,
       afterBackup(async (app) => {
         await site.wipe();
         const { result, details } = await tool.restore(site.url, '--next-sequence', '100001');
@@ -103,7 +104,7 @@ for (const [version, replicas] of [
 
     if (version !== '2.14.9') return;
     it(
-      'misses messages in a replace without --next-sequence, as the result warns',
+      `misses messages in a replace without --next-sequence, as the result warns${matrixUnless(replicas === 1)}`,
       afterBackup(async (app) => {
         const { result, details } = await tool.restore(site.url, '--existing', 'replace', '--stream', 'ORDERS');
         const { first, last } = result.streams[0]?.replaced?.reusedSequences ?? {};

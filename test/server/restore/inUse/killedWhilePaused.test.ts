@@ -8,6 +8,7 @@ import { numbered } from '../../../support/engine/useMergeSite';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay } from '../../../support/servers/network/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
+import { matrixUnless } from '../../../support/tiers';
 
 const pause = /"name":"ORDERS".*_JETSTREAM_BACKUP_PAUSED_/;
 
@@ -58,9 +59,11 @@ describe('a replace or merge of a stream in use that is killed', () => {
     assert.deepEqual(await findOperations(tool.folder('sets')), { operations: [], problems: [] });
   }
 
-  for (const [name, step] of Object.entries(steps)) {
+  for (const [index, [name, step]] of Object.entries(steps).entries()) {
     for (const resolution of ['roll-back', 'finish']) {
-      it(`${name} gets its subjects and limits back with --resolve ${resolution}`, () =>
+      // The full tier resolves each step in both ways: one for a replace, and the other for a merge.
+      const isForReplace = (index % 2 === 0) === (resolution === 'finish');
+      it(`${name} gets its subjects and limits back with --resolve ${resolution}${matrixUnless(isForReplace)}`, () =>
         withNatsServer(server, ({ url }) =>
           TestApplication.run(url, limits, async (app) => {
             await tool.backUp(url);
@@ -80,7 +83,7 @@ describe('a replace or merge of a stream in use that is killed', () => {
           }),
         ));
 
-      it(`${name} loses neither part of a merge with --resolve ${resolution}`, () =>
+      it(`${name} loses neither part of a merge with --resolve ${resolution}${matrixUnless(!isForReplace)}`, () =>
         withNatsServer(server, ({ url }) =>
           TestApplication.run(url, limits, async (app) => {
             await tool.backUp(url);

@@ -27,6 +27,7 @@ import { eachServerTiered } from '../../../support/servers/eachServer';
 import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { withDamagedStream } from '../../../support/streams/damagedStream';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
+import { matrixUnless } from '../../../support/tiers';
 
 type Activity = (nc: NatsConnection) => Promise<unknown>;
 
@@ -82,7 +83,12 @@ function useBusyStream(url: () => string, replicas: number) {
   };
 }
 
-function itToleratesActivity(url: () => string, version: string, stream: ReturnType<typeof useBusyStream>): void {
+function itToleratesActivity(
+  url: () => string,
+  version: string,
+  stream: ReturnType<typeof useBusyStream>,
+  replicas = 1,
+): void {
   const acknowledge: Activity = async (nc) => {
     const consumer = await nc.jetstream().consumers.get('S', 'worker');
     (await consumer.next({ expires: 1000 }))?.ack();
@@ -106,7 +112,7 @@ function itToleratesActivity(url: () => string, version: string, stream: ReturnT
     ['messages expire', { max_age: 2e9 }, []],
     ['the server stores markers for expired messages', { max_age: 2e9, subject_delete_marker_ttl: 60e9 }, []],
   ] as const) {
-    it(`is replaced after one pause while ${title}`, async function () {
+    it(`is replaced after one pause while ${title}${matrixUnless(replicas === 1 || 'retention' in config)}`, async function () {
       if ('subject_delete_marker_ttl' in config && version.startsWith('2.9.')) this.skip();
       const planned = await stream.plan(config);
       // The pause lasts until messages have expired.
@@ -120,7 +126,7 @@ function itToleratesActivity(url: () => string, version: string, stream: ReturnT
 
 eachCluster('a stream in use', (cluster, version) => {
   const url = () => cluster().url;
-  itToleratesActivity(url, version, useBusyStream(url, 3));
+  itToleratesActivity(url, version, useBusyStream(url, 3), 3);
 });
 
 eachServerTiered('a stream in use', (server, version) => {

@@ -11,6 +11,7 @@ import { startCluster, type Cluster } from '../../../support/servers/cluster';
 import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { moveLeader } from '../../../support/streams/moveLeader';
 import { withClient } from '../../../support/streams/sampleStreams';
+import { matrixUnless } from '../../../support/tiers';
 
 const version = '2.15.2';
 /** The upload lasts until the cluster has this age, because its servers check for orphans after 30 seconds. */
@@ -31,7 +32,7 @@ describe(`an upload that is running 30 seconds after the start of a cluster of n
     [StoreCompression.S2, 2],
   ] as const)
     for (const command of ['restore', 'repair'])
-      it(`keeps the consumer and the messages of an interest stream in a ${command}, with compression ${compression}`, async () => {
+      it(`keeps the consumer and the messages of an interest stream in a ${command}, with compression ${compression}${matrixUnless(command === 'restore' || uploads > 1)}`, async () => {
         cluster = await startCluster({ version });
         await withClient(cluster.url, async (nc, jsm) => {
           await jsm.streams.add({ name: 'ORDERS', retention: RetentionPolicy.Interest, num_replicas: 3, compression });
