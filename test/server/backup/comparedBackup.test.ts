@@ -1,14 +1,16 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { AckPolicy } from 'nats';
 import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import { inspectSource } from '../../../src/engine/backupSet/read/inspectSource';
 import { createEmptyStreamResult } from '../../../src/engine/jobs/backup/backupStreams';
 import { compareWithServer } from '../../../src/engine/jobs/backup/snapshot/compareWithServer';
+import { createSafetyBackup } from '../../../src/engine/jobs/safety/createSafetyBackup';
 import { ServerWatch } from '../../../src/engine/jobs/server/serverWatch';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import type { StreamBackupResult } from '../../../src/engine/results/runResults';
 import { transferVerify } from '../../../src/engine/transfer/transferVerify';
-import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
+import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
@@ -90,6 +92,31 @@ describe('comparison of a backup with the server state', () => {
       assert.match(stream.notComparedBecause ?? '', /no permission to publish to "\$JS.API.STREAM.INFO.BIG"/);
       assert.match(messages.join('\n'), /BIG was backed up and verified, but not compared with the server/);
       await assertManifestMatches(result.directory, stream);
+    });
+  });
+
+  it('rejects a safety backup that could not be compared @quick', async () => {
+    await withNatsServer({ version }, async ({ url }) => {
+      await createBigStream(url, { name: 'BIG', megabytes: 1 });
+      let failing: { mock: { restore(): void } } | undefined;
+      const relay = await startRelay({
+        target: new URL(url).host,
+        hold: (bytes) => {
+          if (!bytes.includes('STREAM.SNAPSHOT.BIG')) return undefined;
+          failing ??= mock.method(JetStreamApi.prototype, 'findStream', () => Promise.reject(new Error('No reply.')));
+          return undefined;
+        },
+      });
+      const request = { settings: plainSettings(relay.url), safetyFolder: folder(), parallel: 1, toolVersion: 'test' };
+      try {
+        await assert.rejects(
+          finishRun((ctx) => createSafetyBackup(request, 'BIG', 'replace', ctx)),
+          /was not compared with the server/,
+        );
+      } finally {
+        failing?.mock.restore();
+        await relay.cut();
+      }
     });
   });
 

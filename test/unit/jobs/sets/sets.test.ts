@@ -4,6 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { detectSetChanges } from '../../../../src/engine/backupSet/check/detectSetChanges';
 import { withReadLock } from '../../../../src/engine/backupSet/location/locationOf';
 import { findBackups } from '../../../../src/engine/backupSet/read/findBackups';
+import { removeSet } from '../../../../src/engine/backupSet/write/removeSet';
 import { createSet } from '../../../../src/engine/backupSet/write/writeSet';
 import { copySet } from '../../../../src/engine/jobs/sets/copySet/copySet';
 import { assertSetNotInUse, assessSetDeletion } from '../../../../src/engine/jobs/sets/prune/assessSetDeletion';
@@ -38,6 +39,14 @@ describe('backup set management', () => {
 
   const copy = async (source: string, target: string, signal = neverAborted) =>
     (await finishRun((ctx) => copySet({ source, target }, ctx), signal)).result;
+
+  it('removes a temporary set, but not a folder without a manifest', async () => {
+    const set = await createTestSet('2026-11-23T12:00:00Z', 'A');
+    await assert.rejects(removeSet(dirname(set)), /not a backup set/);
+    assert.ok(existsSync(set));
+    await removeSet(set);
+    assert.ok(!existsSync(set));
+  });
 
   it('copies a set with all its files, unchanged, and never overwrites a copy', async () => {
     const set = await createTestSet('2026-11-23T12:00:00Z', 'A', 'B');
