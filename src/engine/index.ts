@@ -199,6 +199,7 @@ export { findSetBeforeLoss } from './jobs/repairPlan/findSetBeforeLoss';
 export { isOvertaken, listSecondAttempts } from './jobs/repairPlan/isOvertaken';
 export { listRepairOffers } from './jobs/repairPlan/listOffers';
 export { assertCanRollBack } from './jobs/restore/assertCanRollBack';
+export { describeFewerMessages } from './jobs/restore/describeFewerMessages';
 export { assessRestore, describeMissingMessages, findOriginal } from './jobs/restore/assessRestore';
 export {
   adviseStoppingClients,

@@ -171,6 +171,26 @@ export type LeftBehind = 'nothing' | 'partial' | 'name' | 'unknown';
 
 /** A statistic or consumer position that differs from the backup. */
 export interface Difference {
+  /**
+   * The subject of the difference. Later versions can add kinds.
+   *
+   * - `messages`, `lastSeq`: the number of messages, or the last sequence.
+   * - `droppedMessages`: the number of messages, if the server is known to drop some from such an archive.
+   * - `content`: another statistic, a message or an entry.
+   * - `missingConsumer`: a consumer that only the backup has.
+   * - `consumer`: a position, an additional consumer, or the number of consumers.
+   * - `follower`: the start or the connection of a mirror or sourcing stream.
+   * - `configuration`: a field of the stream or of a consumer, or their current replicas.
+   */
+  kind:
+    | 'messages'
+    | 'lastSeq'
+    | 'droppedMessages'
+    | 'content'
+    | 'missingConsumer'
+    | 'consumer'
+    | 'follower'
+    | 'configuration';
   /** Name of the value, such as `messages`, `lastSeq` or `consumer NEW: ack floor`. */
   what: string;
   expected: string;

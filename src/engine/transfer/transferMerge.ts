@@ -4,6 +4,7 @@ import type { InputConsumer } from '../archive/merge/mergedConsumer';
 import { mergeRefusedError, type MergeInput } from '../archive/merge/mergeInput';
 import { layOutMerge, type MergeLayout } from '../archive/merge/mergeLayout';
 import { MergeLimits } from '../archive/merge/mergeLimits';
+import { markFailedJobs } from '../archive/messages/failedJobs';
 import { holdsSchedules } from '../archive/messages/holdsSchedules';
 import { createMessageFilter } from '../archive/messages/messageFilter';
 import type { MessageBatches, MessageRecord } from '../archive/messages/messageSource';
@@ -137,7 +138,8 @@ async function prepareInput(
     const position = { delivered: processed, ackFloor: processed, pending: [], redelivered: [] };
     return { name: each.name, config: each.config, state: position, isOmitted: true };
   });
-  const consumers = [...archive.consumers, ...omitted].map((each) => ({
+  const saved = await markFailedJobs(config, archive, (range) => archive.readMessages(passCount, range));
+  const consumers = [...saved, ...omitted].map((each) => ({
     isOmitted: false,
     ...each,
     isAhead: consumersAhead.includes(each.name),

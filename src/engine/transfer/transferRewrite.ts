@@ -1,5 +1,6 @@
 import { highestSequence } from '../archive/bytes/limits';
 import { BucketRenamer } from '../archive/messages/bucketRenamer';
+import { markFailedJobs } from '../archive/messages/failedJobs';
 import { holdsSchedules } from '../archive/messages/holdsSchedules';
 import { createMessageFilter, keepsEntireRange } from '../archive/messages/messageFilter';
 import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
@@ -65,17 +66,19 @@ export async function transferRewrite(
   if (continues !== undefined && (await holdsSchedules(task.config, () => original.readMessages(countPasses(format)))))
     throw new BackupError('notSupported', 'It holds message schedules, which cannot be paused.');
   const last = await findLastMessage(task, original);
-  const savedNames = [...original.consumers.map(({ name }) => name), ...(task.omittedConsumers ?? [])];
+  const config = chooseConfig(task, summary);
+  const saved = await markFailedJobs(config, original, (range) => original.readMessages(countPasses(format), range));
+  const savedNames = [...saved.map(({ name }) => name), ...(task.omittedConsumers ?? [])];
   const consumers = [
     ...redefineConsumers(
-      original.consumers.map((each) => pinPosition(each, configs, last.seq)),
+      saved.map((each) => pinPosition(each, configs, last.seq)),
       configs,
       task.sent?.retention,
     ),
     ...createUnsavedConsumers(savedNames, configs, last.seq),
   ];
   const content: StreamContent = {
-    config: chooseConfig(task, summary),
+    config,
     created: isNewStream ? zeroTime : (continues ?? summary.created),
     messages: readChangedMessages,
     reusableBlocks: needsAllMessages ? [] : original.reusableBlocks.filter((block) => keepsEntireRange(filter, block)),

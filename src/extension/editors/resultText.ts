@@ -1,4 +1,4 @@
-import { describeMissingMessages, findOriginal, type StreamRestoreResult } from '../../engine';
+import { describeFewerMessages, describeMissingMessages, findOriginal, type StreamRestoreResult } from '../../engine';
 import { mapYielding } from '../../engine/helpers';
 import type { RestoredStream } from '../services/documents/restoredStreams';
 import type { ResultPage } from '../services/documents/resultPages';
@@ -49,9 +49,11 @@ async function renderOverview({ streams, lacking }: ResultPage): Promise<PageLin
     namesOf(restored.filter(({ replaced }) => replaced?.setAsideMessages)),
   );
   const matchingCountText = formatStreamCount(restored.length - unmatchedStreams.length, totalCount);
-  const success = restored.some(({ merged }) => merged !== undefined)
-    ? t('Read back and verified: {0}.', matchingCountText)
-    : t('Matches the backup: {0}.', matchingCountText);
+  const fewer = describeFewerMessages(restored);
+  const success =
+    fewer !== undefined || restored.some(({ merged }) => merged !== undefined)
+      ? t('Read back and verified: {0}.', matchingCountText)
+      : t('Matches the backup: {0}.', matchingCountText);
   return [
     '',
     unmatchedStreams.length + lacking.length === 0
@@ -60,6 +62,7 @@ async function renderOverview({ streams, lacking }: ResultPage): Promise<PageLin
     ...(unmatchedStreams.length === 0
       ? []
       : ['', styled('warning', t('Restored, but different or not compared: {0}.', namesOf(unmatchedStreams)))]),
+    ...(fewer === undefined ? [] : ['', styled('warning', fewer)]),
     ...(setAsideCount === 0 ? [] : ['', styled('warning', setAside)]),
     ...(lacking.length === 0 ? [] : ['', styled('heading', t('Not restored:')), '', ...notRestoredLines]),
   ];
@@ -114,7 +117,9 @@ function describeComparison(result: StreamRestoreResult): PageLine[] {
   const { compared, notComparedBecause = '', differences } = result;
   if (compared === 'notCompared')
     return [styled('warning', t('Restored, but not compared with the backup. {0}', notComparedBecause))];
-  if (differences.length === 0) return [styled('success', describeMatch(result))];
+  const fewer = describeFewerMessages([result]);
+  if (differences.length === 0)
+    return [fewer === undefined ? styled('success', describeMatch(result)) : styled('warning', fewer)];
   const differenceLines = alignLabels(
     differences.map(({ what, expected, actual }) => [what, t('backup {0}, server {1}', expected, actual)]),
   );

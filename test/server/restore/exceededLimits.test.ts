@@ -85,7 +85,9 @@ eachServerTiered('a stream that exceeds a limit', (server, version) => {
       const settings = { ...plainSettings(url), credentials: { user: 'limited', password: 'limited' } };
       const [stream] = (await runRestore(restoreRequest(settings, set))).result.streams;
       assert.equal(stream?.compared, 'differs');
-      assert.deepEqual(stream.differences, [{ what: 'max_msg_size', expected: '100', actual: '5000' }]);
+      assert.deepEqual(stream.differences, [
+        { kind: 'configuration', what: 'max_msg_size', expected: '100', actual: '5000' },
+      ]);
       assert.match(stream.nextSteps?.join() ?? '', /Set max_msg_size to 100/);
     });
   });

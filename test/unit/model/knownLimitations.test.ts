@@ -27,7 +27,9 @@ const all = [1, 2, 3, 4, 5];
 const withConsumer = (changes: Partial<ObservedConsumer> = {}, sequences = all, config = {}) =>
   buildStream(sequences, config, buildConsumer(changes));
 const warn = (text: string) => ({ warnings: [text], trimmed: false });
-const explain = (what: string, because = '') => ({ explained: [{ what, because, expected: '', actual: '' }] });
+const explain = (what: string, because = '') => ({
+  explained: [{ kind: 'content' as const, what, because, expected: '', actual: '' }],
+});
 const fail = (message: string) => ({ outcome: 'failed', error: { code: 'archiveMismatch', message } }) as const;
 const withForgedMessage = (stream: ObservedStream, seq: number) => ({
   ...stream,

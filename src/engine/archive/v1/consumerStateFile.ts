@@ -64,9 +64,8 @@ export function readConsumerState(
   for (let i = 0; i < redelivered; i++) {
     const offset = readNumber();
     const count = readNumber();
-    // The server ignores an entry that contains a zero.
-    if (offset > 0n && count > 0n)
-      entries?.redelivered.push({ seq: BigInt.asUintN(64, ackFloor.stream + offset), count });
+    // The server ignores an entry that contains a zero. One at the ack floor still marks a failed job, which a copy keeps.
+    if (count > 0n) entries?.redelivered.push({ seq: BigInt.asUintN(64, ackFloor.stream + offset), count });
   }
   if (reader.position !== bytes.length) throw archiveDamagedError('it has unexpected trailing bytes');
   return { delivered, ackFloor, ackPending, redelivered };

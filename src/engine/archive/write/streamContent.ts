@@ -126,8 +126,11 @@ export class ContentTally {
       this.blocks.some(({ firstSeq, lastSeq }) => firstSeq <= seq && seq <= lastSeq);
     // Server 2.15 rejects a V2 archive with a pending message outside the range from the ack floor to `delivered`.
     const pending = state.pending.filter(({ seq }) => seq <= delivered.stream).filter(isKept);
-    const ackFloor = pending.reduce(lowerAckFloor, state.ackFloor);
     const redelivered = state.redelivered.filter(isKept);
+    const ackFloor = { ...pending.reduce(lowerAckFloor, state.ackFloor) };
+    // A server's decoder ignores an entry exactly at the ack floor, and the server then removes that failed job.
+    const marked = new Set(redelivered.map(({ seq }) => seq));
+    while (marked.has(ackFloor.stream)) ackFloor.stream--;
     // The server advances the ack floor once no acknowledgments are pending.
     const isFullyAcknowledged = state.pending.length > 0 && pending.length + redelivered.length === 0;
     return { delivered, ackFloor: isFullyAcknowledged ? delivered : ackFloor, pending, redelivered };

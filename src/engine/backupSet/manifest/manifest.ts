@@ -88,7 +88,7 @@ export interface ManifestStream extends Partial<ComparedArchive> {
    * Absent if there are no such consumers, and in older sets.
    */
   consumerPositions?: Record<string, string>;
-  /** Consumers that were saved at their ack floor, because a temporary consumer read the stream. */
+  /** Consumers that were saved at their ack floor, by the snapshot of a cluster or because a temporary consumer read the stream. */
   rolledBackConsumers?: string[];
   /** Consumers that were ahead of the live stream. They are restored at its end. */
   consumersAhead?: string[];

@@ -7,7 +7,6 @@ import { createConsumerStep, listPartialLossSteps } from '../repairPlan/listRepa
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
 import type { RunStatus } from '../run/exitCodes';
 import { describeConsumersAhead, listRewindSteps } from '../server/consumersAhead';
-import { describeRolledBackConsumers } from '../source/describeRolledBackConsumers';
 import { describeComparison } from './describeComparison';
 import { describeDeletedConsumers, describeOtherLosses, describeResets } from './describeLosses';
 
@@ -131,8 +130,18 @@ function findStreamProblems(result: StreamBackupResult): Finding[] {
     }),
     ...toFindings(compared === 'notCompared' ? 'error' : 'warning', [describeComparison(result)], fields),
     ...toFindings('warning', [result.temporaryLimits], { ...fields, steps: result.steps }),
-    ...toFindings('warning', [notChecked, consumers, describeRolledBackConsumers(result)], fields),
+    ...toFindings('warning', [notChecked, consumers], fields),
+    ...toFindings('note', [describeRolledBackConsumers(result)], { ...fields, brief: '' }),
   ];
+}
+
+/** Returns a note if consumers were saved at their ack floor. */
+function describeRolledBackConsumers({ name, rolledBackConsumers }: StreamBackupResult): string | undefined {
+  if (rolledBackConsumers === undefined) return undefined;
+  return (
+    `Stream ${name}: these consumers had unacknowledged messages and were saved at their ack floor, so a restore ` +
+    `redelivers the messages after it: ${rolledBackConsumers.join(', ')}.`
+  );
 }
 
 /** Replaces the steps that repeat the backup for one stream each with a single step, because only that can succeed. */

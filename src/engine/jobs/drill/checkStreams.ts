@@ -102,7 +102,7 @@ async function checkStream(
 }
 
 function buildDrillTask(server: DrillServer, upload: PlannedUpload): DrillTask<VerifyTask> {
-  const { source, summary, rewritten } = upload;
+  const { source, summary } = upload;
   const { config } = source;
   return {
     kind: 'drill',
@@ -116,8 +116,7 @@ function buildDrillTask(server: DrillServer, upload: PlannedUpload): DrillTask<V
     expiry: {
       now: BigInt(Date.now() + 1) * 1_000_000n,
       maxAge: BigInt(config.max_age ?? 0),
-      // Restoring a V2 archive drops the messages whose TTL has passed, regardless of the configuration.
-      appliesTtl: config['allow_msg_ttl'] === true || (rewritten?.original ?? summary).format === 'v2',
+      appliesTtl: config['allow_msg_ttl'] === true,
     },
   };
 }
@@ -183,7 +182,7 @@ function evaluateComparison(
 
 function describeUnmatched({ count, firstSeq }: UnmatchedMessages, expected: string, actual: string): Difference {
   const others = count > 1 ? ` and ${countOf(count - 1, 'other')}` : '';
-  return { what: `message ${firstSeq}${others}`, expected, actual };
+  return { kind: 'content', what: `message ${firstSeq}${others}`, expected, actual };
 }
 
 /** Finds the consumers that are ahead of their backup. A restore attributes this to clients, but a drill has none. */
@@ -192,7 +191,12 @@ function findAdvancedConsumers({ summary }: PlannedUpload, consumers: readonly C
   return consumers.flatMap(({ name, position: { delivered } }) => {
     const expected = saved.get(name) ?? delivered.consumer;
     if (delivered.consumer <= expected) return [];
-    return { what: `consumer ${name}: deliveries`, expected: String(expected), actual: String(delivered.consumer) };
+    return {
+      kind: 'consumer',
+      what: `consumer ${name}: deliveries`,
+      expected: String(expected),
+      actual: String(delivered.consumer),
+    };
   });
 }
 

@@ -127,7 +127,7 @@ function describeRedeliveries(consumers: readonly ConsumerSnapshot[]): string[] 
   if (consumers.length === 0) return [];
   return [
     count === 0
-      ? 'Only messages that are acknowledged after the safety backup are delivered again.'
+      ? 'Messages that are acknowledged after the safety backup are delivered again.'
       : `Up to ${countOf(count, 'message')} in progress and any that are acknowledged after the safety backup are delivered again.`,
   ];
 }

@@ -9,6 +9,7 @@ import type { RunStatus } from '../run/exitCodes';
 import { clientRestartReminder, describeClientRestart } from '../server/clientRestart';
 import { describeKnownServer } from '../server/knownServer';
 import { keepExpiredAdvice } from './checks/limitRemovals';
+import { describeFewerMessages } from './describeFewerMessages';
 import { describeMerge, describeMergeOmissions, describeRenumbering } from './plan/merge/describeMerge';
 import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { describeReusedSequences } from './rewrite/nextSequence';
@@ -156,8 +157,10 @@ export function assessRestore(
     (omissions.length === 0 ? '' : `, without ${omissions.join(' and ')}`) +
     (changedCount === 0 ? '' : `, except for the configuration of ${countOf(changedCount, 'consumer')}`);
   const reference = restored.some(({ merged }) => merged) ? 'the planned merge' : 'the backup';
-  const summary = restored.length === 0 ? totals : `${totals} The restored state matches ${reference}${exception}.`;
-  return { ...createAssessment(status, summary, findings), conclusion: undefined };
+  const comparison = describeFewerMessages(restored) ?? `The restored state matches ${reference}${exception}.`;
+  const summary = restored.length === 0 ? totals : `${totals} ${comparison}`;
+  const unrepeated = findings.map((each) => (each.text === comparison ? { ...each, brief: '' } : each));
+  return { ...createAssessment(status, summary, unrepeated), conclusion: undefined };
 }
 
 /** Returns how long publishers were rejected and which clients need a restart, once for all streams. */
@@ -244,17 +247,18 @@ function adviseOnOriginal(result: StreamRestoreResult): { steps?: NextStep[] } {
 }
 
 /** Returns one note without figures for the activity of running clients, and one for each other expected difference. */
-function findExpectedDifferences({ restoredAs: stream, explained, merged }: StreamRestoreResult): Finding[] {
-  const findCause = (field: string, sign: number) =>
+function findExpectedDifferences(result: StreamRestoreResult): Finding[] {
+  const { restoredAs: stream, explained, merged } = result;
+  const findCause = (field: 'lastSeq' | 'messages', sign: number) =>
     explained.find(
-      ({ what, actual, expected }) => what === field && Math.sign(Number(actual) - Number(expected)) === sign,
+      ({ kind, actual, expected }) => kind === field && Math.sign(Number(actual) - Number(expected)) === sign,
     )?.because;
   const growth = findCause('lastSeq', 1);
   const removal = findCause('messages', -1);
   const isConsumerActivity = (cause: string) => Object.values(consumerActivity).includes(cause);
   // The size and the sequences follow from the number of messages, which matters only if it has fallen.
-  const notable = explained.filter(({ what, because }) =>
-    because === removal ? what === 'messages' : because !== growth && !isConsumerActivity(because),
+  const notable = explained.filter(
+    ({ because }) => because !== removal && because !== growth && !isConsumerActivity(because),
   );
   const activity = [
     growth !== removal && growth,
@@ -266,7 +270,7 @@ function findExpectedDifferences({ restoredAs: stream, explained, merged }: Stre
       : `${describeDifference(stream, each)}: ${each.because}.`,
   );
   return [
-    ...toFindings('note', [...new Set(texts)]),
+    ...toFindings('note', [describeFewerMessages([result]), ...new Set(texts)]),
     ...toFindings('note', activity.length === 0 ? [] : [`${stream} is in use: ${activity.join('; ')}.`], {
       kind: 'clients',
       brief: '',

@@ -23,6 +23,7 @@ export const noteSummaries = {
   newRevisions: 'Entries merged in place return without history, even those removed on purpose.',
   rewound: 'Rewound consumers deliver acknowledged messages again.',
   reset: 'Consumers return to their backed-up positions, and may repeat messages.',
+  atAckFloor: 'Consumers with unacknowledged messages can also repeat later ones.',
   owed: undefined,
   repeated: undefined,
   lateAck: undefined,

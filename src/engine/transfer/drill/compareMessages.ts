@@ -88,7 +88,7 @@ function countExpiry(message: MessageRecord, rules: ExpiryRules, { wouldExpire }
 function findDifferences(saved: MessageRecord, live: MessageFields): Difference[] {
   const differences: Difference[] = [];
   const add = (part: string, expected: string, actual: string) =>
-    differences.push({ what: `message ${live.seq}: ${part}`, expected, actual });
+    differences.push({ kind: 'content', what: `message ${live.seq}: ${part}`, expected, actual });
   if (saved.nanoseconds !== live.nanoseconds)
     add('time', formatNanosecondTime(saved.nanoseconds), formatNanosecondTime(live.nanoseconds));
   const { subject, headers, body } = saved;

@@ -78,7 +78,7 @@ async function readBucket(
   const addDifference = ({ entry }: Revision, expected: string, actual: string) => {
     const what = `the ${entryNounOf(backup.bucket)} with revision ${entry.revision}`;
     if (++differing > removedMessages && result.differences.length < maxDifferences)
-      result.differences.push({ what, expected, actual });
+      result.differences.push({ kind: 'content', what, expected, actual });
   };
   const check = async (saved: Revision, live: Revision | undefined) => {
     const { entry, object } = saved;

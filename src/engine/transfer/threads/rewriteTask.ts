@@ -25,6 +25,8 @@ export interface ArchiveChanges {
   continues?: string;
   /** Set if a V1 copy has no creation time, so that the server uses the time of the restore, as it does for V2. */
   isNewStream?: true;
+  /** Whether a restore uploads the original if there is no room for the copy. Default: false. */
+  isOptional?: boolean;
 }
 
 /** A task that verifies an archive, and writes and verifies a changed copy. */

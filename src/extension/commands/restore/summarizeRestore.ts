@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import {
   afterReview,
   assessRestore,
+  describeFewerMessages,
   needsAttention,
   noteSummaries,
   type Finding,
@@ -139,7 +140,8 @@ function describeRestoreOutcome(context: string, { streams, seconds }: RestoreRe
           countOf(messages, 'message'),
           seconds.toFixed(1),
         ),
-    isEqual ? (mergedCount > 0 ? mergeText : matchText) : '',
+    // The findings have the numbers of each stream that has fewer messages.
+    isEqual && describeFewerMessages(restored) === undefined ? (mergedCount > 0 ? mergeText : matchText) : '',
   ];
 }
 

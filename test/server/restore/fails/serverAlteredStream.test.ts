@@ -78,7 +78,13 @@ describe('a stream that the server does not restore identically', () => {
       assert.equal((await jsm.streams.info('ODD')).state.messages, 4);
     });
     const reason = 'no consumer needs the removed messages';
-    assert.deepEqual(explained?.[0], { what: 'messages', expected: '4', actual: '2', because: reason });
+    assert.deepEqual(explained?.[0], {
+      kind: 'messages',
+      what: 'messages',
+      expected: '4',
+      actual: '2',
+      because: reason,
+    });
   });
   it(`equals its backup on nats-server ${newestVersion} if a consumer starts after the last message`, async () => {
     const start = { deliver_policy: DeliverPolicy.StartSequence, opt_start_seq: 100 };

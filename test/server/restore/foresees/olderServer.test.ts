@@ -78,7 +78,7 @@ describe('a restore to an older server', () => {
         /Up to 20 messages .* will reappear .* 2\.10 or later/,
       );
       const messages = result.streams[0]?.differences.find(({ what }) => what === 'messages');
-      assert.deepEqual(messages, { what: 'messages', expected: '10', actual: '30' });
+      assert.deepEqual(messages, { kind: 'messages', what: 'messages', expected: '10', actual: '30' });
     });
   });
 

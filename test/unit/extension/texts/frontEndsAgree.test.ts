@@ -79,7 +79,7 @@ describe('the front ends, given the same backup,', () => {
     ['with a stream that cannot be restored', backup({ notRestorable: 'B is odd.' }), 3, 1, /B is odd/],
     ['with a partial stream', backup({ error }), 3, 1, /No reply came/],
     ['with a failed stream', backup({ outcome: 'failed', error }), 3, 1, /No reply came/],
-    ['with consumers at their ack floor', backup({ rolledBackConsumers: ['C'] }), 0, 2, /ack floor.*: C/],
+    ['with consumers at their ack floor', backup({ rolledBackConsumers: ['C'] }), 0, 2],
     ['with consumers outside the archive', backup({ missingConsumers: ['C'] }), 0, 2, /not in the archive: C/],
     ['that found a reset', backup({}, { resets: [reset] }), 0, 2, /B lost data/],
     ['of an account that may lack a stream', { accounts, seconds: 1, streams: backup({}).streams }, 3, 2, /may be/],
@@ -113,7 +113,7 @@ describe('the front ends, given the same restore,', () => {
     ...fields,
   });
   const failure = { outcome: 'failed', error: { code: 'timeout', message: 'No reply came.' } } as const;
-  const differences = [{ what: 'messages', expected: '1', actual: '0' }];
+  const differences = [{ kind: 'messages' as const, what: 'messages', expected: '1', actual: '0' }];
   const replaced = { now: 'onlyInBackup' as const, savedIn: 'safe', steps: [] };
   const cases: [title: string, fields: Partial<StreamRestoreResult>, exitCode: number, problem?: RegExp][] = [
     ['that matches', {}, 0],

@@ -71,7 +71,7 @@ describe('the restore result document', () => {
   });
 
   it('uses the singular for a count of one', async () => {
-    const differences = [{ what: 'messages', expected: '2', actual: '1' }];
+    const differences = [{ kind: 'messages' as const, what: 'messages', expected: '2', actual: '1' }];
     const lines = await renderLines([
       createRestoredStream('A'),
       createRestoredStream('B', { compared: 'differs', differences }),

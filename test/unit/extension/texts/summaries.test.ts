@@ -170,6 +170,7 @@ describe('the notification after a restore', () => {
   it('gives figures for a stream in use only if it has fewer messages than the backup', () => {
     const format = (messages: string, because: string) => {
       const explained = Object.entries({ messages, bytes: '99', lastSeq: '26' }).map(([what, actual]) => ({
+        kind: what === 'bytes' ? ('content' as const) : (what as 'messages' | 'lastSeq'),
         what,
         actual,
         expected: '20',
@@ -178,7 +179,7 @@ describe('the notification after a restore', () => {
       return formatNotification([stream('A', { outcome: 'restored', compared: 'equal', explained })]);
     };
     assert.match(format('26', 'new messages have arrived'), /backup\. A is in use: new messages have arrived\.$/);
-    assert.match(format('5', 'max_msgs is 5'), /backup\. A: messages is 5 instead of 20: max_msgs is 5\.$/);
+    assert.match(format('5', 'max_msgs is 5'), / s\. A has 5 of the 20 messages in the backup: max_msgs is 5\.$/);
   });
 
   it('names the unverified copy of a damaged stream that was replaced or kept', () => {

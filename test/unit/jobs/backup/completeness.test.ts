@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { isBackupError } from '../../../../src/engine/errors';
-import { checkCompleteness, describeLaggingConsumers } from '../../../../src/engine/jobs/backup/snapshot/completeness';
+import { checkCompleteness, findRolledBackConsumers } from '../../../../src/engine/jobs/backup/snapshot/completeness';
 import type { ArchiveSummary, StreamState } from '../../../../src/engine/model';
 
 function createState(messages: number, firstSeq: number, lastSeq: number): StreamState {
@@ -93,15 +93,11 @@ describe('consumersBehind', () => {
     },
   });
   const compare = (saved: ReturnType<typeof consumerAt>[], before: ReturnType<typeof consumerAt>[]) =>
-    describeLaggingConsumers('S', { consumers: saved, lastSeq: 40n }, before);
+    findRolledBackConsumers({ consumers: saved, lastSeq: 40n }, before);
 
   it('reports a consumer whose deliveries are missing from the archive', () => {
-    const [text, ...others] = compare(
-      [consumerAt('A', 20), consumerAt('B', 7)],
-      [consumerAt('A', 30, 20), consumerAt('B', 7)],
-    );
-    assert.match(text ?? '', /^Stream S: .* consumer A at sequence 20, but sequence 30 was delivered/);
-    assert.deepEqual(others, []);
+    const names = compare([consumerAt('A', 20), consumerAt('B', 7)], [consumerAt('A', 30, 20), consumerAt('B', 7)]);
+    assert.deepEqual(names, ['A']);
   });
 
   it('announces no redelivery for a consumer that is ahead of its stream', () => {

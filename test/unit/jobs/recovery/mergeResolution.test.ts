@@ -24,7 +24,7 @@ describe('the result of the merges that resolve an interrupted merge', () => {
   it('reports a difference of the first merge after the second has succeeded', () => {
     const { status, text } = assess({
       compared: 'differs',
-      differences: [{ what: 'messages', expected: '2', actual: '1' }],
+      differences: [{ kind: 'messages', what: 'messages', expected: '2', actual: '1' }],
     });
     assert.notEqual(status, 'ok');
     assert.match(text, /1 instead of 2/);

@@ -5,7 +5,6 @@ import {
   type RestoredStream,
 } from '../../../../src/engine/jobs/restore/upload/messageCauses';
 import type {
-  ArchiveFormat,
   ConsumerInfo,
   ConsumerSnapshot,
   MessagePart,
@@ -24,7 +23,6 @@ const parts: MessagePart[] = Array.from({ length: 20 }, (_, part) => ({
 }));
 
 interface ExplainOptions {
-  format?: ArchiveFormat;
   lastSeq?: bigint;
   delivered?: number;
   expiring?: number;
@@ -37,14 +35,15 @@ interface ExplainOptions {
 
 describe('explaining message differences between a restored stream and its archive', () => {
   const explain = (sent: Partial<StreamConfig>, remaining: number, options: ExplainOptions = {}, exact = true) => {
-    const { format = 'v1', lastSeq = 200n, delivered = 0, expiring = 0, above = 0, bytes = 100 * remaining } = options;
+    const { lastSeq = 200n, delivered = 0, expiring = 0, above = 0, bytes = 100 * remaining } = options;
     const { saved = [] } = options;
     const spread = { parts, abovePerSubject: { messages: above, exact: true } };
     const stream: RestoredStream = {
-      summary: { format, messages: 200, expiring, bytes: 20_000, exact, consumers: saved, spread },
+      summary: { messages: 200, expiring, bytes: 20_000, exact, consumers: saved, spread },
       sent: { name: 'S', ...sent },
       consumers: saved as ConsumerInfo[],
       consumed: { maxRemoved: delivered, cause: 'messages have been consumed since the restore' },
+      canExpireByTtl: sent['allow_msg_ttl'] === true,
       now,
       rules: { discardNewKeepsAll: options.discardNewKeepsAll ?? true },
     };
@@ -99,7 +98,6 @@ describe('explaining message differences between a restored stream and its archi
     assert.match(explain({ allow_msg_ttl: true }, 190, { expiring: 10 }), /per-message TTLs have expired/);
     assert.equal(explain({ allow_msg_ttl: true }, 189, { expiring: 10 }), 'unexplained');
     assert.equal(explain({}, 190, { expiring: 10 }), 'unexplained');
-    assert.match(explain({}, 190, { expiring: 10, format: 'v2' }), /per-message TTLs have expired/);
     assert.equal(
       explain({ retention: 'workqueue' }, 0, { delivered: 200 }),
       'messages have been consumed since the restore',

@@ -14,7 +14,6 @@ import type { IncrementParent, ReadStreamTask, StreamArchiveWritten } from '../.
 import { countOf, formatBytes } from '../../../util/text/format';
 import { maxSmallStreamBytes } from '../../run/inFlightLimiter';
 import { hasNoConsumers } from '../../server/hasNoConsumers';
-import { describeRolledBackConsumers } from '../../source/describeRolledBackConsumers';
 import { buildNotRestorableField } from '../../source/notRestorable';
 import type { DataBackupRun } from '../backupRequest';
 import { createArchiveResult, getDurableConsumerConfigs } from '../backupStreams';
@@ -133,7 +132,7 @@ function acceptArchive(
   const content = parent === undefined ? countOf(messages, 'message') : countOf(summary.messages, 'new message');
   const text = `Saved ${content} of stream "${name}" in ${formatBytes(archiveBytes)}; state at ${takenAt}`;
   emit({ kind: 'message', level: 'info', text, brief: `Saved ${name}: ${content}` });
-  for (const warning of [result.notRestorable, describeRolledBackConsumers(result), result.error?.message])
+  for (const warning of [result.notRestorable, result.error?.message])
     if (warning !== undefined) emit({ kind: 'message', level: 'warning', text: warning });
   return {
     ...backup,

@@ -19,7 +19,7 @@ import {
 } from '../incompleteBackup';
 import { vanishedMessagesError } from '../vanishedMessages';
 import { compareWithServer, type SnapshotComparison } from './compareWithServer';
-import { describeLaggingConsumers, explainMissingMessages } from './completeness';
+import { findRolledBackConsumers, explainMissingMessages } from './completeness';
 import { completeSnapshot, removeReadersFromSnapshot, type Snapshot, type TailContext } from './completeSnapshot';
 import { findSkippedBlockError } from './skippedBlock';
 
@@ -72,6 +72,7 @@ export async function acceptSnapshot(
     ...(summary.consumersPastPending ?? []),
     ...findConsumersPastPending(api, missingConsumers, summary.firstSeq),
   ]);
+  const rolledBackConsumers = findRolledBackConsumers(summary, backup.consumers ?? []);
   const result: StreamBackupResult = {
     ...createArchiveResult(backup),
     outcome: 'backedUp',
@@ -86,6 +87,7 @@ export async function acceptSnapshot(
     ...(tail.rewritten === undefined ? compared : updateComparisonAfterTail(comparison, snapshot, summary)),
     ...buildNotRestorableField(name, summary, { config: snapshot.config, maxPayload: api.maxPayload }),
     ...(compared.compared !== 'notCompared' && buildNotCheckedField(backup)),
+    ...(rolledBackConsumers.length > 0 && { rolledBackConsumers }),
     missingConsumers: missingConsumers.map((consumer) => consumer.name),
     ...mergeIntoErrorField([
       offlineConsumersError(name, offlineConsumers),
@@ -97,8 +99,6 @@ export async function acceptSnapshot(
     ]),
   };
   logSnapshotResult(context, result, snapshot.seconds);
-  for (const text of describeLaggingConsumers(name, summary, backup.consumers ?? []))
-    context.log('warning', text, { affectsResult: true });
   return {
     ...backup,
     result,

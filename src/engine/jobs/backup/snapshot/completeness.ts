@@ -77,27 +77,22 @@ export function explainMissingMessages(config: StreamConfig, missingCount: numbe
 }
 
 /**
- * Returns a warning for each consumer whose position in the archive is older than its position before the snapshot. In
+ * Returns the names of the consumers whose position in the archive is older than the one before the snapshot. In
  * a cluster, server 2.15.2 saves each consumer at its ack floor and omits deliveries and acknowledgments above it. No
  * data is lost, but those messages are redelivered after a restore.
  *
  * @param before Live consumers before the snapshot.
  */
-export function describeLaggingConsumers(
-  stream: string,
+export function findRolledBackConsumers(
   { consumers, lastSeq }: Pick<ArchiveSummary, 'consumers' | 'lastSeq'>,
   before: readonly Pick<ConsumerSnapshot, 'name' | 'position'>[],
 ): string[] {
-  const deliveredByConsumer = new Map(before.map(({ name, position }) => [name, position.delivered.stream]));
-  return consumers.flatMap(({ name, position }) => {
-    const delivered = deliveredByConsumer.get(name) ?? 0n;
-    const saved = position.delivered.stream;
+  const deliveredByConsumer = new Map(before.map(({ name, position }) => [name, position.delivered]));
+  return consumers.flatMap(({ name, position: { delivered: saved } }) => {
+    const delivered = deliveredByConsumer.get(name) ?? saved;
+    const isOlder = saved.stream < delivered.stream && saved.consumer < delivered.consumer;
     // A consumer that is ahead of its stream has its own warning.
-    if (saved >= delivered || delivered > lastSeq) return [];
-    return [
-      `Stream ${stream}: the snapshot has consumer ${name} at sequence ${saved}, but sequence ${delivered} was ` +
-        'delivered before the snapshot began. The messages in between will be redelivered after a restore.',
-    ];
+    return isOlder && delivered.stream <= lastSeq ? name : [];
   });
 }
 

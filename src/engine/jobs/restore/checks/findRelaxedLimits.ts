@@ -1,9 +1,11 @@
+import { mayHoldMarkedJobs } from '../../../archive/messages/failedJobs';
 import type { TemporaryValue } from '../../../config/fields/temporaryValue';
 import { isSourcingConsumer } from '../../../config/names/serverOwned';
 import { defaultMaxConsumers } from '../../../config/verdict/consumers/consumerLimitRules';
-import type { StreamConfig } from '../../../model';
+import type { ArchiveSummary, StreamConfig } from '../../../model';
+import type { ServerRules } from '../../../nats/api/serverRules';
 import { countOf } from '../../../util/text/format';
-import { exceedsTotalBeforeSubjectLimit, mayIgnoreTtls } from './limitRemovals';
+import { hasInactiveTtls, exceedsTotalBeforeSubjectLimit, mayIgnoreTtls } from './limitRemovals';
 import type { StreamToRestore, TargetServer } from './targetServer';
 
 /** A limit that has another value during the upload, because the server would otherwise reject or lose part of the backup. */
@@ -44,13 +46,24 @@ export function findRelaxedLimits(
   }
   if (exceedsTotalBeforeSubjectLimit('max_msgs', { summary, sent: config, rules }))
     limits.push({ field: 'max_msgs', relaxed: -1, planned: config.max_msgs ?? -1, reason: subjectLimitReason });
-  // A standalone server resets a follower's consumer as it loads it, and then removes the messages that no loaded consumer needs.
-  const isFollowed = summary.consumers.some((each) => isSourcingConsumer(each.config));
-  if (isFollowed && !clustered && format === 'v1' && config.retention === 'interest' && rules.supportsConsumerReset) {
-    const reason = 'the server would otherwise remove its messages before it has loaded all consumers';
-    limits.push({ field: 'retention', relaxed: 'limits', planned: 'interest', reason });
-  }
+  const reason = config.retention === 'interest' && !clustered && findInterestRisk(config, summary, rules);
+  if (reason) limits.push({ field: 'retention', relaxed: 'limits', planned: 'interest', reason });
   return limits;
+}
+
+/** Returns why a standalone server would remove needed messages from an interest stream during its upload, if it would. */
+function findInterestRisk(config: StreamConfig, summary: ArchiveSummary, rules: ServerRules): string | undefined {
+  // A V2 restore ends by compacting the stream up to the ack floors (`checkInterestState`).
+  if (summary.format === 'v2')
+    return mayHoldMarkedJobs(config, summary)
+      ? 'the server would otherwise remove the messages that have reached max_deliver'
+      : undefined;
+  // The server resets a follower's consumer as it loads it, and then removes the messages that no loaded consumer needs.
+  // `listV1Variants` also relies on this retention for a stream with inactive TTLs.
+  const isFollowed = summary.consumers.some((each) => isSourcingConsumer(each.config));
+  return (isFollowed && rules.supportsConsumerReset) || (rules.readsArchiveV2 && hasInactiveTtls(summary, config))
+    ? 'the server would otherwise remove its messages before it has loaded all consumers'
+    : undefined;
 }
 
 export function withRelaxedLimits(config: StreamConfig, limits: readonly RelaxedLimit[]): StreamConfig {

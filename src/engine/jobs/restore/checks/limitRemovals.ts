@@ -131,6 +131,11 @@ export function mayIgnoreTtls(summary: Pick<ArchiveSummary, 'format' | 'expiring
   return summary.format === 'v1' && hasTtls && Number(sent['subject_delete_marker_ttl'] ?? 0) <= 0;
 }
 
+/** Returns whether a stream keeps messages despite their TTLs, as a mirror or sourcing stream without `allow_msg_ttl` does. */
+export function hasInactiveTtls({ expiring }: Pick<ArchiveSummary, 'expiring'>, config: StreamConfig): boolean {
+  return expiring !== undefined && config['allow_msg_ttl'] !== true;
+}
+
 /** Returns a warning if a server that loads the archive's files may remove messages with `Nats-TTL: never`. */
 export function describeIgnoredTtls(
   archive: ArchiveWithLimits & { summary: Pick<ArchiveSummary, 'format'> },

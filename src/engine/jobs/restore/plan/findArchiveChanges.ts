@@ -1,3 +1,4 @@
+import { listUnmarkedConsumers, mayHoldMarkedJobs } from '../../../archive/messages/failedJobs';
 import type { SourceStream } from '../../../backupSet/read/source';
 import { withOverrides } from '../../../config/fields/overrides';
 import type { ArchiveSummary, StreamInfo } from '../../../model';
@@ -57,11 +58,15 @@ export function findArchiveChanges(
   const losesPosition = summary?.consumers.some(
     (each) => summary.messages > 0 && losesZeroOnReplica(each, sent, rules),
   );
-  if (filter === undefined && rename === undefined && isReadable && !isContinued && !isRedefined && !losesPosition)
-    return undefined;
+  const isNeeded =
+    filter !== undefined || rename !== undefined || !isReadable || isContinued || isRedefined || losesPosition;
+  // Every copy also gives failed jobs entries that the server keeps.
+  const mayLoseJobs = summary && (mayHoldMarkedJobs(sent, summary) || listUnmarkedConsumers(sent, summary).length > 0);
+  if (!isNeeded && !mayLoseJobs) return undefined;
   const consumers = requested ?? declared?.consumers;
   const continues = isRecreation && (deletedCreated ?? live?.created);
   return {
+    isOptional: !isNeeded && !isRecreation,
     ...(filter && { filter }),
     ...(rename && { rename }),
     ...(continues && { continues }),

@@ -7,11 +7,11 @@ import { toStreamState } from '../../../nats/api/replies';
 import { maxBigint } from '../../../util/bigintBounds';
 import { bucketOf } from '../../../util/bucketNames';
 import { describeOmittedBlock } from '../../source/describeOmittedBlock';
-import { describeRolledBackConsumers } from '../../source/describeRolledBackConsumers';
 import { buildRestoreConfig } from '../checks/buildRestoreConfig';
 import { buildStateMismatchWarnings } from '../checks/buildStateMismatchWarnings';
 import type { TargetServer } from '../checks/targetServer';
 import { renameBucketConfig, type BucketRename } from '../rewrite/renameBucket';
+import { describeRepeats } from './effects/describeRepeats';
 import { planOutputs } from './effects/outputs';
 import { buildRenameWarnings, type StreamRenames } from './newNames';
 import type { Declarations } from './freshStreams';
@@ -85,9 +85,7 @@ export function prepareUpload(
       ...describeNextSequence(upload, request),
       ...(source.manifestEntry?.salvage?.problems ?? []).map((text) => `Salvaged from a store directory: ${text}`),
       ...planned.warnings,
-      ...[source.manifestEntry && describeRolledBackConsumers(source.manifestEntry)].filter(
-        (text) => text !== undefined,
-      ),
+      ...describeRepeats(upload, source.manifestEntry?.rolledBackConsumers),
       ...skipping,
       ...buildRenameWarnings(source.config, config, names, rename !== undefined),
       ...(rewritten === undefined

@@ -54,6 +54,7 @@ export function buildUpdateResult(
   const [first] = failed;
   const differences = applied.flatMap((change) =>
     change.differences.map(({ field, sent, returned }) => ({
+      kind: 'configuration' as const,
       what: change.consumer === undefined ? field : `consumer ${change.consumer}: ${field}`,
       expected: JSON.stringify(sent),
       actual: JSON.stringify(returned),

@@ -84,7 +84,12 @@ export async function verifySources(
       const isRewritten = findChanges(source) !== undefined;
       const found = isRewritten ? undefined : (findChainVerification(copy, sent) ?? (await verify()));
       const changes = findChanges(source, found?.summary);
-      if (changes === undefined) {
+      const write = (applied: ArchiveChanges) =>
+        rewriteArchive(archives.toLocal(source), applied, sent, { backup, pool, onProgress, signal }).catch(
+          async (error: unknown) => await rethrowRewriteError(source, error, verify),
+        );
+      let archive = changes && (await write(changes).catch(changes.isOptional ? ignoreLackOfRoom : undefined));
+      if (archive === undefined) {
         const verified = found ?? (await verify());
         await recordGap(source, verified.summary, verifications);
         return {
@@ -93,11 +98,6 @@ export async function verifySources(
           ...(copy && { download: { path: copy.path, sha256: copy.sha256 } }),
         };
       }
-      const write = (applied: ArchiveChanges) =>
-        rewriteArchive(archives.toLocal(source), applied, sent, { backup, pool, onProgress, signal }).catch(
-          async (error: unknown) => await rethrowRewriteError(source, error, verify),
-        );
-      let archive = await write(changes);
       // Only the copy shows whether the messages that a filter keeps need another format.
       const { format = archive.copy.summary.format } = findChanges(source, archive.copy.summary) ?? {};
       if (format !== archive.copy.summary.format) {
@@ -117,6 +117,11 @@ export async function verifySources(
   });
   await recordDecryptedStreams(results.flatMap((each) => ('error' in each ? [] : each.source)));
   return results;
+}
+
+function ignoreLackOfRoom(error: unknown): undefined {
+  if (['diskFull', 'fileAccess', 'limitExceeded'].includes(toBackupError(error).code)) return undefined;
+  throw error;
 }
 
 /** Returns the result of the verification of a combined chain, if it applies to the configuration to send. */

@@ -48,7 +48,9 @@ export async function awaitFollowers(
     () => undefined,
   );
   return withShortfall(result, {
-    differences: [...remaining].flatMap((follower) => diffValues(`follower ${follower}`, 'connected', 'not connected')),
+    differences: [...remaining].flatMap((follower) =>
+      diffValues('follower', `follower ${follower}`, 'connected', 'not connected'),
+    ),
     nextSteps: [
       `Stop the publishers of ${name} until these streams have reconnected, because they miss the messages that are acknowledged before that: ${joinNames([...remaining])}.`,
     ],

@@ -120,12 +120,12 @@ function assertKeepsMessages(
   { isRecreation }: RestoreRequest,
 ): void {
   const harmful = differences.filter(
-    ({ what, actual, expected }) =>
+    ({ kind, actual, expected }) =>
       error !== undefined ||
       // A rollback would not help a follower.
-      (isRecreation === true && !what.startsWith('follower ')) ||
-      (what === 'messages' && Number(actual) < Number(expected)) ||
-      (retention === 'interest' && actual === 'missing'),
+      (isRecreation === true && kind !== 'follower') ||
+      (kind === 'messages' && Number(actual) < Number(expected)) ||
+      (retention === 'interest' && kind === 'missingConsumer'),
   );
   if (harmful.length === 0) return;
   const text = `The upload of stream ${name} was not opened, because it differs from its archive.`;

@@ -78,12 +78,12 @@ export function compareConsumers(
     !isUsersDurableConsumer(config) || Date.parse(created) >= serverNow - ageMs - clockToleranceMs;
   const created = added.filter(isNew);
   const isLasting = (consumer: ConsumerSnapshot) => !isTemporaryReader(consumer.config, config);
-  const describeAdded = ({ name }: ConsumerInfo) => diffValues(`consumer ${name}`, 'missing', 'present');
+  const describeAdded = ({ name }: ConsumerInfo) => diffValues('consumer', `consumer ${name}`, 'missing', 'present');
   const explain = (differences: Difference[], because: string | undefined): Explained[] =>
     because === undefined ? [] : differences.map((each) => ({ ...each, because }));
   return {
     differences: [
-      ...diffValues('consumers', expected.consumers - removed.length, consumers.length - created.length),
+      ...diffValues('consumer', 'consumers', expected.consumers - removed.length, consumers.length - created.length),
       ...unsettled,
       ...added.filter((consumer) => !isNew(consumer)).flatMap(describeAdded),
     ],
@@ -91,7 +91,10 @@ export function compareConsumers(
       ...removed
         .filter(isLasting)
         .flatMap(({ name, config }) =>
-          explain(diffValues(`consumer ${name}`, 'present', 'missing'), explainRemoval(config, ageMs)),
+          explain(
+            diffValues('missingConsumer', `consumer ${name}`, 'present', 'missing'),
+            explainRemoval(config, ageMs),
+          ),
         ),
       ...positions.flatMap(({ saved, differences, because }) =>
         isLasting(saved) ? explain(differences, because) : [],
@@ -126,7 +129,9 @@ export function findRestartedConsumers(
     const hasReplayed = count > maxFirstDeliveries && (owedCount === 0n || count === historyCount);
     if (seq >= saved.delivered.stream && !hasReplayed) return [];
     const expected = `after sequence ${saved.delivered.stream}`;
-    return [[name, { what: `consumer ${name}: start`, expected, actual: 'the beginning of the stream' }]];
+    return [
+      [name, { kind: 'consumer', what: `consumer ${name}: start`, expected, actual: 'the beginning of the stream' }],
+    ];
   });
 }
 
@@ -171,6 +176,7 @@ export function findSkippingConsumers(
 
 export function describeSkip(consumer: string, savedSeq: bigint): Difference {
   return {
+    kind: 'consumer',
     what: `consumer ${consumer}: start`,
     expected: `after sequence ${savedSeq}`,
     actual: 'the end of the stream',
@@ -205,7 +211,7 @@ function compareConsumerPosition(
   live: ConsumerInfo | undefined,
   firstSeq: bigint,
 ): Difference[] {
-  if (live === undefined) return diffValues(`consumer ${saved.name}`, 'present', 'missing');
+  if (live === undefined) return diffValues('missingConsumer', `consumer ${saved.name}`, 'present', 'missing');
   if (wasMovedToFirstMessage(saved, live, firstSeq)) return [];
   // Treat all positions before the first message as equal, because a server may report any of them (seen for unused
   // consumers with three replicas).
@@ -213,11 +219,21 @@ function compareConsumerPosition(
   const compare = (what: string, expected: SequencePair, actual: SequencePair) =>
     normalize(expected) === normalize(actual)
       ? []
-      : diffValues(`consumer ${saved.name}: ${what}`, formatSequencePair(expected), formatSequencePair(actual));
+      : diffValues(
+          'consumer',
+          `consumer ${saved.name}: ${what}`,
+          formatSequencePair(expected),
+          formatSequencePair(actual),
+        );
   return [
     ...compare('ack floor', saved.position.ackFloor, live.position.ackFloor),
     ...compare('delivered', saved.position.delivered, live.position.delivered),
-    ...diffValues(`consumer ${saved.name}: ack pending`, saved.position.ackPending, live.position.ackPending),
+    ...diffValues(
+      'consumer',
+      `consumer ${saved.name}: ack pending`,
+      saved.position.ackPending,
+      live.position.ackPending,
+    ),
   ];
 }
 
@@ -297,7 +313,7 @@ export function compareConsumerStart(
   firstSeq: bigint,
   workQueue: boolean,
 ): Difference[] {
-  if (live === undefined) return diffValues(`consumer ${saved.name}`, 'present', 'missing');
+  if (live === undefined) return diffValues('missingConsumer', `consumer ${saved.name}`, 'present', 'missing');
   const { delivered } = live.position;
   if (workQueue || delivered.consumer > 0n) return [];
   // All positions before the first message are equivalent.
@@ -310,6 +326,7 @@ export function compareConsumerStart(
   if (deliveredCount === 0n && normalize(delivered.stream) === normalize(deliveredStreamSeq)) return [];
   if (isUnusedWithStart && normalize(delivered.stream) === normalize(beforeStart)) return [];
   return diffValues(
+    'consumer',
     `consumer ${saved.name}: goes on after`,
     normalize(resumeAfterSequence(saved)),
     normalize(delivered.stream),

@@ -14,6 +14,7 @@ import { countRemovedMessages, hasLostLastSequence } from '../../source/announce
 import type { RelaxedLimit } from '../checks/findRelaxedLimits';
 import { predictLimitRemovals } from '../checks/limitRemovals';
 import type { ChangedConsumer } from '../plan/effects/consumerRecreation';
+import { describeUploadLoss, mayDropByTtl } from '../plan/effects/describeUploadLoss';
 import type { PlannedUpload } from '../plan/restorePlan';
 import {
   compareConsumers,
@@ -49,6 +50,8 @@ export interface RestoreComparison {
   actual: StreamFigures;
   differences: Difference[];
   explained: Explained[];
+  /** Advice about the differences. */
+  nextSteps: string[];
   /**
    * True if the stream state in the server's restore reply already differed from the archive, and no known cause
    * explains the difference.
@@ -86,11 +89,17 @@ export async function compareRestoredStream(
     summary,
     sent,
     consumers,
+    canExpireByTtl: sent['allow_msg_ttl'] === true || (summary.format === 'v2' && !mayDropByTtl(upload)),
     now: Date.now() + reply.clockAhead,
     rules: api.rules,
     relaxedLimits: reply.limits ?? [],
   };
   const compare = () => compareMessages(stream, expected, reply.state, state);
+  const dueCount = expected.messages + Math.max(0, Number(state.lastSeq - summary.lastSeq));
+  const loss = state.messages < dueCount && compare().differences.length > 0 ? describeUploadLoss(upload) : undefined;
+  // A rollback would lose such messages too, so they get a difference of their own, which does not fail the upload.
+  const dropped = loss === undefined ? [] : diffValues('droppedMessages', 'messages', dueCount, state.messages);
+  stream.canExpireByTtl ||= loss !== undefined;
   if (compare().differences.length > 0 && removesAckedMessages(sent) && consumers !== undefined)
     stream.consumed = await countConsumedMessages(upload, { state, ranges, consumers }, runTask);
   if (compare().differences.length > 0 && state.lastSeq > summary.lastSeq)
@@ -98,9 +107,14 @@ export async function compareRestoredStream(
   const messages = compare();
   const comparison: RestoreComparison = {
     ...messages,
-    differences: [...messages.differences, ...findDisplacedMessages(stream, upload, state), ...differences],
+    nextSteps: loss === undefined ? [] : [loss],
+    differences: [...dropped, ...messages.differences, ...findDisplacedMessages(stream, upload, state), ...differences],
     actual: statisticsOfState(state, consumers?.length ?? state.consumerCount),
-    explained: [...messages.explained, ...explainLostLastSequence(upload, state), ...explained],
+    explained: [
+      ...(loss === undefined ? messages.explained : []),
+      ...explainLostLastSequence(upload, state),
+      ...explained,
+    ],
     earlyConsumers,
     changedConsumers: findChangedConsumers(upload, consumers ?? []),
   };
@@ -194,7 +208,7 @@ async function readConsumers(
   ];
   for (const [name, difference] of moved) if (!restarts.has(name)) restarts.set(name, difference);
   const ahead = (await findConsumersAhead(api, info, listed)).flatMap(({ name, deliveredSeq, lastSeq }) =>
-    diffValues(`consumer ${name}: position`, `at most ${lastSeq}`, deliveredSeq),
+    diffValues('consumer', `consumer ${name}: position`, `at most ${lastSeq}`, deliveredSeq),
   );
   const archived = new Set(summary.consumers.map(({ name }) => name));
   const candidates = listed.filter(({ name }) => archived.has(name) && !restarts.has(name));
@@ -224,7 +238,7 @@ function compareMessages(
   const currentComparison = explainMessageDifference(stream, expected, state);
   const lost = !replyComparison.same && replyComparison.why === undefined;
   const replyDifferences = lost
-    ? diffValues('messages when it was restored', expected.messages, replyState.messages)
+    ? diffValues('messages', 'messages when it was restored', expected.messages, replyState.messages)
     : [];
   const because = currentComparison.same ? undefined : currentComparison.why;
   const [possibleCause] = [currentComparison, replyComparison].flatMap((each) =>
@@ -258,7 +272,9 @@ function compareStatistics(
   // unused stream with 1, and 2.9.10 can report 0 for the drained stream of a later server.
   const areEmpty = expected.messages === 0 && actual.messages === 0;
   const compared = areEmpty ? fields.filter((field) => field !== 'firstSeq') : fields;
-  return compared.flatMap((field) => diffValues(field, expected[field], actual[field]));
+  return compared.flatMap((field) =>
+    diffValues(field === 'messages' || field === 'lastSeq' ? field : 'content', field, expected[field], actual[field]),
+  );
 }
 
 /**
@@ -281,6 +297,7 @@ function findDisplacedMessages(
     removals.some(({ field }) => field === 'max_age' || sent[field] !== source.config[field]);
   if (removals.length === 0 || hasOtherCause) return [];
   return diffValues(
+    'content',
     'firstSeq, after reappearing messages exceeded a limit',
     String(announced.firstSeq),
     String(state.firstSeq),
@@ -290,6 +307,6 @@ function findDisplacedMessages(
 function explainLostLastSequence({ source, summary }: PlannedUpload, state: StreamState): Explained[] {
   const announced = toStreamState(source.state);
   if (!hasLostLastSequence(summary, announced) || state.lastSeq >= announced.lastSeq) return [];
-  const [lost] = diffValues('lastSeq', String(announced.lastSeq), String(state.lastSeq));
+  const [lost] = diffValues('lastSeq', 'lastSeq', String(announced.lastSeq), String(state.lastSeq));
   return lost === undefined ? [] : [{ ...lost, because: 'the original server had not saved this sequence' }];
 }

@@ -51,7 +51,7 @@ export async function releaseHeldMessages(target: ServerTarget, upload: PlannedU
   ).catch((error: unknown) => toBackupError(error).code === 'permissionDenied');
   if (isReleased) return { differences: [], nextSteps: [] };
   return {
-    differences: diffValues('replicas of its consumers', replicas, 'unconfirmed'),
+    differences: diffValues('configuration', 'replicas of its consumers', replicas, 'unconfirmed'),
     nextSteps: [
       `${describeUnreplicatedInterest(name)} The consumer ${holderName} keeps all messages for up to 10 minutes.`,
     ],

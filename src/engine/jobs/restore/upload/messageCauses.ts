@@ -12,9 +12,11 @@ import { predictLimitRemovals, type ArchiveWithLimits, type LimitRemoval } from 
 
 /** The details of a restored stream that can explain why it has fewer messages than its archive. */
 export interface RestoredStream extends ArchiveWithLimits {
-  summary: ArchiveWithLimits['summary'] & Pick<ArchiveSummary, 'format' | 'expiring' | 'consumers'>;
+  summary: ArchiveWithLimits['summary'] & Pick<ArchiveSummary, 'expiring' | 'consumers'>;
   /** The stream's consumers. Undefined if the user may not list them. */
   consumers: readonly ConsumerInfo[] | undefined;
+  /** Whether a message may be missing because of its own TTL. */
+  canExpireByTtl: boolean;
   rollups?: Rollups | undefined;
   /** The result of `countConsumedMessages`, for a queue. */
   consumed?: RemovalCause | undefined;
@@ -87,7 +89,7 @@ function explainFewerMessages(causes: readonly RemovalCause[], removedCount: num
 
 /** Lists the possible causes of missing messages. Each cause can remove different messages, so their counts add up. */
 function listRemovalCauses(stream: RestoredStream, state: StreamState, newMessageCount: number): RemovalCause[] {
-  const { summary, sent, rollups, consumed } = stream;
+  const { summary, sent, rollups, consumed, canExpireByTtl } = stream;
   const newCount = Math.max(0, newMessageCount);
   const limits = predictLimitRemovals(stream).map((removal) => ({
     removal,
@@ -96,8 +98,6 @@ function listRemovalCauses(stream: RestoredStream, state: StreamState, newMessag
   }));
   const oldestFirstLimits = limits.filter(({ removal }) => removal.field !== 'max_msgs_per_subject');
   const perSubject = limits.filter(({ removal }) => removal.field === 'max_msgs_per_subject');
-  // Restoring a V2 archive drops messages whose TTL has expired, regardless of the configuration (measured on 2.15.2).
-  const canExpireByTtl = sent['allow_msg_ttl'] === true || summary.format === 'v2';
   // The server itself publishes delete markers and scheduled messages, which can have a TTL.
   const hasMarkers = Number(sent['subject_delete_marker_ttl'] ?? 0) > 0;
   const publishesWithTtl = hasMarkers || (sent['allow_msg_ttl'] === true && sent['allow_msg_schedules'] === true);

@@ -56,7 +56,7 @@ export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, 
     const { code, serverCode, message } = toBackupError(error);
     if (serverCode === undefined || code === 'streamNotFound') throw error;
     const advice = `Stream ${name} has only one replica. ${withFinalPeriod(message)} Remove that cause, then set num_replicas to ${replicas}.`;
-    return { differences: diffValues('num_replicas', replicas, 1), nextSteps: [advice] };
+    return { differences: diffValues('configuration', 'num_replicas', replicas, 1), nextSteps: [advice] };
   }
   let lagging = await awaitReplicas(api, upload, replicas);
   const shortfall: Shortfall = { differences: [], nextSteps: [] };
@@ -71,7 +71,7 @@ export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, 
       const live = await api.findConsumer(name, consumer);
       if (live) await api.updateConsumer(name, { ...withoutServerMetadata(live.config), num_replicas: own });
     } catch (error) {
-      shortfall.differences.push(...diffValues(`consumer ${consumer}: num_replicas`, own, 0));
+      shortfall.differences.push(...diffValues('configuration', `consumer ${consumer}: num_replicas`, own, 0));
       shortfall.nextSteps.push(
         `${withFinalPeriod(messageOf(error))} Set num_replicas of consumer ${consumer} of ${name} to ${own}.`,
       );
@@ -80,7 +80,7 @@ export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, 
   if (consumers.length > 0 && lagging.length === 0) lagging = await awaitReplicas(api, upload, replicas);
   for (const group of lagging)
     shortfall.differences.push(
-      ...diffValues(`${group.prefix}current replicas`, group.size, countCurrentReplicas(group)),
+      ...diffValues('configuration', `${group.prefix}current replicas`, group.size, countCurrentReplicas(group)),
     );
   if (lagging.length > 0)
     shortfall.nextSteps.push(

@@ -145,17 +145,17 @@ export class RestoreFinisher {
   private async compareAndReplicate(
     upload: PlannedUpload,
     compare: () => Promise<RestoreComparison>,
-  ): Promise<RestoreComparison & { nextSteps: string[] }> {
+  ): Promise<RestoreComparison> {
     const first = await compare();
     const { name, num_replicas: replicas = 1 } = upload.openConfig ?? upload.config;
-    if (replicas === (upload.config.num_replicas ?? 1)) return { ...first, nextSteps: [] };
+    if (replicas === (upload.config.num_replicas ?? 1)) return first;
     // The consumers of a queue also affect its messages.
     const countsMessages =
       !this.api.rules.scalesDeclaredConsumers && (upload.config.retention ?? 'limits') !== 'limits';
     const isDisturbed = ({ differences, lost }: RestoreComparison) =>
       !lost &&
       !this.ctx.signal.aborted &&
-      differences.some(({ what }) => countsMessages || what.startsWith('consumer'));
+      differences.some(({ kind }) => countsMessages || kind === 'consumer' || kind === 'missingConsumer');
     if (isDisturbed(first)) rejectDisturbedUpload(upload);
     const text = `Replicating stream ${name} to ${replicas} servers`;
     this.ctx.emit({ kind: 'message', level: 'info', text, brief: text });
@@ -164,7 +164,11 @@ export class RestoreFinisher {
     const found = first.differences.length > 0 ? first : await compare();
     // The new replicas of a consumer can elect a leader before they have received its position (seen on 2.12.15).
     if (found !== first && isDisturbed(found)) rejectDisturbedUpload(upload);
-    return { ...found, differences: [...found.differences, ...differences], nextSteps };
+    return {
+      ...found,
+      differences: [...found.differences, ...differences],
+      nextSteps: [...found.nextSteps, ...nextSteps],
+    };
   }
 
   /**

@@ -48,7 +48,9 @@ export async function restoreWithFollowerStarts(
       );
       if (original !== undefined) originals.push(original);
     } catch (error) {
-      shortfall.differences.push(...diffValues(`follower ${follower}: start`, 'its position', 'the first message'));
+      shortfall.differences.push(
+        ...diffValues('follower', `follower ${follower}: start`, 'its position', 'the first message'),
+      );
       shortfall.nextSteps.push(
         `Check ${follower} for duplicates, because it may copy all of ${name} again. ${messageOf(error)}`,
       );
@@ -58,6 +60,7 @@ export async function restoreWithFollowerStarts(
   if (result.actual === undefined) return await withdrawStarts(api, originals, result);
   const because = `it continues at its position instead of copying all of ${name} again`;
   const explained = originals.map((each) => ({
+    kind: 'follower' as const,
     what: `follower ${each.name}: opt_start_seq`,
     expected: 'unchanged',
     actual: 'set',

@@ -99,5 +99,5 @@ function explainSourceStart(source: JsonObject, start: bigint): Explained {
     `the stream resumes reading ${name} at this sequence instead of copying all of it again; ` +
     `an apply removes the setting once the stream has a new message from ${name}`;
   const expected = source['opt_start_seq'] === undefined ? 'none' : String(bigintOf(source['opt_start_seq']));
-  return { what: `source ${name}: opt_start_seq`, expected, actual: String(start), because };
+  return { kind: 'configuration', what: `source ${name}: opt_start_seq`, expected, actual: String(start), because };
 }

@@ -76,7 +76,7 @@ export class TemporaryLimits {
       ];
       return {
         differences: limits.flatMap(({ field, planned, relaxed }) =>
-          diffValues(field, String(planned), String(relaxed)),
+          diffValues('configuration', field, String(planned), String(relaxed)),
         ),
         nextSteps: [sentences.join(' ')],
         ...(this.operation && {

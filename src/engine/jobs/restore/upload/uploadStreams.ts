@@ -203,7 +203,13 @@ async function deleteStaleConsumers(
       if (api.clustered) await (confirmation ??= delay(assignmentCheckDelayMs, undefined, { signal }));
       await api.deleteConsumer(stream, name);
       const because = 'the restore deleted a sourcing consumer that no stream uses';
-      explained.push({ what: `consumer ${name}`, expected: 'present', actual: 'missing', because });
+      explained.push({
+        kind: 'missingConsumer',
+        what: `consumer ${name}`,
+        expected: 'present',
+        actual: 'missing',
+        because,
+      });
     } catch (error) {
       nextSteps.push(`Delete consumer ${name} of ${stream}, which keeps the queue from emptying. ${messageOf(error)}`);
     }

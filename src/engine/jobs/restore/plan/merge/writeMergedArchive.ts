@@ -26,7 +26,7 @@ export async function writeMergedArchive(
   live: StreamInfo,
   planning: MergePlanning,
   ctx: OperationContext,
-): Promise<{ result: MergeTaskResult; file: TemporaryEntry; config: StreamConfig }> {
+): Promise<{ result: MergeTaskResult; file: TemporaryEntry; config: StreamConfig; rolledBackConsumers: string[] }> {
   const { request, backup: opened, pool } = planning;
   const { name } = source;
   const { nextSequence, filter = {}, isDeletedOriginal = false, earlierMerge: earlier } = request;
@@ -63,7 +63,8 @@ export async function writeMergedArchive(
     };
     const result = (await runMergeTask(pool, task, source, ctx)) ?? earlier!.result;
     if (result.written && !result.report.renumbered) chooseLastSequence(nextSequence, config, ends);
-    return { result, file, config };
+    const rolledBackConsumers = [source, current].flatMap((each) => each.manifestEntry?.rolledBackConsumers ?? []);
+    return { result, file, config, rolledBackConsumers };
   });
 }
 

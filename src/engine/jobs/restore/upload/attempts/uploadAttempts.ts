@@ -6,6 +6,7 @@ import type { RestoreTaskFailure } from '../../../../transfer/threads/transferTa
 import { mayIgnoreTtls } from '../../checks/limitRemovals';
 import { reservedBytesOf, type UploadVariant } from '../../checks/listUploadVariants';
 import { raiseEndDuringUpload, withCopy, type UploadedStream } from '../../plan/copyUpload';
+import { mayDropByTtl } from '../../plan/effects/describeUploadLoss';
 import { listDurableConsumers, type PlannedStream } from '../../plan/restorePlan';
 import { SpaceProbe } from '../../plan/space/spaceProbe';
 import type { RewrittenArchive } from '../../rewrite/rewriteArchive';
@@ -31,12 +32,13 @@ export class UploadAttempts {
   ) {}
 
   /**
-   * Prefers V1 if a failure would be costly. A missing stream on a standalone server starts as V2, which needs no copy, and which
-   * keeps the files of a stream that the server skipped at its start.
+   * Prefers V1 if V2 would lose messages, or if a failure would be costly. Otherwise, a missing stream on a standalone server starts
+   * as V2, which needs no copy, and which keeps the files of a stream that the server skipped at its start.
    */
   async chooseFirst(): Promise<UploadedStream> {
     const { api, planned } = this;
     const { upload, v1Variants = [] } = planned;
+    if (mayDropByTtl(upload)) return (await this.convertIfFitting(v1Variants)) ?? planned;
     // Only the upload shows whether a cluster has room on top of `max_bytes`, and an open leftover may block the next attempt.
     const canTryInCluster = upload.openConfig !== undefined || reservedBytesOf(upload.config) === 0;
     const isAtRisk =
@@ -67,15 +69,16 @@ export class UploadAttempts {
   /** Returns true for the first upload whose consumers a new cluster may have deleted. A server does that only once. */
   shouldRepeat({ upload }: UploadedStream, { differences }: StreamRestoreResult): boolean {
     if (this.hasLostConsumers || !this.api.clustered || upload.summary.format !== 'v2') return false;
-    const missing = new Set(differences.flatMap(({ what, actual }) => (actual === 'missing' ? what : [])));
-    this.hasLostConsumers = upload.summary.consumers.some(({ name }) => missing.has(`consumer ${name}`));
+    this.hasLostConsumers = differences.some(({ kind }) => kind === 'missingConsumer');
     return this.hasLostConsumers;
   }
 
   /** Returns how a successful upload differs from the planned one. */
   describeChanges(restored: UploadedStream): string[] {
     const changes = this.isConverted(restored) ? describeConversion(this.planned.upload) : [];
-    const cause = "It was uploaded as a V1 archive, because the server's disk was too slow for V2.";
+    const cause = mayDropByTtl(this.planned.upload)
+      ? 'It was uploaded as a V1 archive, which keeps the messages whose Nats-TTL has passed.'
+      : "It was uploaded as a V1 archive, because the server's disk was too slow for V2.";
     const mayRepeat = (this.hasStalled || this.hasLostConsumers) && restored.expected.consumers > 0;
     return [
       ...(changes.length > 0 ? [[cause, ...changes].join(' ')] : []),

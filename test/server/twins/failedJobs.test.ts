@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict';
+import { DeliverPolicy, RetentionPolicy, StorageType, StoreCompression, type StreamConfig } from 'nats';
+import { drainConsumer } from '../../support/application/checkAftermath';
+import { describeServers } from '../../support/application/useSwapSite';
+import { eventually } from '../../support/eventually';
+import { deleteStream } from '../../support/streams/sampleStreams';
+import { matrixUnless } from '../../support/tiers';
+import { work, type Fate } from '../../support/twins/twinHistory';
+import { twinOperations, useTwinSite } from '../../support/twins/useTwinSite';
+
+// The last acknowledgment moves the ack floor onto a failed job.
+const fates: Fate[] = ['fail', 'ackLast', 'fail', 'fail', 'ack', 'fail', 'fail'];
+const failed = ['job 0', 'job 2', 'job 3', 'job 5', 'job 6'];
+
+function useFailedJobs(version: string, replicas: number) {
+  const site = useTwinSite(version, replicas);
+  const worker = { durable_name: 'worker', deliver_policy: DeliverPolicy.All, max_deliver: 2, ack_wait: 60e9 };
+  return {
+    ...site,
+    async create(config: Partial<StreamConfig>) {
+      await site.declare({ retention: RetentionPolicy.Workqueue, ...config }, worker);
+      await site.connect(async (nc) => {
+        const js = nc.jetstream();
+        for (const id of fates.keys())
+          await eventually(() => js.publish('ORDERS.job', `job ${id}`, { msgID: String(id) }));
+        // Only the next request makes the server give up the last job.
+        await work(nc, 'ORDERS', worker, [...fates, 'ack']);
+        await js.publish('ORDERS.lost', 'waiting');
+      });
+      await eventually(async () => assert.deepEqual(await site.readPayloads('ORDERS'), [...failed, 'waiting']));
+    },
+    async assertKept() {
+      await site.reload();
+      assert.deepEqual(await site.readPayloads('ORDERS'), [...failed, 'waiting']);
+      assert.deepEqual(await drainConsumer(site.url(), 'ORDERS', 'worker'), ['waiting']);
+    },
+  };
+}
+
+for (const version of ['2.14.9', '2.15.2'])
+  for (const [replicas, retention] of [
+    [1, RetentionPolicy.Workqueue],
+    [1, RetentionPolicy.Interest],
+    [3, RetentionPolicy.Workqueue],
+  ] as const)
+    describe(`the failed jobs of a stream with ${retention} retention on ${describeServers(version, replicas)} @versions`, () => {
+      const site = useFailedJobs(version, replicas);
+
+      for (const operation of twinOperations) {
+        const isQuick =
+          version === '2.15.2' && operation === 'restore' && (replicas > 1 || retention === RetentionPolicy.Interest);
+        const tag = isQuick ? ' @quick' : matrixUnless(replicas === 1 || version === '2.15.2');
+        it(`are kept and not delivered after a ${operation}${tag}`, async () => {
+          await site.create({ retention });
+          await site.undergo(operation);
+          await site.assertKept();
+        });
+      }
+    });
+
+describe('the failed jobs of a work queue on a cluster of nats-server 2.15.2', () => {
+  const site = useFailedJobs('2.15.2', 3);
+
+  for (const config of [{ storage: StorageType.Memory }, { compression: StoreCompression.S2 }, { num_replicas: 1 }])
+    it(`are restored with ${JSON.stringify(config)}`, async () => {
+      await site.create(config);
+      await site.undergo('restore');
+      await site.assertKept();
+    });
+
+  it('are reported as lost if the archive cannot be copied', async () => {
+    await site.create({});
+    await site.tool.run(0, 'backup', ...site.target());
+    await deleteStream(site.url(), 'ORDERS');
+    site.tool.env['TMPDIR'] = site.tool.folder('missing');
+
+    const { out } = await site.run(3, 'restore');
+
+    assert.match(out, /messages is 1 instead of 6[^]*max_deliver/);
+    assert.deepEqual(await site.readPayloads('ORDERS'), ['waiting']);
+  });
+});
