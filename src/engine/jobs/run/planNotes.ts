@@ -23,7 +23,7 @@ export const noteSummaries = {
   newRevisions: 'Entries merged in place return without history, even those removed on purpose.',
   rewound: 'Rewound consumers deliver acknowledged messages again.',
   reset: 'Consumers return to their backed-up positions, and may repeat messages.',
-  atAckFloor: 'Consumers with unacknowledged messages can also repeat later ones.',
+  atAckFloor: 'Some consumers can repeat messages that they had finished.',
   owed: undefined,
   repeated: undefined,
   lateAck: undefined,

@@ -11,7 +11,7 @@ import { buildRestoreConfig } from '../checks/buildRestoreConfig';
 import { buildStateMismatchWarnings } from '../checks/buildStateMismatchWarnings';
 import type { TargetServer } from '../checks/targetServer';
 import { renameBucketConfig, type BucketRename } from '../rewrite/renameBucket';
-import { describeRepeats } from './effects/describeRepeats';
+import { describeRepeats, listInexactConsumers } from './effects/describeRepeats';
 import { planOutputs } from './effects/outputs';
 import { buildRenameWarnings, type StreamRenames } from './newNames';
 import type { Declarations } from './freshStreams';
@@ -85,7 +85,7 @@ export function prepareUpload(
       ...describeNextSequence(upload, request),
       ...(source.manifestEntry?.salvage?.problems ?? []).map((text) => `Salvaged from a store directory: ${text}`),
       ...planned.warnings,
-      ...describeRepeats(upload, source.manifestEntry?.rolledBackConsumers),
+      ...describeRepeats(upload, listInexactConsumers(source)),
       ...skipping,
       ...buildRenameWarnings(source.config, config, names, rename !== undefined),
       ...(rewritten === undefined

@@ -102,7 +102,7 @@ async function planStream(
   ctx: OperationContext,
 ): Promise<MergedStream | PlannedStream> {
   await assertMergeable(live.config, planning);
-  const { result, file, config, rolledBackConsumers } = await writeMergedArchive(source, live, planning, ctx).catch(
+  const { result, file, config, inexactConsumers } = await writeMergedArchive(source, live, planning, ctx).catch(
     async (thrown: unknown) => {
       const error = toBackupError(thrown);
       if (!isDamageCode(error.code)) throw error;
@@ -130,7 +130,7 @@ async function planStream(
     source: { ...merge.source, config, state, missingConsumers: omittedConsumers },
     rewritten: { ...written, ...file, original: copy.summary, originalState: state, changes: {}, dropped: 0 },
   };
-  return { merge, upload, warnings: [...warnings, ...describeRepeats(upload, rolledBackConsumers)] };
+  return { merge, upload, warnings: [...warnings, ...describeRepeats(upload, inexactConsumers)] };
 }
 
 async function assertMergeable(config: StreamConfig, { request, api }: MergePlanning): Promise<void> {

@@ -13,6 +13,7 @@ import { optionName } from '../../../../util/userTerms';
 import type { OperationContext } from '../../../run/operationContext';
 import { buildVerifyTask } from '../../../sets/verify/archiveStatistics';
 import { chooseLastSequence } from '../../rewrite/nextSequence';
+import { listInexactConsumers } from '../effects/describeRepeats';
 import { findBucket, isSmallMerge, runMergeTask, type MergePlanning } from './mergePlanning';
 import { withPlanningBackup } from './withPlanningBackup';
 
@@ -26,7 +27,7 @@ export async function writeMergedArchive(
   live: StreamInfo,
   planning: MergePlanning,
   ctx: OperationContext,
-): Promise<{ result: MergeTaskResult; file: TemporaryEntry; config: StreamConfig; rolledBackConsumers: string[] }> {
+): Promise<{ result: MergeTaskResult; file: TemporaryEntry; config: StreamConfig; inexactConsumers: string[] }> {
   const { request, backup: opened, pool } = planning;
   const { name } = source;
   const { nextSequence, filter = {}, isDeletedOriginal = false, earlierMerge: earlier } = request;
@@ -63,8 +64,8 @@ export async function writeMergedArchive(
     };
     const result = (await runMergeTask(pool, task, source, ctx)) ?? earlier!.result;
     if (result.written && !result.report.renumbered) chooseLastSequence(nextSequence, config, ends);
-    const rolledBackConsumers = [source, current].flatMap((each) => each.manifestEntry?.rolledBackConsumers ?? []);
-    return { result, file, config, rolledBackConsumers };
+    const inexactConsumers = [source, current].flatMap(listInexactConsumers);
+    return { result, file, config, inexactConsumers };
   });
 }
 
