@@ -39,7 +39,7 @@ eachServer('an incremental backup', (server, version) => {
     assert.deepEqual(await replaceFrom(set, 'LOG', {}, removeIdleArchives), state);
   });
 
-  it('restores every restore point of a chain with its messages, gaps and configuration @quick', async () => {
+  it(`restores every restore point of a chain with its messages, gaps and configuration @versions @quick${tierSuffixFor(version)}`, async () => {
     await backUp();
     await publishWith('log.b', { Zebra: '1', Ant: 'ü' }, 'with headers');
     await publish(9);

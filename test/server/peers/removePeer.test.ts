@@ -57,7 +57,7 @@ for (const version of natsServerVersions) {
       await withClient(cluster.cluster.url, (_, jsm) => jsm.streams.delete('LED'));
     });
 
-    it('removes a lost server from the streams that lose no data, then from the cluster with the planned consequences @quick @versions', async () => {
+    it('removes a lost server from the streams that lose no data, then from the cluster with the planned consequences @versions', async () => {
       await cluster.createStream('ONE', ['n3']);
       await cluster.createStream('BUSY', ['n3']);
       // Wherever the second replica is placed, one spare server remains.

@@ -46,7 +46,7 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
   const temp = useTempDir();
   const [oldest = '', older = '', newest = ''] = natsServerVersions;
 
-  it("keeps the mirror's own name if requested, after deleting the lost origin @quick", () =>
+  it("keeps the mirror's own name if requested, after deleting the lost origin", () =>
     runClusterScenario(older, 'MIRROR'));
 
   // Run the scenarios concurrently, because they mostly wait for unresponsive servers.

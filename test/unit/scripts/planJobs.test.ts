@@ -4,6 +4,7 @@ import type * as ListTests from '../../../scripts/testRun/listTests.mjs';
 import type * as Options from '../../../scripts/testRun/options.mjs';
 import type * as PlanJobs from '../../../scripts/testRun/planJobs.mjs';
 import type * as Timings from '../../../scripts/testRun/timings.mjs';
+import { releaseCommits } from '../../releases/releaseArchives';
 import { scriptModule } from '../../support/scriptModule';
 
 async function plan(...args: string[]) {
@@ -74,16 +75,20 @@ describe('the plan of a test run', () => {
     assert.deepEqual(await select('--full', 'server'), [true, true, true]);
   });
 
-  it('has every compatibility test in the quick tier, on at least one server version', async () => {
+  it('verifies every release in the quick tier, and restores only the oldest and the newest', async () => {
     const { listTests } = await scriptModule<typeof ListTests>('testRun/listTests.mjs');
     const [job] = await plan('server/compatibility');
     const titles = (await listTests('server/compatibility')).map(({ fullTitle }) => fullTitle);
-    const generalize = (title: string) => title.replace(/nats-server [\d.]+|@quick|@full/g, '');
+    const isQuick = (title: string) => new RegExp(job?.grep ?? '').test(title);
+    const listReleases = (pattern: RegExp) =>
+      releaseCommits.filter((commit) =>
+        titles.some((each) => isQuick(each) && pattern.test(each) && each.includes(commit)),
+      );
 
-    const quickTitles = new Set(titles.filter((title) => new RegExp(job?.grep ?? '').test(title)).map(generalize));
-
-    assert.ok(quickTitles.size > 0);
-    assert.deepEqual(new Set(titles.map(generalize)), quickTitles);
+    assert.ok(titles.filter((title) => /pass(es)? verification/.test(title)).every(isQuick));
+    assert.deepEqual(listReleases(/pass verification/), releaseCommits);
+    assert.deepEqual(listReleases(/restore every message/), [releaseCommits[0], releaseCommits.at(-1)]);
+    assert.deepEqual(listReleases(/interrupted operation/), [releaseCommits.at(-1)]);
   });
 
   it('has recorded durations only for files that exist', async () => {

@@ -68,7 +68,7 @@ for (const [version, replicas] of [
     );
 
     it(
-      `misses nothing in a rollback${matrixUnless(replicas === 1)}`,
+      'misses nothing in a rollback',
       afterBackup(async (app) => {
         const target = buildDeleteStreamRequest(site.url, 'ORDERS', tool.folder('sets'));
         const request = { ...target, stream: 'ORDERS', until: { seq: 30n }, confirmed: ['ORDERS'] };
