@@ -4,7 +4,7 @@ import type { InputConsumer } from '../archive/merge/mergedConsumer';
 import { mergeRefusedError, type MergeInput } from '../archive/merge/mergeInput';
 import { layOutMerge, type MergeLayout } from '../archive/merge/mergeLayout';
 import { MergeLimits } from '../archive/merge/mergeLimits';
-import { markFailedJobs } from '../archive/messages/failedJobs';
+import { markFailedJobs } from '../archive/merge/failedJobs';
 import { holdsSchedules } from '../archive/messages/holdsSchedules';
 import { createMessageFilter } from '../archive/messages/messageFilter';
 import type { MessageBatches, MessageRecord } from '../archive/messages/messageSource';

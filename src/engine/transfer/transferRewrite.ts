@@ -1,6 +1,6 @@
 import { highestSequence } from '../archive/bytes/limits';
 import { BucketRenamer } from '../archive/messages/bucketRenamer';
-import { markFailedJobs } from '../archive/messages/failedJobs';
+import { markFailedJobs } from '../archive/merge/failedJobs';
 import { holdsSchedules } from '../archive/messages/holdsSchedules';
 import { createMessageFilter, keepsEntireRange } from '../archive/messages/messageFilter';
 import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';

@@ -80,3 +80,29 @@ describe('the failed jobs of a work queue on a cluster of nats-server 2.15.2', (
     assert.deepEqual(await site.readPayloads('ORDERS'), ['waiting']);
   });
 });
+
+describe('the failed job at the ack floor on nats-server 2.14.9', () => {
+  const site = useFailedJobs('2.14.9', 1);
+
+  it('is named as at risk if the archive cannot be copied', async () => {
+    await site.create({});
+    await site.tool.run(0, 'backup', ...site.target());
+    await deleteStream(site.url(), 'ORDERS');
+    site.tool.env['TMPDIR'] = site.tool.folder('missing');
+
+    assert.match((await site.run(0, 'restore')).out, /can lose jobs that have reached max_deliver/);
+    // The server removes it at its next start, as it does without a restore.
+    assert.deepEqual(await site.readPayloads('ORDERS'), [...failed, 'waiting']);
+  });
+});
+
+describe('the failed jobs of an interest stream on nats-server 2.15.2', () => {
+  const site = useFailedJobs('2.15.2', 1);
+
+  it('are restored after max_deliver has been lifted', async () => {
+    await site.create({ retention: RetentionPolicy.Interest });
+    await site.connect((_, jsm) => jsm.consumers.update('ORDERS', 'worker', { max_deliver: -1 }));
+    await site.undergo('restore');
+    await site.assertKept();
+  });
+});

@@ -73,7 +73,7 @@ for (const replicas of [1, 3])
       const { out } = await site.run(3, 'restore');
       assert.match(out, /messages is 1 instead of 51/);
       assert.match(out, loss);
-      assert.match((await drill(4)).out, /expected 51, found 1/);
+      assert.match((await drill(1)).out, /expected 51, found 1[^]*storage "file"/);
 
       await site.run(0, 'restore', '--existing', 'replace', '--config', '{"storage":"file"}');
       await awaitPayloads('ORDERS', ['first', ...payloads]);

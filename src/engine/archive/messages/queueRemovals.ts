@@ -20,6 +20,8 @@ export interface QueueReader {
 export interface RemovalCounts {
   /** Number of the archive's missing messages that the consumers account for. */
   finished: number;
+  /** Number of the missing messages that no consumer was owed in the backup. Failed jobs are among them. */
+  unneeded: number;
   /** Number of deliveries that remain for newer messages. */
   unusedDeliveries: number;
 }
@@ -39,6 +41,7 @@ export class QueueRemovals {
   private readonly readers: ReaderTally[];
   private readonly findMatching: (message: MessageRecord) => readonly ReaderTally[];
   private passedCount = 0;
+  private unneededCount = 0;
 
   constructor(
     private readonly isWorkQueue: boolean,
@@ -59,6 +62,7 @@ export class QueueRemovals {
     const deficit = deficits.reduce((total, each) => (this.isWorkQueue ? total + each : Math.max(total, each)), 0);
     return {
       finished: Math.max(0, this.passedCount - deficit),
+      unneeded: this.unneededCount,
       unusedDeliveries: this.readers.reduce((sum, each) => sum + Math.max(0, each.deliveries), 0),
     };
   }
@@ -74,6 +78,7 @@ export class QueueRemovals {
     const owed = this.findOwed(message);
     if (owed === undefined || owed.some(({ reachedSeq }) => reachedSeq < seq)) return;
     this.passedCount++;
+    if (owed.length === 0) this.unneededCount++;
     for (const reader of owed) {
       reader.acknowledgments--;
       if (seq > reader.savedSeq) reader.deliveries--;

@@ -83,6 +83,7 @@ async function checkStream(
     ...(error && { error }),
   };
   if (upload === undefined || actual === undefined || restored.outcome !== 'restored') return findings;
+  if (differences.some(({ kind }) => kind === 'droppedMessages')) findings.notes.push(...(restored.nextSteps ?? []));
   try {
     if (restored.compared === 'notCompared')
       throw new BackupError('timeout', `Stream ${name} was restored, but not compared. ${notComparedBecause}`);

@@ -51,6 +51,8 @@ export function classifyFindings(
   if (error !== undefined && isDamageCode(error.code) && expected === undefined)
     return { ...findings, outcome: 'failed' };
   if (serverFailure !== undefined) return { ...findings, outcome: 'inconclusive', error: toPlainError(serverFailure) };
+  // The backup has these messages, and a restore with file storage and enough room returns them.
+  if (differences.some(({ kind }) => kind === 'droppedMessages')) return { ...findings, outcome: 'inconclusive' };
   const isRejected = error === undefined || (rejectionCodes.includes(error.code) && !isMachineFailure(error));
   return { ...findings, outcome: !isRejected ? 'inconclusive' : isOtherVersion ? 'incompatible' : 'failed' };
 }

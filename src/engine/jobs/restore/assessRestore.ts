@@ -157,9 +157,11 @@ export function assessRestore(
     (omissions.length === 0 ? '' : `, without ${omissions.join(' and ')}`) +
     (changedCount === 0 ? '' : `, except for the configuration of ${countOf(changedCount, 'consumer')}`);
   const reference = restored.some(({ merged }) => merged) ? 'the planned merge' : 'the backup';
-  const comparison = describeFewerMessages(restored) ?? `The restored state matches ${reference}${exception}.`;
+  const fewer = describeFewerMessages(restored);
+  const rest = dropped + changedCount === 0 ? '' : ` The rest matches ${reference}${exception}.`;
+  const comparison = fewer === undefined ? `The restored state matches ${reference}${exception}.` : fewer + rest;
   const summary = restored.length === 0 ? totals : `${totals} ${comparison}`;
-  const unrepeated = findings.map((each) => (each.text === comparison ? { ...each, brief: '' } : each));
+  const unrepeated = findings.map((each) => (each.text === fewer ? { ...each, brief: '' } : each));
   return { ...createAssessment(status, summary, unrepeated), conclusion: undefined };
 }
 

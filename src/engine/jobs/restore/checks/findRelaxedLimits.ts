@@ -1,4 +1,4 @@
-import { mayHoldMarkedJobs } from '../../../archive/messages/failedJobs';
+import { mayHoldMarkedJobs } from '../../../archive/merge/failedJobs';
 import type { TemporaryValue } from '../../../config/fields/temporaryValue';
 import { isSourcingConsumer } from '../../../config/names/serverOwned';
 import { defaultMaxConsumers } from '../../../config/verdict/consumers/consumerLimitRules';

@@ -1,4 +1,4 @@
-import { listUnmarkedConsumers, mayHoldMarkedJobs } from '../../../archive/messages/failedJobs';
+import { mayLoseFailedJobs } from '../../../archive/merge/failedJobs';
 import type { SourceStream } from '../../../backupSet/read/source';
 import { withOverrides } from '../../../config/fields/overrides';
 import type { ArchiveSummary, StreamInfo } from '../../../model';
@@ -60,9 +60,7 @@ export function findArchiveChanges(
   );
   const isNeeded =
     filter !== undefined || rename !== undefined || !isReadable || isContinued || isRedefined || losesPosition;
-  // Every copy also gives failed jobs entries that the server keeps.
-  const mayLoseJobs = summary && (mayHoldMarkedJobs(sent, summary) || listUnmarkedConsumers(sent, summary).length > 0);
-  if (!isNeeded && !mayLoseJobs) return undefined;
+  if (!isNeeded && !(summary && mayLoseFailedJobs(sent, summary))) return undefined;
   const consumers = requested ?? declared?.consumers;
   const continues = isRecreation && (deletedCreated ?? live?.created);
   return {

@@ -35,7 +35,7 @@ import { addOmittedConsumers } from './addOmittedConsumers';
 import { chooseStreams } from './chooseStreams';
 import { describeConsumerStarts } from './effects/consumerRecreation';
 import { planDependents } from './effects/dependents';
-import { describeUploadLoss, mayDropByTtl } from './effects/describeUploadLoss';
+import { describeConversion, describeUploadLoss, mayDropByTtl } from './effects/describeUploadLoss';
 import { describeFilterEffects } from './effects/filterWarnings';
 import { buildInterestRetentionWarnings } from './effects/interest';
 import { withOmittedEntries } from './effects/withOmittedEntries';
@@ -369,11 +369,13 @@ async function planStream(
       savedErrorMessage === undefined
         ? []
         : [`This backup is incomplete. It was saved with this error: ${savedErrorMessage}`];
-    const loss = mayDropByTtl(upload) && check.v1Variants.length > 0 ? undefined : describeUploadLoss(upload);
+    const isConverted = mayDropByTtl(upload) && check.v1Variants.length > 0;
+    const loss = isConverted ? undefined : describeUploadLoss(upload);
     // These two upload the live stream's own messages, and must keep all of them.
     if (loss !== undefined && (request.isRecreation || stream.merge)) throw new BackupError('notSupported', loss);
     const dataRiskWarnings = [
       loss ?? [],
+      isConverted ? describeConversion(upload) : [],
       incompleteWarnings,
       describeFilterEffects(upload),
       buildInterestRetentionWarnings(upload),

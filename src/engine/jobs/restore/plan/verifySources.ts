@@ -18,7 +18,7 @@ import { recordDamage, recordDecryptedStreams, recordGap } from '../../sets/veri
 import { scheduleVerification } from '../../sets/verify/scheduleVerification';
 import { chainBytesOf } from '../../source/fetchArchives';
 import type { OpenedBackup } from '../../source/openBackup';
-import { rewriteArchive, type RewrittenArchive } from '../rewrite/rewriteArchive';
+import { assertRoomForCopy, rewriteArchive, type RewrittenArchive } from '../rewrite/rewriteArchive';
 import {
   toReadableSource,
   type PlannedUpload,
@@ -88,7 +88,10 @@ export async function verifySources(
         rewriteArchive(archives.toLocal(source), applied, sent, { backup, pool, onProgress, signal }).catch(
           async (error: unknown) => await rethrowRewriteError(source, error, verify),
         );
-      let archive = changes && (await write(changes).catch(changes.isOptional ? ignoreLackOfRoom : undefined));
+      let archive =
+        changes?.isOptional && found
+          ? await tryCopy(found.summary, () => write(changes), ctx)
+          : changes && (await write(changes));
       if (archive === undefined) {
         const verified = found ?? (await verify());
         await recordGap(source, verified.summary, verifications);
@@ -119,9 +122,21 @@ export async function verifySources(
   return results;
 }
 
-function ignoreLackOfRoom(error: unknown): undefined {
-  if (['diskFull', 'fileAccess', 'limitExceeded'].includes(toBackupError(error).code)) return undefined;
-  throw error;
+/** Returns undefined if the copy of a verified archive cannot be written. The plan then states what the original loses. */
+async function tryCopy(
+  summary: ArchiveSummary,
+  write: () => Promise<RewrittenArchive>,
+  ctx: OperationContext,
+): Promise<RewrittenArchive | undefined> {
+  try {
+    await assertRoomForCopy(summary);
+    return await write();
+  } catch (error) {
+    const { code, message } = toBackupError(error);
+    if (isCancelled(error) || isDamageCode(code)) throw error;
+    ctx.emit({ kind: 'message', level: 'warning', text: message });
+    return undefined;
+  }
 }
 
 /** Returns the result of the verification of a combined chain, if it applies to the configuration to send. */

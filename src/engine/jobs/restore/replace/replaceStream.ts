@@ -12,6 +12,7 @@ import { SafeDeletion } from '../../safety/safeDeletion';
 import type { KnownServer } from '../../server/knownServer';
 import { withApi } from '../../server/withApi';
 import { withConnectionReserve } from '../../server/withConnectionReserve';
+import { mayDropByTtl } from '../plan/effects/describeUploadLoss';
 import { probePlacement } from '../plan/probePlacement';
 import {
   createFailedResult,
@@ -73,7 +74,8 @@ export async function replaceStream(
     reviewed: { plan, planned },
     prepare: async () => {
       const { upload } = continued;
-      if (upload === undefined || upload.preparedV1 || !hasEquivalentV1({ ...continued, upload })) return;
+      if (upload === undefined || upload.preparedV1) return;
+      if (!hasEquivalentV1({ ...continued, upload }) && !(mayDropByTtl(upload) && continued.v1Variants?.length)) return;
       continued = { ...continued, upload: { ...upload, preparedV1: await convertUpload(plan, upload, ctx) } };
     },
     update: async ({ lastSeq }) => ({

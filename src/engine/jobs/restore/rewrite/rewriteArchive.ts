@@ -1,6 +1,9 @@
+import { tmpdir } from 'node:os';
 import type { SourceStream } from '../../../backupSet/read/source';
+import { readFreeDiskBytes } from '../../../disk/freeSpace';
 import type { TemporaryEntry } from '../../../disk/temporary/temporaryFolder';
-import type { StreamConfig } from '../../../model';
+import { BackupError } from '../../../errors';
+import type { ArchiveSummary, StreamConfig } from '../../../model';
 import type { TransferProgress } from '../../../progress';
 import type { ArchiveChanges, RewriteTaskResult } from '../../../transfer/threads/rewriteTask';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
@@ -53,4 +56,14 @@ export async function rewriteArchive(
     await file.remove();
     throw error;
   }
+}
+
+/**
+ * Checks that a copy which a restore can do without leaves room for the stream, because the server may share the disk.
+ *
+ * @throws BackupError `diskFull`
+ */
+export async function assertRoomForCopy({ archiveBytes }: ArchiveSummary): Promise<void> {
+  if ((await readFreeDiskBytes(tmpdir())) < 2 * archiveBytes)
+    throw new BackupError('diskFull', `${tmpdir()} has too little free space.`);
 }

@@ -95,15 +95,19 @@ export async function compareRestoredStream(
     relaxedLimits: reply.limits ?? [],
   };
   const compare = () => compareMessages(stream, expected, reply.state, state);
-  const dueCount = expected.messages + Math.max(0, Number(state.lastSeq - summary.lastSeq));
-  const loss = state.messages < dueCount && compare().differences.length > 0 ? describeUploadLoss(upload) : undefined;
-  // A rollback would lose such messages too, so they get a difference of their own, which does not fail the upload.
-  const dropped = loss === undefined ? [] : diffValues('droppedMessages', 'messages', dueCount, state.messages);
-  stream.canExpireByTtl ||= loss !== undefined;
-  if (compare().differences.length > 0 && removesAckedMessages(sent) && consumers !== undefined)
-    stream.consumed = await countConsumedMessages(upload, { state, ranges, consumers }, runTask);
+  const consumed =
+    compare().differences.length > 0 && removesAckedMessages(sent) && consumers !== undefined
+      ? await countConsumedMessages(upload, { state, ranges, consumers }, runTask)
+      : undefined;
+  stream.consumed = consumed;
   if (compare().differences.length > 0 && state.lastSeq > summary.lastSeq)
     stream.rollups = await findRollup(api, info, summary.lastSeq);
+  const dueCount = expected.messages + Math.max(0, Number(state.lastSeq - summary.lastSeq));
+  const hasDropped = mayDropByTtl(upload) ? compare().differences.length > 0 : (consumed?.unneeded ?? 0) > 0;
+  const loss = hasDropped && state.messages < dueCount ? describeUploadLoss(upload) : undefined;
+  // A rollback would lose such messages too, so they get a difference of their own, which does not fail the upload.
+  const dropped = loss === undefined ? [] : diffValues('droppedMessages', 'messages', dueCount, state.messages);
+  stream.canExpireByTtl ||= mayDropByTtl(upload);
   const messages = compare();
   const comparison: RestoreComparison = {
     ...messages,

@@ -35,14 +35,14 @@ export async function countConsumedMessages(
   upload: PlannedUpload,
   { state, ranges: present = [], consumers }: QueueReading,
   runTask: RunRemovalsTask,
-): Promise<RemovalCause | undefined> {
+): Promise<(RemovalCause & Pick<RemovalCounts, 'unneeded'>) | undefined> {
   const { config, source, summary } = upload;
   const isWorkQueue = config.retention === 'workqueue';
   const readers = listReaders(upload, consumers, isWorkQueue);
   const archive = { archivePath: archivePathOf(upload), stream: source.name, anyStream: true };
   // An interest stream without consumers needs no message, but its messages are the reason for the restore.
   if (readers.length === 0) return undefined;
-  const { finished, unusedDeliveries } = await runTask({
+  const { finished, unneeded, unusedDeliveries } = await runTask({
     kind: 'queueRemovals',
     ...archive,
     isWorkQueue,
@@ -54,6 +54,7 @@ export async function countConsumedMessages(
     Math.max(0, Number(state.lastSeq - summary.lastSeq)) -
     countSequences(clipRanges(present, Number(summary.lastSeq) + 1));
   return {
+    unneeded,
     maxRemoved: finished + Math.min(unusedDeliveries, newerMissingCount),
     cause: isUsed ? 'messages have been consumed since the restore' : 'no consumer needs the removed messages',
   };

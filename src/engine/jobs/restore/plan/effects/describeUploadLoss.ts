@@ -1,5 +1,5 @@
-import { listUnmarkedConsumers } from '../../../../archive/messages/failedJobs';
-import { countOf } from '../../../../util/text/format';
+import { mayLoseFailedJobs } from '../../../../archive/merge/failedJobs';
+import { countOf, joinFirstNames } from '../../../../util/text/format';
 import { hasInactiveTtls } from '../../checks/limitRemovals';
 import type { PlannedUpload } from '../restorePlan';
 
@@ -24,9 +24,26 @@ export function describeUploadLoss(upload: PlannedUpload): string | undefined {
       `drops them from a V2 archive even without allow_msg_ttl. To keep them, ${remedy}.`
     );
   }
-  if (rewritten !== undefined || listUnmarkedConsumers(config, summary).length === 0) return undefined;
+  if (rewritten !== undefined || !mayLoseFailedJobs(config, summary)) return undefined;
   return (
-    `${config.name} loses any jobs that have reached max_deliver, because a copy of its archive could not be written. ` +
-    'To keep them, make room in the temporary folder, and restore the stream again.'
+    `${config.name} can lose jobs that have reached max_deliver, because a copy of its archive could not be written. ` +
+    'To keep them, restore the stream with a writable temporary folder that has room for twice the archive.'
   );
+}
+
+/** Returns what a stream loses if it is uploaded as V1. */
+export function describeConversion({ config, summary }: PlannedUpload): string[] {
+  const isCompressed = (config['compression'] ?? 'none') !== 'none';
+  const inMemory = summary.consumers.filter((each) => each.config.mem_storage && each.config.durable_name);
+  return [
+    ...(isCompressed ? ['Its restored messages are stored uncompressed.'] : []),
+    ...(inMemory.length > 0
+      ? [
+          `These consumers now have file storage: ${joinFirstNames(
+            inMemory.map(({ name }) => name),
+            10,
+          )}.`,
+        ]
+      : []),
+  ];
 }

@@ -3,15 +3,13 @@
  * once a chunk has waited for 5 seconds. And 30 seconds after its start, a clustered server deletes the consumers of an upload
  * that is still running (`checkForOrphans`).
  */
-import { tmpdir } from 'node:os';
-import { readFreeDiskBytes } from '../../../../disk/freeSpace';
-import { BackupError, messageOf } from '../../../../errors';
-import { joinFirstNames } from '../../../../util/text/format';
+import { messageOf } from '../../../../errors';
 import type { OperationContext } from '../../../run/operationContext';
 import { estimateGapBytes } from '../../checks/storedBytes';
 import { copyUpload, type UploadedStream } from '../../plan/copyUpload';
+import { describeConversion } from '../../plan/effects/describeUploadLoss';
 import type { PlannedUpload, RestorePlan } from '../../plan/restorePlan';
-import type { RewrittenArchive } from '../../rewrite/rewriteArchive';
+import { assertRoomForCopy, type RewrittenArchive } from '../../rewrite/rewriteArchive';
 
 /** Growth on the server's disk that is acceptable for a stream of any size. */
 const minorGapBytes = 16 * 1024 * 1024;
@@ -20,23 +18,6 @@ const minorGapBytes = 16 * 1024 * 1024;
 export function hasEquivalentV1({ upload, v1Variants }: UploadedStream): boolean {
   const isSparse = estimateGapBytes(upload.summary) > Math.max(minorGapBytes, upload.summary.bytes);
   return !isSparse && v1Variants?.[0]?.limits.length === 0 && describeConversion(upload).length === 0;
-}
-
-/** Returns what a stream loses if it is uploaded as V1. */
-export function describeConversion({ config, summary }: PlannedUpload): string[] {
-  const isCompressed = (config['compression'] ?? 'none') !== 'none';
-  const inMemory = summary.consumers.filter((each) => each.config.mem_storage && each.config.durable_name);
-  return [
-    ...(isCompressed ? ['Its restored messages are stored uncompressed.'] : []),
-    ...(inMemory.length > 0
-      ? [
-          `These consumers now have file storage: ${joinFirstNames(
-            inMemory.map(({ name }) => name),
-            10,
-          )}.`,
-        ]
-      : []),
-  ];
 }
 
 /**
@@ -48,11 +29,9 @@ export async function convertUpload(
   upload: PlannedUpload,
   ctx: OperationContext,
 ): Promise<RewrittenArchive | undefined> {
-  const { lastSeq, archiveBytes } = upload.summary;
+  const { lastSeq } = upload.summary;
   try {
-    // The server may share the disk, and needs at least as much space as the copy.
-    if ((await readFreeDiskBytes(tmpdir())) < 2 * archiveBytes)
-      throw new BackupError('diskFull', `${tmpdir()} has too little free space.`);
+    await assertRoomForCopy(upload.summary);
     return await copyUpload(plan, upload, { format: 'v1', lastSeq, isNewStream: true }, ctx);
   } catch (error) {
     const text = `Stream ${upload.config.name} was not converted to a V1 archive. ${messageOf(error)}`;

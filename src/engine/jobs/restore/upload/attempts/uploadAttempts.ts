@@ -6,11 +6,11 @@ import type { RestoreTaskFailure } from '../../../../transfer/threads/transferTa
 import { mayIgnoreTtls } from '../../checks/limitRemovals';
 import { reservedBytesOf, type UploadVariant } from '../../checks/listUploadVariants';
 import { raiseEndDuringUpload, withCopy, type UploadedStream } from '../../plan/copyUpload';
-import { mayDropByTtl } from '../../plan/effects/describeUploadLoss';
+import { describeConversion, mayDropByTtl } from '../../plan/effects/describeUploadLoss';
 import { listDurableConsumers, type PlannedStream } from '../../plan/restorePlan';
 import { SpaceProbe } from '../../plan/space/spaceProbe';
 import type { RewrittenArchive } from '../../rewrite/rewriteArchive';
-import { describeConversion, hasEquivalentV1 } from './convertUpload';
+import { hasEquivalentV1 } from './convertUpload';
 
 /** The next upload of a stream, and the sentence that announces it. */
 export interface Retry {
@@ -69,7 +69,8 @@ export class UploadAttempts {
   /** Returns true for the first upload whose consumers a new cluster may have deleted. A server does that only once. */
   shouldRepeat({ upload }: UploadedStream, { differences }: StreamRestoreResult): boolean {
     if (this.hasLostConsumers || !this.api.clustered || upload.summary.format !== 'v2') return false;
-    this.hasLostConsumers = differences.some(({ kind }) => kind === 'missingConsumer');
+    this.hasLostConsumers =
+      upload.summary.consumers.length > 0 && differences.some(({ kind }) => kind === 'missingConsumer');
     return this.hasLostConsumers;
   }
 

@@ -6,37 +6,39 @@ import { filterSubjectsOf } from '../../config/fields/consumerSettings';
 import type { ArchiveSummary, ConsumerSnapshot, StreamConfig } from '../../model';
 import { maxBigint } from '../../util/bigintBounds';
 import type { ArchivedConsumer, ConsumerEntries } from '../bytes/consumerState';
-import { indexByFilter } from './indexByFilter';
-import type { MessageBatches, SequenceBounds } from './messageSource';
+import { indexByFilter } from '../messages/indexByFilter';
+import type { MessageBatches, SequenceBounds } from '../messages/messageSource';
 
 type QueueArchive = Pick<ArchiveSummary, 'format' | 'messages' | 'firstSeq' | 'consumers'>;
 type QueueConfig = Pick<StreamConfig, 'retention'>;
 
 /** Returns whether a queue's archive can hold a failed job that has its entry, and that an ack floor has reached. */
 export function mayHoldMarkedJobs({ retention = 'limits' }: QueueConfig, archive: QueueArchive): boolean {
-  return (
-    retention !== 'limits' &&
-    listConsumersPastMessages(archive).some(
-      ({ position }) => position.redelivered > 0 && position.ackFloor.stream >= archive.firstSeq,
-    )
+  if (retention === 'limits' || archive.messages === 0) return false;
+  // The entries outlive a limit that has been lifted.
+  return archive.consumers.some(
+    ({ config, position: { redelivered, ackPending, ackFloor } }) =>
+      redelivered > (Number(config['max_deliver']) > 0 ? 0 : ackPending) && ackFloor.stream >= archive.firstSeq,
   );
+}
+
+/** Returns whether a server can remove failed jobs if it receives the archive itself instead of a copy. */
+export function mayLoseFailedJobs(stream: QueueConfig, archive: QueueArchive): boolean {
+  return mayHoldMarkedJobs(stream, archive) || listUnmarkedConsumers(stream, archive).length > 0;
 }
 
 /**
  * Returns the consumers of a work queue whose failed jobs may lack their entries. The V2 snapshot of a cluster has neither
  * pending nor redelivered messages (`streamSnapshotV2`). A V1 archive always has the real ones.
  */
-export function listUnmarkedConsumers({ retention }: QueueConfig, archive: QueueArchive): ConsumerSnapshot[] {
-  if (retention !== 'workqueue' || archive.format !== 'v2') return [];
-  return listConsumersPastMessages(archive).filter(
-    ({ config, position }) => config['ack_policy'] === 'explicit' && position.ackPending + position.redelivered === 0,
-  );
-}
-
-function listConsumersPastMessages({ messages, firstSeq, consumers }: QueueArchive): ConsumerSnapshot[] {
-  return consumers.filter(
+function listUnmarkedConsumers({ retention }: QueueConfig, archive: QueueArchive): ConsumerSnapshot[] {
+  if (retention !== 'workqueue' || archive.format !== 'v2' || archive.messages === 0) return [];
+  return archive.consumers.filter(
     ({ config, position }) =>
-      messages > 0 && Number(config['max_deliver']) > 0 && position.delivered.stream >= firstSeq,
+      config['ack_policy'] === 'explicit' &&
+      Number(config['max_deliver']) > 0 &&
+      position.ackPending + position.redelivered === 0 &&
+      position.delivered.stream >= archive.firstSeq,
   );
 }
 
