@@ -14,6 +14,8 @@ export type RecoveryVerdict =
   | 'healthy'
   /** The stream is degraded but recovers without intervention. */
   | 'healsByItself'
+  /** The stream's servers are online, but have not elected a leader in time, for example because their storage is full. */
+  | 'noLeader'
   /** One of the stream's servers is offline. Another server takes over once that peer is removed. */
   | 'waitsForPeerRemoval'
   /** The stream lacks a replica, and no other server is known that would take over. */
@@ -421,6 +423,8 @@ export interface SeenStream {
   replicas: number;
   /** Name of the leader. Absent if there is none, and on a standalone server. */
   leader?: string;
+  /** Present if the stream still had no leader after the time that an election takes. */
+  isElectionOverdue?: true;
   /** Replicas, including the leader. Empty if no server could report them. */
   peers: RecoveryPeer[];
   /** Status of a replica change in progress, as worded by the server (2.14.7+). */

@@ -10,6 +10,7 @@ export const recoveryStatusLabels: Readonly<Record<RecoveryVerdict, string>> = {
   leftByRestore: t('possibly left by a failed restore'),
   restoreFromBackup: t('restore from backup'),
   restoreFromMirror: t('restore from a mirror'),
+  noLeader: t('no leader'),
   paused: t('rejects publishers'),
   consumerAhead: t('consumer skips messages'),
   noFreeServer: t('no spare server'),

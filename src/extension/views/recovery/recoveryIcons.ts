@@ -19,6 +19,7 @@ export const recoveryStatusIcons: Readonly<Record<RecoveryVerdict, ThemeIcon>> =
   leftByRestore: new ThemeIcon('debug-disconnect', errorColor),
   restoreFromBackup: new ThemeIcon('history', errorColor),
   restoreFromMirror: new ThemeIcon('history', errorColor),
+  noLeader: new ThemeIcon('error', errorColor),
   paused: new ThemeIcon('warning', warningColor),
   consumerAhead: new ThemeIcon('warning', warningColor),
   noFreeServer: new ThemeIcon('warning', warningColor),

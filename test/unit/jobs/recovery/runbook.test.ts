@@ -241,6 +241,7 @@ describe('buildRunbook', () => {
     behindBackup: ['replaceEmptied', createStream('n1', emptied)],
     leftByRestore: ['redoRestore', createStream('', { leftByRestore: { kind: 'name' } })],
     unknown: [undefined, createStream('', { wasNotQueried: true, ...withBackup })],
+    noLeader: ['regainLeader', createStream('n1 n2?', { isElectionOverdue: true, ...withBackup })],
     paused: [undefined, createStream('n1', { isPaused: true, ...withBackup })],
     consumerAhead: [
       'moveConsumers',

@@ -15,6 +15,7 @@ import type {
 } from '../../../results/recoveryResults';
 import { throwIfAborted } from '../../../util/async/abort';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
+import { isLeaderless } from '../../../util/isLeaderless';
 import { countOf, joinNames } from '../../../util/text/format';
 import { listClosedStreams } from '../../journal/closedStreams';
 import { planRepair } from '../../repairPlan/planRepair';
@@ -58,6 +59,7 @@ interface AccountReports {
 
 interface Observation {
   listed: ListedStreams;
+  overdue: ReadonlySet<string>;
   servers: ServerStatusTracker;
   leftByRestores: { found: ReadonlyMap<string, LeftByRestore>; notKnown: string[] };
   meta: RecoveryPicture['quorumOfMeta'];
@@ -132,16 +134,20 @@ async function observeAccount(
   { own, unmatched, areComplete }: AccountReports,
 ): Promise<Observation> {
   const listed = await discoverStreams(api, listing, { reports: own, areComplete }, backedUp, signal);
-  // Server reports already show which servers are offline, so there is no need to wait for elections.
-  const elected = own.length > 0 ? undefined : await awaitElections(api, listed.streams, signal);
-  const streams = listed.streams.map((info) => elected?.get(info.config.name) ?? info);
+  // An offline server explains a missing leader, and the reports show it without a wait.
+  const reported = new ServerStatusTracker(own, assessedAt.getTime());
+  const unexplained = listed.streams.filter(
+    (info) => isLeaderless(info) && info.cluster?.replicas.every(({ name }) => reported.isOnline(name)),
+  );
+  const { infos: elected, overdue } = await awaitElections(api, unexplained, signal);
+  const streams = listed.streams.map((info) => elected.get(info.config.name) ?? info);
   // If a server other than the connected one handles the API, only its API prefix is known.
   const homeServer = own[0]?.name ?? (api.isHandledLocally ? api.server.serverName : request.settings.apiPrefix);
   const observeServers = async (time: Date, infos: readonly StreamInfo[]) => {
     const servers = new ServerStatusTracker(own, time.getTime());
     if (api.isHandledLocally || !api.clustered) servers.markResponding(homeServer);
     for (const name of [...listed.leaders, ...unmatched.map(({ name }) => name)]) servers.markResponding(name);
-    await mapYielding(infos, (info) => servers.recordStream(info, elected?.has(info.config.name)));
+    await mapYielding(infos, (info) => servers.recordStream(info, elected.has(info.config.name)));
     if (own.length === 0) await confirmOfflineServers(api, servers);
     return servers;
   };
@@ -149,7 +155,7 @@ async function observeAccount(
   const leftByRestores = await findLeftovers(api, listing && { listing, servers }, observeServers, request, signal);
   const meta = evaluateMetaQuorum(system, servers);
   const standaloneServer = api.clustered || meta !== undefined ? undefined : homeServer;
-  return { listed: { ...listed, streams }, servers, leftByRestores, meta, standaloneServer };
+  return { listed: { ...listed, streams }, overdue, servers, leftByRestores, meta, standaloneServer };
 }
 
 function buildPicture(
@@ -218,6 +224,7 @@ async function buildReport(
   const found = {
     ...listed,
     keptOffline,
+    overdue: observation.overdue,
     leftByRestores: leftByRestores.found,
     reports: reports.latestReports,
     differing: reports.differing,

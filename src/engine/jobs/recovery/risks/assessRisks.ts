@@ -18,6 +18,7 @@ const severityByVerdict: Readonly<Record<RecoveryVerdict, Severity | undefined>>
   leftByRestore: 'error',
   restoreFromBackup: 'error',
   restoreFromMirror: 'error',
+  noLeader: 'error',
   paused: 'warning',
   consumerAhead: 'warning',
   noFreeServer: 'warning',

@@ -145,6 +145,12 @@ function assessWithQuorum(
 ): StreamVerdict {
   const { peers, replicas } = stream;
   const offline = peers.filter(isOffline);
+  if (offline.length === 0 && stream.isElectionOverdue) {
+    const why =
+      'It accepts no messages, because its servers are online but have not elected a leader. ' +
+      `One possible cause is that their storage is full (${stream.inMemory ? 'max_memory_store' : 'max_file_store'}).`;
+    return { verdict: 'noLeader', why };
+  }
   if (offline.length === 0)
     return peers.length < replicas
       ? assessUnderReplicated(stream, freeServer, clusterState)

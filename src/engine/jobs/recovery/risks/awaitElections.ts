@@ -16,17 +16,18 @@ const maxPolledStreams = 16;
  * Waits for leader elections in progress. A member of a leaderless group does not know which peers are online, so only
  * waiting distinguishes an election from a lost quorum.
  *
- * @returns The latest info of each polled stream by name. A stream has no leader if none was elected in time.
+ * @returns The latest info of each polled stream by name, and the names of the streams that elected no leader in time.
  * @throws BackupError `cancelled`
  */
 export async function awaitElections(
   api: JetStreamApi,
   streams: readonly StreamInfo[],
   signal: AbortSignal,
-): Promise<Map<string, StreamInfo>> {
+): Promise<{ infos: Map<string, StreamInfo>; overdue: Set<string> }> {
   const latestInfos = new Map<string, StreamInfo>();
   const deadline = performance.now() + electionTimeoutMs;
-  let waiting = streams.filter(mayBeElectingLeader).slice(0, maxPolledStreams);
+  const electing = streams.filter(mayBeElectingLeader);
+  let waiting = electing.slice(0, maxPolledStreams);
   const refresh = async () => {
     await inParallel(waiting, maxConcurrentApiRequests, async ({ config: { name } }) => {
       throwIfAborted(signal, 'The assessment');
@@ -37,7 +38,9 @@ export async function awaitElections(
   };
   if (waiting.length > 0) await delay(pollIntervalMs);
   await poll(refresh, { delayMs: pollIntervalMs, isDone: () => waiting.length === 0 || performance.now() >= deadline });
-  return latestInfos;
+  // The polled streams are a sample, which stands for the others only if none of them has elected a leader.
+  const overdue = waiting.length === maxPolledStreams ? electing : waiting;
+  return { infos: latestInfos, overdue: new Set(overdue.map(({ config }) => config.name)) };
 }
 
 /**

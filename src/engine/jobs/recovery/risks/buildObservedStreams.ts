@@ -24,6 +24,8 @@ interface CollectedStreamData {
   silent: ReadonlySet<string>;
   /** Names of the silent streams that were not asked. */
   notQueried: readonly string[];
+  /** Names of the streams that have not elected a leader in time. */
+  overdue: ReadonlySet<string>;
   keptOffline: Readonly<Record<string, string>>;
   leftByRestores: ReadonlyMap<string, LeftByRestore>;
   /** Each server's report of its own replicas. Empty without a system account. */
@@ -60,6 +62,7 @@ export function* buildObservedStreams(
       replicas: info?.config.num_replicas ?? backup?.replicas ?? 1,
       ...(info?.cluster?.leader === undefined ? {} : { leader: info.cluster.leader }),
       ...(info?.cluster?.change === undefined ? {} : { change: info.cluster.change }),
+      ...(found.overdue.has(name) && { isElectionOverdue: true as const }),
       peers: peersOf(info, servers, standaloneServer).map((peer) => withReplicaContents(peer, replicas.get(name))),
       ...(!isSilent && contentsOf(info)),
       ...(notQueried.has(name) && { wasNotQueried: true as const }),

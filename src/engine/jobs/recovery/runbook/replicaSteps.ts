@@ -9,6 +9,7 @@ import {
   hasRestorableBackup,
   lookUpStreams,
   namesOf,
+  selectNamesByStatus,
   settleWhenHealthy,
   singularOrPlural,
   type RunbookCommand,
@@ -34,6 +35,20 @@ const findStreamsLackingServers = (runbookState: RunbookState) =>
 export function findStreamsAwaitingServerRemoval(runbookState: RunbookState): string[] {
   return namesOf(runbookState.streamsWithVerdict('noFreeServer').filter((each) => !isDegraded(each)));
 }
+
+export const regainLeaderRule: StepRule = {
+  kind: 'regainLeader',
+  phase: 'first',
+  findAffected: selectNamesByStatus('noLeader'),
+  getSettledState: settleWhenHealthy,
+  describe: (names) => ({
+    text:
+      `Check the server logs for why ${formatNamesOrCount(names)} ${singularOrPlural(names, 'has', 'have')} no leader. ` +
+      'If the storage is full, raise its limit and restart the servers.',
+    why: 'The replicas are online, so do not replace the stream with a backup, which would delete its newer messages.',
+  }),
+  describeDone: describeAvailable,
+};
 
 export const backUpDegradedStreamsRule: StepRule = {
   kind: 'saveFirst',

@@ -19,6 +19,7 @@ import {
   addServerRule,
   backUpDegradedStreamsRule,
   backUpHealthyStreamsRule,
+  regainLeaderRule,
   removePeerRule,
   resumeWithRemainingReplicasRule,
 } from './replicaSteps';
@@ -95,6 +96,7 @@ interface RunbookMemory {
 const rules: readonly StepRule[] = [
   ...[
     startServersRule,
+    regainLeaderRule,
     backUpDegradedStreamsRule,
     replaceResetStreamsRule,
     restoreMissingStreamsRule,

@@ -13,6 +13,7 @@ import { describeSalvage } from '../risks/describeSalvage';
 /** Kind of action that a step performs. */
 export type RunbookStepKind =
   | 'startServers'
+  | 'regainLeader'
   | 'saveFirst'
   | 'replaceEmptied'
   | 'redoRestore'
