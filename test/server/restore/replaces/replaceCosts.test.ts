@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
+import { autoNextSequence } from '../../../../src/engine/jobs/restore/rewrite/nextSequence';
 import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { backUpForReplace, backUpStream, planReplace } from '../../../support/engine/replaceRun';
+import { backUpForReplace, backUpStream, planReplace, runReplace } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
 import { eachCluster } from '../../../support/servers/cluster';
 import { eachServerTiered } from '../../../support/servers/eachServer';
@@ -46,6 +47,52 @@ eachServerTiered('the plan of a replace', (server) => {
     assert.deepEqual([planned.replaces?.changedConsumers, planned.replaces?.rewoundConsumers], [1, 0]);
     assert.match(messages ?? '', /up to 200 messages that are newer than the backup.*recreated or rewound/);
     assert.match(consumer ?? '', /BILLING is reset from ack floor 0 to 150: up to 150 messages/);
+  });
+
+  it('counts every message as removed if a larger and more recent backup is from another server @quick', async () => {
+    const source = await withNatsServer({ version: server().version }, async ({ url }) => {
+      await createOrdersStream(url);
+      await publish(url, 1);
+      // The times of the two streams overlap.
+      await publish(server().url, 1);
+      await publish(url, 400);
+      return await backUpStream(url, 'ORDERS', temp('other'));
+    });
+    const plan = () => planReplace(server().url, 'ORDERS', { source, safetyFolder: temp('safety') });
+    const [planned] = (await plan()).plan.streams;
+    assert.equal(planned?.replaces?.lostMessages, 301);
+    assert.match(textOfWarning(planned.warnings[0] ?? ''), /its 301 messages, which the backup may not have/);
+    await publish(server().url, 2);
+    assert.equal((await runReplace(await plan())).replaced?.setAsideMessages, 303);
+  });
+
+  it('counts no message as kept if the stream and the backup only began alike', async () => {
+    const planCommon = await backUp();
+    await publish(server().url, 20);
+    const planBranch = await backUp();
+    await (await planCommon()).run();
+    await publish(server().url, 50);
+    const plan = await backUp();
+    await (await planBranch()).run();
+    assert.equal((await plan()).planned.replaces?.lostMessages, 320);
+  });
+
+  it('counts only the messages that were deleted later if the stream is an earlier state of the backup', async () => {
+    const planEarlier = await backUp();
+    await publish(server().url, 50);
+    const planComplete = await backUp();
+    await withClient(server().url, (_, jsm) => jsm.streams.deleteMessage('ORDERS', 200));
+    const planWithGap = await backUp();
+    await (await planEarlier()).run();
+    assert.equal((await planComplete()).planned.replaces?.lostMessages, 0);
+    assert.equal((await planWithGap()).planned.replaces?.lostMessages, 1);
+  });
+
+  it("counts only the newer messages if the backup's first and last messages have been removed since", async () => {
+    const plan = await backUp();
+    await publish(server().url, 5);
+    for (const seq of [1, 300]) await withClient(server().url, (_, jsm) => jsm.streams.deleteMessage('ORDERS', seq));
+    assert.equal((await (await plan({ nextSequence: autoNextSequence })).run()).replaced?.setAsideMessages, 5);
   });
 
   it('is followed by a result that also counts the messages that arrived after it', async () => {

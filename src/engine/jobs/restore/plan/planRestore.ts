@@ -34,10 +34,12 @@ import type { StoredBytes, TargetServer } from '../checks/targetServer';
 import { addOmittedConsumers } from './addOmittedConsumers';
 import { chooseStreams } from './chooseStreams';
 import { describeConsumerStarts } from './effects/consumerRecreation';
+import { createMessageLookup } from './effects/createMessageLookup';
 import { planDependents } from './effects/dependents';
 import { describeConversion, describeUploadLoss, mayDropByTtl } from './effects/describeUploadLoss';
 import { describeFilterEffects } from './effects/filterWarnings';
 import { buildInterestRetentionWarnings } from './effects/interest';
+import { warnOfRemoteFollowers } from './effects/warnOfRemoteFollowers';
 import { withOmittedEntries } from './effects/withOmittedEntries';
 import { isFilledByRun, streamNotEmptyError } from './emptyReplacement';
 import { findArchiveChanges } from './findArchiveChanges';
@@ -211,6 +213,7 @@ async function createPlan(
       lost: server.unresponsiveStreams,
     });
     const run = [...(request.plannedEarlier ?? []), ...checked];
+    const hasMessageAt = createMessageLookup(backup, pool, ctx);
     const planned = await inParallel(streamsWithWarnings, maxConcurrentApiRequests, async (stream) => {
       const live = replaced.get(stream.name);
       if (server.unresponsiveStreams.has(stream.name))
@@ -218,7 +221,8 @@ async function createPlan(
       if (live === undefined) return stream;
       const isFilled = isEmptyOnly && isFilledByRun(live, run);
       const annotated = isFilled ? { ...stream, warnings: [filledByRunWarning, ...stream.warnings] } : stream;
-      return await planReplacement(api, annotated, live, listing.streams, request, isEmptyOnly && !isFilled);
+      const isEmpty = isEmptyOnly && !isFilled;
+      return await planReplacement(api, annotated, live, listing.streams, request, { isEmpty, hasMessageAt });
     });
     const probed = await planClosedSwaps(
       api,
@@ -229,9 +233,16 @@ async function createPlan(
     const hasFiles = (name: string) =>
       request.repairs?.get(name)?.cautions?.some(({ kind }) => kind === 'copyStore') ??
       mayKeepFilesOf(manifest, identifyDeployment(api));
+    const mayHaveRemoteFollowers =
+      account.domain !== undefined && (isOwnBackup || request.isRepair) && !request.followsDeletion;
     const streams = (await planServerOwnedObjects(api, probed, request.plannedEarlier ?? [], found)).map((stream) => ({
       ...stream,
-      warnings: [...warnings, ...stream.warnings, ...found.unchecked],
+      warnings: [
+        ...warnings,
+        ...stream.warnings,
+        ...(mayHaveRemoteFollowers ? warnOfRemoteFollowers(api, stream, replaced.get(stream.name), request) : []),
+        ...found.unchecked,
+      ],
       ...(!hasFiles(stream.name) && { hasNoStoredFiles: true as const }),
       ...(nextSteps.length > 0 && { nextSteps: [...nextSteps, ...(stream.nextSteps ?? [])] }),
     }));

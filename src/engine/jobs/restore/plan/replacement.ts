@@ -11,6 +11,7 @@ import { checkClusterSize } from '../checks/checkClusterSize';
 import { describeStreamPlacement } from '../checks/checkPlacement';
 import { describeReusedSequences, findReusedSequences } from '../rewrite/nextSequence';
 import { describeConsumerChanges } from './effects/consumerChanges';
+import type { MessageLookup } from './effects/createMessageLookup';
 import { countOlderMessages, describeMessagesLost, findNewerMessages } from './effects/messagesLost';
 import { planEmptyReplacement } from './emptyReplacement';
 import { rejectPlannedStream, type PlannedStream, type PlannedUpload, type RestoreRequest } from './restorePlan';
@@ -63,7 +64,7 @@ export async function planReplacement(
   live: StreamInfo,
   listed: readonly StreamInfo[],
   { askServer, safetyFolder, isRollback, liveBackup, nextSequence, repairs, isRecreation, isTrial }: RestoreRequest,
-  isEmpty: boolean,
+  { isEmpty, hasMessageAt }: { isEmpty: boolean; hasMessageAt: MessageLookup },
 ): Promise<PlannedStream> {
   const { upload } = planned;
   if (planned.action !== 'restore' || upload === undefined) return { ...planned, exists: true };
@@ -81,8 +82,10 @@ export async function planReplacement(
   const consumers = await api.readConsumerListing(live.config.name);
   const lasting = withoutTemporaryReaders(consumers, live.config);
   const publisherWarnings = isInternal ? [] : await planIntakeWarnings(api, live.config);
+  const ownWarnings = [...describeClusterMove(api, live, upload.config), ...planned.warnings];
   const replacement: PlannedStream = {
     ...planned,
+    warnings: ownWarnings,
     action: 'replace',
     exists: true,
     consumersInUse: listConsumersInUse(lasting.consumers),
@@ -95,7 +98,7 @@ export async function planReplacement(
       hasNote(planned, 'owed') ||
       planned.merge.report.redelivered > 0 ||
       listed.some(({ config }) => originStreamNamesOf(config).includes(planned.name));
-    const warnings = planned.warnings.map((each) =>
+    const warnings = ownWarnings.map((each) =>
       !hasReaders && typeof each !== 'string' && each.kind === 'renumbered' ? toDetail(each.text) : each,
     );
     return { ...replacement, action: 'merge', warnings: [...warnings, ...publisherWarnings] };
@@ -112,13 +115,14 @@ export async function planReplacement(
     return {
       ...replacement,
       ...empty,
-      warnings: [...empty.warnings, ...publisherWarnings, ...planned.warnings],
+      warnings: [...empty.warnings, ...publisherWarnings, ...ownWarnings],
     };
   }
   const newerMessages = await findNewerMessages(api, live, upload);
   const consumerChanges = describeConsumerChanges(lasting, upload, newerMessages.hasReusedSequences);
   const { state } = live;
-  const olderCount = countOlderMessages(live, upload, newerMessages);
+  // The source of a rollback is a current backup of this stream.
+  const olderCount = isRollback ? 0 : await countOlderMessages(live, upload, newerMessages, hasMessageAt);
   const lostMessages = Math.min(state.messages, newerMessages.count + olderCount + (planned.filtered?.dropped ?? 0));
   const isEndUnknown = newerMessages.hasReusedSequences && nextSequence?.isExact !== true && !upload.config.mirror;
   const deletionWarnings = isRollback === true ? [] : [describeMessagesLost(live, newerMessages, olderCount)];
@@ -127,7 +131,7 @@ export async function planReplacement(
     ...replacement,
     replaces: {
       state,
-      lostMessages: newerMessages.hasReusedSequences && newerMessages.count === 0 ? state.messages : lostMessages,
+      lostMessages,
       changedConsumers: consumerChanges.count,
       rewoundConsumers: consumerChanges.rewoundCount,
     },
@@ -136,9 +140,19 @@ export async function planReplacement(
       ...consumerChanges.warnings,
       ...sequenceWarnings,
       ...publisherWarnings,
-      ...planned.warnings,
+      ...ownWarnings,
     ],
   };
+}
+
+/** Warns that a supercluster creates a stream in the client's cluster, unless its placement or a lack of room prevents that. */
+function describeClusterMove(api: JetStreamApi, { cluster }: StreamInfo, { placement }: StreamConfig): string[] {
+  const connected = api.isHandledLocally ? api.server.clusterName : undefined;
+  if (!connected || !cluster?.name || cluster.name === connected || placement?.cluster) return [];
+  const condition = placement?.tags?.length ? ' if its tags match there' : '';
+  return [
+    `The stream moves from cluster ${cluster.name} to ${connected}${condition}. To prevent that, connect to a server of ${cluster.name}.`,
+  ];
 }
 
 function describeUnknownEnd(): PlanNote {

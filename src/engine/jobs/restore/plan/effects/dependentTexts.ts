@@ -105,16 +105,25 @@ export function describeMissingOrigin(origin: string, reader: string): string {
 /**
  * Returns the warning for a stream whose origin is in another account or domain.
  *
- * @param position The last sequence of the origin that the stream has read, if known.
+ * @param position The last sequence of the origin that the stream has read.
  */
-export function describeExternalOrigin(origin: string, reader: string, position: bigint | undefined): string {
-  const text =
-    `${reader} reads ${origin} from another account or domain. If ${origin} is also restored from a backup, ` +
-    `${reader} will copy all of it again.`;
-  if (position === undefined) return text;
+export function describeExternalOrigin(origin: string, reader: string, position: bigint): string {
   return (
-    `${text} To receive each message exactly once, restore ${reader} first, then set opt_start_seq ${position + 1n} ` +
-    `on its source ${origin}, and only then restore ${origin}.`
+    `${reader} reads ${origin} from another account or domain. If ${origin} is also restored from a backup, ` +
+    `${reader} will copy all of it again. To receive each message exactly once, restore ${reader} first, then set ` +
+    `opt_start_seq ${position + 1n} on its source ${origin}, and only then restore ${origin}.`
+  );
+}
+
+/**
+ * Returns the warning for a stream whose backup does not identify its origin in another account or domain.
+ *
+ * @param start The field and the value with which the source continues.
+ */
+export function describeExternalRecopy(origin: string, reader: string, start: string): string {
+  return (
+    `${reader} will copy ${origin} from another account or domain again, including messages that were already processed. ` +
+    `To skip all earlier messages, restore it with ${start} as the start of that source.`
   );
 }
 

@@ -8,6 +8,7 @@ import { maxBigint, minBigint } from '../../../../util/bigintBounds';
 import { isServerTime, parseTimeToNanoseconds } from '../../../../util/serverTime';
 import { countOf } from '../../../../util/text/format';
 import type { PlannedUpload } from '../restorePlan';
+import type { MessageLookup } from './createMessageLookup';
 import { toDetail, type PlanWarning } from '../../../run/planNotes';
 
 /** How an existing stream relates to the backup that replaces it. */
@@ -18,6 +19,8 @@ interface NewerMessages {
   hasReusedSequences: boolean;
   /** Whether messages could not be read, so that `count` assumes that the stream continues the backup. */
   isEstimate?: boolean;
+  /** Time of the last message that `count` does not include. Undefined if there is none, or it could not be read. */
+  precedingTime?: string | undefined;
 }
 
 /**
@@ -29,35 +32,57 @@ export async function findNewerMessages(
   live: StreamInfo,
   upload: PlannedUpload,
 ): Promise<NewerMessages> {
-  const { original: summary = upload.summary, originalState = upload.source.state } = upload.rewritten ?? {};
   const { messages, lastSeq, lastTime } = live.state;
-  // The state that the server announced covers deleted last messages. On a busy stream it can be ahead of the archive.
-  const state = toStreamState(originalState);
-  const announced = state.lastSeq > summary.lastSeq ? 0n : parseTimeOrZero(state.lastTime);
-  const archived = parseTimeOrZero(summary.lastTime);
-  const backupEnd = maxBigint(announced, archived);
+  const { summary, state, archived, backupEnd } = inspectBackup(upload);
   const liveEnd = parseTimeOrZero(lastTime);
   // A stream that was restored from this backup ends at the same time, even if it then skipped sequences.
-  if (liveEnd <= backupEnd)
-    return { count: 0, hasReusedSequences: liveEnd !== backupEnd && liveEnd !== archived && lastSeq > summary.lastSeq };
+  if (liveEnd <= backupEnd) {
+    const hasReusedSequences = liveEnd !== backupEnd && liveEnd !== archived && lastSeq > summary.lastSeq;
+    return { count: 0, hasReusedSequences, precedingTime: lastTime };
+  }
   if (messages === 0) return { count: 0, hasReusedSequences: lastSeq <= summary.lastSeq };
   const estimate = lastSeq > summary.lastSeq ? summary.lastSeq + 1n : live.state.firstSeq;
   const found = await findFirstNewerSequence(api, live, estimate, backupEnd);
-  const firstNewer = found ?? estimate;
+  const firstNewer = found?.seq ?? estimate;
   return {
     count: Math.min(messages, Number(lastSeq - firstNewer) + 1),
     // The index in the archive of a busy stream can end with messages that arrived too late to be saved.
     hasReusedSequences: firstNewer <= minBigint(summary.lastSeq, state.lastSeq || summary.lastSeq),
     isEstimate: found === undefined && estimate > live.state.firstSeq,
+    precedingTime: found?.precedingTime,
   };
 }
 
-/** Counts the other messages that a backup lacks, such as those that a merge has brought back since. */
-export function countOlderMessages({ state }: StreamInfo, upload: PlannedUpload, newer: NewerMessages): number {
-  const backup = upload.rewritten?.original ?? upload.summary;
-  const candidates = state.messages - newer.count;
-  if (parseTimeOrZero(state.lastTime) < parseTimeOrZero(backup.firstTime)) return candidates;
-  return Math.min(candidates, Math.max(0, candidates - backup.messages, Number(backup.firstSeq - state.firstSeq)));
+/**
+ * Returns an upper bound for the other messages that a backup lacks. Sequences prove nothing, because the stream may come from
+ * another server. Its history matches only if the backup has the last of those messages, which its time in nanoseconds identifies.
+ */
+export async function countOlderMessages(
+  { state }: StreamInfo,
+  upload: PlannedUpload,
+  { count, precedingTime, hasReusedSequences }: NewerMessages,
+  hasMessageAt: MessageLookup,
+): Promise<number> {
+  const { summary, state: saved, archived, backupEnd } = inspectBackup(upload);
+  const candidates = state.messages - count;
+  const time = parseTimeOrZero(precedingTime);
+  if (precedingTime === undefined || time < parseTimeOrZero(summary.firstTime ?? saved.firstTime)) return candidates;
+  const reachesEnd = time === backupEnd || time === archived;
+  // A stream that stopped before the backup's end can still have the messages that were deleted later.
+  const isBehind = !reachesEnd && (count === 0 || hasReusedSequences);
+  const deleted = isBehind ? Number(summary.lastSeq - summary.firstSeq) + 1 - summary.messages : 0;
+  const lacking = deleted + Math.max(0, candidates - summary.messages, Number(summary.firstSeq - state.firstSeq));
+  return lacking < candidates && (reachesEnd || (await hasMessageAt(upload, precedingTime))) ? lacking : candidates;
+}
+
+/** Returns a backup as it was before any filter, with the times of its end and of its last record, which are 0 if unknown. */
+function inspectBackup(upload: PlannedUpload) {
+  const { original: summary = upload.summary, originalState = upload.source.state } = upload.rewritten ?? {};
+  // The state that the server announced covers deleted last messages. On a busy stream it can be ahead of the archive.
+  const state = toStreamState(originalState);
+  const announced = state.lastSeq > summary.lastSeq ? 0n : parseTimeOrZero(state.lastTime);
+  const archived = parseTimeOrZero(summary.lastTime);
+  return { summary, state, archived, backupEnd: maxBigint(announced, archived) };
 }
 
 /** Returns the plan's warning about the messages that a replace deletes. */
@@ -68,17 +93,18 @@ export function describeMessagesLost(
 ): PlanWarning {
   if (state.messages === 0) return toDetail('The existing stream will be deleted. It has no messages.');
   const deleted = `The existing stream will be deleted with its ${countOf(state.messages, 'message')}`;
-  if (count === 0 && hasReusedSequences)
+  if (olderCount === state.messages && hasReusedSequences)
     return `${deleted}. It is a different stream than the one in the backup, so all of them may be lost.`;
+  if (isEstimate)
+    return `${deleted}. The backup may lack the last ${countOf(count, 'message')} or all of them, because they could not be read for a comparison.`;
+  if (olderCount > 0 && count + olderCount === state.messages) return `${deleted}, which the backup may not have.`;
   if (olderCount > 0)
     return `${deleted}, including up to ${countOf(count + olderCount, 'message')} that the backup lacks.`;
   if (count === 0) return toDetail(`${deleted}. None is newer than the backup.`);
   const newer = count === 1 ? '1 message that is' : `up to ${countOf(count, 'message')} that are`;
   const rewoundNote = hasReusedSequences ? ' It was recreated or rewound after the backup.' : '';
   const text = `${deleted}, including ${newer} newer than the backup (the latest from ${state.lastTime}).${rewoundNote}`;
-  return isEstimate === true
-    ? `${text} More messages may be lost if the stream was rewound, which could not be checked.`
-    : { kind: 'newerRemoved', text };
+  return { kind: 'newerRemoved', text };
 }
 
 /**
@@ -90,21 +116,25 @@ async function findFirstNewerSequence(
   live: StreamInfo,
   estimate: bigint,
   backupEnd: bigint,
-): Promise<bigint | undefined> {
+): Promise<{ seq: bigint; precedingTime?: string | undefined } | undefined> {
   const { config, state } = live;
-  if (parseTimeOrZero(state.firstTime) > backupEnd) return state.firstSeq;
+  if (parseTimeOrZero(state.firstTime) > backupEnd) return { seq: state.firstSeq };
   if (!(await canReadMessages(api, live))) return undefined;
   try {
     // Binary search. If the stream continues the backup, the first read is enough.
+    let precedingTime: string | undefined;
     let low = state.firstSeq;
     let high = estimate > state.firstSeq ? estimate : state.lastSeq;
     for (let seq = high - 1n; low < high; seq = (low + high) / 2n) {
       const message = await readNextMessage(api, config.name, seq, '>', 0);
-      if (message !== undefined && parseTimeOrZero(message.time) <= backupEnd) low = message.seq + 1n;
-      else high = seq;
+      if (message !== undefined && parseTimeOrZero(message.time) <= backupEnd) {
+        low = message.seq + 1n;
+        precedingTime = message.time;
+      } else high = seq;
     }
     // If the backup's last messages were deleted since, the search ends in that gap.
-    return (await readNextMessage(api, config.name, low, '>', 0))?.seq ?? state.lastSeq + 1n;
+    const next = await readNextMessage(api, config.name, low, '>', 0);
+    return { seq: next?.seq ?? state.lastSeq + 1n, precedingTime };
   } catch (error) {
     if (isCancelled(error)) throw error;
     // The user may not be allowed to read messages.

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { listAddedStarts } from '../../../../config/fields/addedStarts';
 import { originStreamNamesOf } from '../../../../config/names/origins';
 import { effectiveSubjects } from '../../../../config/names/subjects';
@@ -13,6 +14,7 @@ import { listDurableConsumers, type PlannedUpload } from '../restorePlan';
 import {
   describeMissingOrigin,
   describeExternalOrigin,
+  describeExternalRecopy,
   describeSkippedMessages,
   adviseConfigurationOnly,
   adviseResettingSourceAfterRestore,
@@ -89,17 +91,28 @@ export function buildOwnConsumerWarnings(
  */
 export function buildUnrestoredOriginWarnings(
   rules: ServerRules,
-  { config, summary }: PlannedUpload,
+  upload: PlannedUpload,
   knownNames: ReadonlySet<string>,
 ): string[] {
+  const { config, summary } = upload;
   const sources = (config.sources ?? []).filter((source) => mayRecopySource(rules, summary, source));
   const warnings = sources.flatMap((source) => {
     const origin = textOf(source['name']);
-    if (source['external'] !== undefined)
-      return [describeExternalOrigin(origin, config.name, findArchivedSourcePosition(summary, source)?.seq)];
+    if (source['external'] !== undefined) return buildExternalOriginWarnings(upload, source);
     return knownNames.has(origin) ? [] : [describeMissingOrigin(origin, config.name)];
   });
   return [...new Set(warnings)];
+}
+
+function buildExternalOriginWarnings({ config, summary, source: saved }: PlannedUpload, source: JsonObject): string[] {
+  const origin = textOf(source['name']);
+  const position = findArchivedSourcePosition(summary, source);
+  if (position?.identity !== undefined) return [describeExternalOrigin(origin, config.name, position.seq)];
+  const hasStart = (source['opt_start_seq'] ?? source['opt_start_time']) !== undefined;
+  // The user has chosen a start for this restore.
+  if (hasStart && !saved.config.sources?.some((each) => isDeepStrictEqual(each, source))) return [];
+  const start = position ? `opt_start_seq ${position.seq + 1n}` : `opt_start_time ${textOf(saved.state['last_ts'])}`;
+  return [describeExternalRecopy(origin, config.name, start)];
 }
 
 /**

@@ -1,0 +1,33 @@
+import type { StreamInfo } from '../../../../model';
+import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
+import { toStreamState } from '../../../../nats/api/replies';
+import { nextSequenceName } from '../../../run/planNotes';
+import { uploadsOf, type PlannedStream, type RestoreRequest } from '../restorePlan';
+import { getsNewIdentity } from './planFollowers';
+
+/**
+ * Returns the warning for a stream that a server with a domain has lost. No plan can see the streams that copy it from other
+ * domains. The text names no stream, so that a front end shows it once.
+ */
+export function warnOfRemoteFollowers(
+  api: JetStreamApi,
+  planned: PlannedStream,
+  live: StreamInfo | undefined,
+  { repairs, nextSequence }: RestoreRequest,
+): string[] {
+  const [upload] = uploadsOf([planned]);
+  if (upload === undefined || planned.renamedFrom !== undefined) return [];
+  const saved = toStreamState(planned.merge?.source.state ?? upload.rewritten?.originalState ?? upload.source.state);
+  const isLost = live === undefined || live.state.lastSeq < saved.lastSeq || repairs?.get(planned.name)?.isRecreated;
+  const risks = [
+    !nextSequence?.isExact &&
+      upload.config.mirror === undefined &&
+      `miss new messages unless ${nextSequenceName()} is above their positions`,
+    getsNewIdentity(api, upload.summary) &&
+      upload.summary.messages > 0 &&
+      'repeat restored messages unless you first set opt_start_seq on their sources',
+  ].filter(Boolean);
+  return isLost && risks.length > 0
+    ? [`Mirrors and sourcing streams in other domains can ${risks.join(', and ')}.`]
+    : [];
+}
