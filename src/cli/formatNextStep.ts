@@ -25,6 +25,10 @@ export type FormattedStep = NextStep & { goal: string; command: string };
 interface Command {
   goal: string;
   words: string[];
+  /** True if it is a command of the NATS CLI, because the tool has none for the step. */
+  isNatsCli?: true;
+  /** Arguments for the NATS CLI that follow all flags, because they can start with a hyphen. */
+  operands?: string[];
   /** True if the command needs no server. */
   isOffline?: true;
   /** True if the command rejects the flags of object storage. */
@@ -99,9 +103,7 @@ export async function formatNextSteps(
   for (const step of steps) {
     const command = toCommand(step, scope);
     if (command === undefined) continue;
-    // The tool cannot remove a peer.
-    const line =
-      step.kind === 'removePeer' ? formatNatsCommand(command, scope) : await formatToolCommand(command, scope);
+    const line = command.isNatsCli ? formatNatsCommand(command, scope) : await formatToolCommand(command, scope);
     formatted.push({ ...step, goal: step.goal ?? command.goal, command: line });
   }
   return formatted;
@@ -109,9 +111,11 @@ export async function formatNextSteps(
 
 function toLines(steps: readonly FormattedStep[]): string[] {
   const lines = steps
+    // The many keys of a bucket must not displace the other commands.
+    .toSorted((a, b) => Number(a.kind === 'deleteKey') - Number(b.kind === 'deleteKey'))
     .slice(0, maxPrintedSteps)
-    .flatMap(({ goal, command }, index) => [
-      ...(steps[index - 1]?.goal === goal ? [] : [`To ${goal}, run:`]),
+    .flatMap(({ goal, command }, index, printed) => [
+      ...(printed[index - 1]?.goal === goal ? [] : [`To ${goal}, run:`]),
       `  ${command}`,
     ]);
   const omitted = steps.length - maxPrintedSteps;
@@ -253,6 +257,14 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
       return {
         goal: `remove ${step.server} from ${step.stream}`,
         words: ['stream', 'cluster', 'peer-remove', step.stream, step.server],
+        isNatsCli: true,
+      };
+    case 'deleteKey':
+      return {
+        goal: `delete the keys of ${step.bucket} that are deleted in its backup`,
+        words: ['kv', 'del', '--force'],
+        operands: [step.bucket, step.key],
+        isNatsCli: true,
       };
     case 'salvage':
       return {
@@ -372,13 +384,14 @@ async function formatToolCommand(command: Command, scope: Scope): Promise<string
 }
 
 /** Formats a command of the NATS CLI, which combines connection flags with a context in a different way. */
-function formatNatsCommand({ words }: Command, { invocation: { flags }, context }: Scope): string {
+function formatNatsCommand({ words, operands }: Command, { invocation: { flags }, context }: Scope): string {
   const named = flags.server === undefined ? context : undefined;
   const isComplete = named !== undefined && !hasConnectionFlags(flags);
   return [
     'nats',
     ...[...words, ...formatFlag('context', named)].map(quote),
     ...(isComplete ? [] : ['<CONNECTION OPTIONS>']),
+    ...(operands ? ['--', ...operands.map(quote)] : []),
   ].join(' ');
 }
 

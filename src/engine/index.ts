@@ -185,6 +185,7 @@ export { assessRepair } from './jobs/recovery/assessRepair';
 export type { RepairComparison } from './jobs/recovery/compareWithBackups';
 export type { RepairProposal, RepairRequest } from './jobs/recovery/repair';
 export { describeRestoreLeftover } from './jobs/recovery/risks/restoreLeftovers';
+export { buildShellCommand } from './jobs/recovery/runbook/buildShellCommand';
 export { buildOfflineSteps } from './jobs/recovery/runbook/offlineSteps';
 export { buildRunbook, type Runbook } from './jobs/recovery/runbook/runbook';
 export { unknownServersPlaceholder } from './jobs/recovery/runbook/serverSteps';

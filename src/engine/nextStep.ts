@@ -21,6 +21,8 @@ type StepAction =
   | RestoreConsumerStep
   /** Writes keys or objects of a backup back to their bucket. Without `keys`, the user selects them. */
   | { kind: 'restoreEntries'; stream: string; source?: string; keys?: string[] }
+  /** Deletes a key with the NATS CLI. Both names contain only the characters that it accepts. */
+  | { kind: 'deleteKey'; bucket: string; key: string }
   /** Resolves an interrupted operation. `location` is the folder with its record, if that is known. */
   | { kind: 'resolve'; stream: string; resolution: 'finish' | 'roll-back' | 'dismiss'; location?: string }
   /** Without `streams`, backs up all streams. */

@@ -358,6 +358,8 @@ export interface MergeReport {
   supersededKeys?: number;
   /** Names of the first ten superseded entries of a bucket. */
   supersededNames?: string[];
+  /** Names of the entries that are deleted in the backup, but readable on the server with a value from before that deletion. */
+  undeletedNames?: string[];
   /** The sequences between the end of the backup and the next live message, if neither has them. */
   gap?: { first: string; last: string };
   /** Absolute path of the folder with the older or damaged values that the merge of a bucket has overwritten. */

@@ -50,7 +50,8 @@ const reviewActions = {
  */
 export function toStepButtons(steps: readonly NextStep[], context?: string): StepButton[] {
   const buttons = new Map<string, StepButton>();
-  for (const button of steps.map((step) => toButton(toCommand(step, context), context, step)))
+  const runnable = steps.filter((step) => step.kind !== 'deleteKey');
+  for (const button of runnable.map((step) => toButton(toCommand(step, context), context, step)))
     if (!buttons.has(button.title)) buttons.set(button.title, button);
   return [...buttons.values()];
 }
@@ -77,7 +78,7 @@ function toButton(command: StepCommand, context: string | undefined, step?: Next
   return { title: command.title ?? formatTitle(command), command: commandId(command.id), targets };
 }
 
-function toCommand(step: NextStep, context: string | undefined): StepCommand {
+function toCommand(step: Exclude<NextStep, { kind: 'deleteKey' }>, context: string | undefined): StepCommand {
   const select = (streams: readonly string[] | undefined) => streams?.map((stream) => ({ stream })) ?? [{}];
   switch (step.kind) {
     case 'repair':

@@ -21,7 +21,7 @@ export type FieldName =
 export type RowId = number | 'all';
 
 /** A number is the position of the backup to switch to, among those that the row offers. */
-export type LinkName = 'compare' | 'showConfiguration' | 'resolveOperation' | number;
+export type LinkName = 'compare' | 'showConfiguration' | 'resolveOperation' | 'copyDeleteCommands' | number;
 
 export type ReviewMessage =
   | { kind: 'action'; row: RowId; value: RowAction }

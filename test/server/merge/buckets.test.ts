@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { useMergeSite } from '../../support/engine/useMergeSite';
 import { eachServerTiered } from '../../support/servers/eachServer';
 
@@ -37,6 +38,42 @@ eachServerTiered('a merged bucket', (server) => {
     ).run();
     assert.match((await site.merge(replaced?.savedIn ?? '')).warnings, /saved and then overwritten: "key"/);
     assert.equal((await kv.get('key'))?.string(), 'second');
+  });
+
+  /** Replaces a bucket with an earlier backup, and returns the backup of its later state. */
+  const rollBack = async (stream: string, earlier: string) => {
+    const { replaced } = await (await site.plan(earlier, { existing: 'replace', confirmedDeletions: [stream] })).run();
+    return replaced?.savedIn ?? '';
+  };
+
+  it('names the keys whose deletion it has lost, unless they were written since @quick', async () => {
+    const kv = await site.js().views.kv('CONFIG');
+    const keys = ['revoked', 'rewritten', 'raced'];
+    for (const key of [...keys, 'purged']) await kv.put(key, 'old');
+    const earlier = await site.backUp('KV_CONFIG');
+    await kv.put('lost', 'old');
+    for (const key of [...keys, 'absent']) await kv.delete(key);
+    await kv.purge('purged');
+    const backup = await rollBack('KV_CONFIG', earlier);
+    await kv.put('rewritten', 'new');
+    const filtered = await site.plan(backup, { filter: { until: { seq: 5n } } });
+    assert.deepEqual(filtered.merge?.report.undeletedNames, []);
+    const { warnings, run } = await site.plan(backup);
+    assert.match(textOfWarning(warnings[0] ?? ''), /keys "revoked", "raced" and "purged" are deleted in the backup/);
+    await kv.put('raced', 'new');
+    const steps = ['revoked', 'purged'].map((key) => ({ kind: 'deleteKey', bucket: 'CONFIG', key }));
+    assert.deepEqual((await run()).advice?.[0]?.steps, steps);
+    assert.equal((await kv.get('revoked'))?.string(), 'old');
+  });
+
+  it('names an object whose deletion it has lost, even if nothing returns', async () => {
+    const store = await site.js().views.os('FILES');
+    await store.putBlob({ name: 'secret' }, randomBytes(10));
+    const earlier = await site.backUp('OBJ_FILES');
+    await store.delete('secret');
+    const { outcome, advice } = await (await site.plan(await rollBack('OBJ_FILES', earlier))).run();
+    assert.deepEqual([outcome, advice?.[0]?.steps], ['skipped', []]);
+    assert.match(advice?.[0]?.text ?? '', /object "secret" is deleted in the backup, but stays readable/);
   });
 
   it('is merged as a stream if only its name is that of a bucket', async () => {

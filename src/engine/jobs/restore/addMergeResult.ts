@@ -14,6 +14,7 @@ export function addMergeResult(earlier: StreamRestoreResult, later: StreamRestor
   const warnings = [...new Set(both.flatMap((each) => each.warnings ?? []))];
   const nextSteps = [...new Set(both.flatMap((each) => each.nextSteps ?? []))];
   const steps = both.flatMap((each) => each.steps ?? []);
+  const advice = both.flatMap((each) => each.advice ?? []);
   return {
     ...main,
     compared,
@@ -22,6 +23,7 @@ export function addMergeResult(earlier: StreamRestoreResult, later: StreamRestor
     explained: both.flatMap((each) => each.explained),
     ...(warnings.length > 0 && { warnings }),
     ...(nextSteps.length > 0 && { nextSteps }),
+    ...(advice.length > 0 && { advice }),
     ...(steps.length > 0 && { steps }),
   };
 }

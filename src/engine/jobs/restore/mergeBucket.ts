@@ -52,13 +52,15 @@ export async function mergeBucket(
         returned: written.filter(({ outcome }) => outcome === 'restored').length,
         ...(savedIn !== undefined && { savedIn }),
       };
-      const { entries: missing } = await findMissingEntries(
+      const { entries: missing, report: remainder } = await findMissingEntries(
         { ...options, settings },
         { backup, pool },
         source,
         bucket,
         ctx,
       );
+      // A client may have written or deleted one of these entries since the plan.
+      merged.undeletedNames = remainder.undeletedNames ?? [];
       const after = await readLive();
       const isIntact = missing.length === 0;
       const change = { before, after: encodeLiveSample(after), time: Date.now(), isIntact };

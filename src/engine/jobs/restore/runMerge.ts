@@ -9,7 +9,7 @@ import { countOf } from '../../util/text/format';
 import type { OperationContext } from '../run/operationContext';
 import { recordStreamChanges } from '../safety/createSafetyBackup';
 import { mergeBucket } from './mergeBucket';
-import { countSuperseded, describeRenumbering } from './plan/merge/describeMerge';
+import { adviseOnUndeleted, countSuperseded, describeRenumbering } from './plan/merge/describeMerge';
 import { planRestore } from './plan/planRestore';
 import {
   createNotRestoredResult,
@@ -39,16 +39,23 @@ export async function runMerge(
   const bucket = bucketOf(planned.name);
   const offer = offerSupersededEntries(planned.name, merge);
   if (planned.action === 'merge' && bucket !== undefined)
-    return { ...(await mergeBucket(request, plan, { ...planned, merge }, bucket, ctx)), ...offer };
+    return withUndeleted({ ...(await mergeBucket(request, plan, { ...planned, merge }, bucket, ctx)), ...offer });
   // A loss of messages that have all expired or been superseded needs no repair.
   const unchanged = { before: merge.live, after: encodeLiveSample(merge.live), time: merge.plannedAt, isIntact: true };
   await recordStreamChanges(request, plan, buildMergeObservations(merge, unchanged));
-  return {
+  const warnings = planned.warnings.filter((each) => typeof each === 'string' || each.kind !== 'undeleted');
+  return withUndeleted({
     ...createNotRestoredResult(planned),
     merged: merge.report,
     ...offer,
-    ...(planned.warnings.length > 0 && { warnings: planned.warnings.map(textOfWarning) }),
-  };
+    ...(warnings.length > 0 && { warnings: warnings.map(textOfWarning) }),
+  });
+}
+
+function withUndeleted(result: StreamRestoreResult): StreamRestoreResult {
+  const bucket = bucketOf(result.restoredAs);
+  const advice = bucket && result.merged ? adviseOnUndeleted(bucket, result.merged) : [];
+  return advice.length === 0 ? result : { ...result, advice };
 }
 
 /** Reports the repeated deliveries and the new sequences that the plan did not show, because the stream was in use after it. */

@@ -9,6 +9,7 @@ export const noteSummaries = {
   detail: undefined,
   consumersDeleted: 'Consumers that are not in the backup will be deleted.',
   skipped: 'Consumers move forward, and skip unacknowledged messages.',
+  undeleted: 'Bucket entries that are deleted in the backup stay readable.',
   overwritten: 'Older or damaged bucket entries are saved and then overwritten.',
   superseded: 'Newer values and deletions in buckets are kept.',
   newerRemoved: 'Messages that are newer than the backup will be deleted from the server.',
@@ -37,7 +38,13 @@ export type NoteKind = keyof typeof noteSummaries;
 
 /** Returns whether the notes of a kind are displayed in full. Their summary is only for a screen on which they do not fit. */
 export function isShownInFull(kind: NoteKind): boolean {
-  return kind === 'consumersDeleted' || kind === 'skipped' || kind === 'overwritten' || kind === 'superseded';
+  return (
+    kind === 'consumersDeleted' ||
+    kind === 'skipped' ||
+    kind === 'undeleted' ||
+    kind === 'overwritten' ||
+    kind === 'superseded'
+  );
 }
 
 /** Returns whether the notes of a kind need an action, or concern messages that are removed, dropped or delivered again. */

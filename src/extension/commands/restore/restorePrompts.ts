@@ -2,6 +2,7 @@ import { workspace } from 'vscode';
 import {
   isOnlyMerged,
   mayRemoveMessages,
+  collectSteps,
   needsConfirmation,
   openBackup,
   sortBySeverity,
@@ -29,6 +30,7 @@ import { chooseRestoreSources } from './chooseSources';
 import { confirmAssumedLost } from './confirmAssumedLost';
 import type { RestoreSource } from './restoreSource';
 import type { ReviewOptions, ReviewScreen } from './review/reviewScreen';
+import { copyDeleteCommands } from './review/copyDeleteCommands';
 import { summarizeRestore } from './summarizeRestore';
 
 /** The data that a server still lacks after a repair, and the alternatives to that repair. */
@@ -189,9 +191,15 @@ export class RestorePrompts {
     const summary = summarizeRestore(context, { ...result, gaps }, (path) => workspace.asRelativePath(path), findings);
     const failed = result.streams.filter(({ error }) => error !== undefined);
     const canRetry = retry !== undefined && failed.some(({ replaced }) => replaced?.now === 'putBack');
+    const deletions = collectSteps(result.streams.flatMap(({ advice = [] }) => advice)).filter(
+      ({ kind }) => kind === 'deleteKey',
+    );
     this.services.notifier.report(
       summary,
       ...createStepActions([...failed, ...sortBySeverity(findings), ...result.streams, { steps }], context),
+      ...(deletions.length > 0
+        ? [{ title: t('Copy Delete Commands'), run: () => copyDeleteCommands(deletions, context) }]
+        : []),
       ...(canRetry ? [{ title: t('Try Again'), run: retry }] : []),
       ...showResultActions,
     );

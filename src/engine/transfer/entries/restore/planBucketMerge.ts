@@ -24,7 +24,8 @@ interface MergeOptions {
 
 /**
  * Plans the restore of the entries that have no message on the server, or only an older one, so that newer values and markers win. Also plans
- * the objects that have kept their metadata but lost chunks, as after a purge of the oldest messages.
+ * the objects that have kept their metadata but lost chunks, as after a purge of the oldest messages. A deletion that the server
+ * has lost is only reported, because the older value may be one that a standby wrote for itself.
  */
 export async function planBucketMerge(
   backup: ArchivedBucket,
@@ -37,6 +38,7 @@ export async function planBucketMerge(
   const omitted = { filtered: 0, superseded: 0, expired: 0 };
   let behindMarkers = 0;
   const supersededNames: string[] = [];
+  const undeleted = new Set<string>();
   /** The server's revision of each entry to check, by name. */
   const candidates = new Map<string, bigint | undefined>();
   const known = { saved: new Map<string, Revision>(), live: new Map<string, Revision>() };
@@ -47,7 +49,10 @@ export async function planBucketMerge(
   };
   const classify = (saved: Revision, live: Revision | undefined) => {
     const isSame = live !== undefined && haveSameContent(saved, live);
-    if (hasExpired(saved, options.config) && hasExpired(saved, server.info.config)) {
+    if (saved.entry.state !== 'present') {
+      if (live?.entry.state === 'present' && writeTimeOf(live) < writeTimeOf(saved) && isSelected(saved))
+        undeleted.add(live.entry.name);
+    } else if (hasExpired(saved, options.config) && hasExpired(saved, server.info.config)) {
       omitted.expired++;
     } else if (live !== undefined && !isSame && writeTimeOf(live) >= writeTimeOf(saved)) {
       if (omitted.superseded++ < maxListedNames) supersededNames.push(saved.entry.name);
@@ -66,8 +71,7 @@ export async function planBucketMerge(
     for (const saved of batch.splice(0)) classify(saved, live.get(saved.id));
   };
   for await (const message of backup.readLatest(() => true)) {
-    const saved = toRevision(backup, message);
-    if (saved.entry.state === 'present' && batch.push(saved) === batchSize) await classifyBatch();
+    if (batch.push(toRevision(backup, message)) === batchSize) await classifyBatch();
   }
   await classifyBatch();
   const plan = await planEntries(
@@ -90,6 +94,8 @@ export async function planBucketMerge(
     omitted,
     behindMarkers,
     supersededNames,
+    // An object that is deleted under one of its IDs can be present under another.
+    undeletedNames: [...undeleted].filter((name) => !candidates.has(name)),
     redelivered: 0,
   };
   return { entries, warnings: plan.warnings, report };

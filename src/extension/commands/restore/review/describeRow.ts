@@ -140,6 +140,9 @@ function listLinks(review: RestoreReview, { row, action }: RowChoice): RowView['
   return [
     ...(isUpload(action) ? otherBackups : []),
     ...(isUnfinished ? [{ name: 'resolveOperation' as const, label: t('Resolve Unfinished Operation…') }] : []),
+    ...(review.planOf(row)?.planned?.steps?.some(({ kind }) => kind === 'deleteKey')
+      ? [{ name: 'copyDeleteCommands' as const, label: t('Copy Delete Commands') }]
+      : []),
     // A skipped row has no details to expand.
     ...(canCompare && (row.isExpanded || action === 'update' || (action === 'skip' && review.rows.length === 1))
       ? [{ name: 'compare' as const, label: t('Diff Configuration with Server') }]

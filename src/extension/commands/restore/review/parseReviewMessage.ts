@@ -3,7 +3,7 @@ import type { FieldName, LinkName, ReviewMessage, RowAction, RowId } from '../..
 import { isInteger, parseListMessage } from '../../../ui/listView';
 
 const actions: readonly RowAction[] = ['restore', 'rename', 'merge', 'replace', 'replaceEmpty', 'update', 'skip'];
-const links: readonly LinkName[] = ['compare', 'showConfiguration', 'resolveOperation'];
+const links: readonly LinkName[] = ['compare', 'showConfiguration', 'resolveOperation', 'copyDeleteCommands'];
 
 /** The fields that can have the same value for all streams. */
 export const sharedFields: readonly FieldName[] = [

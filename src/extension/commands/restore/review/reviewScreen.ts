@@ -25,6 +25,7 @@ import type { ContextPrompts } from '../../contexts/contextPrompts';
 import { ensurePrivateKey } from '../../storage/encryptionPrompts';
 import { buildReviewView } from './buildReviewView';
 import { optionLabels } from './describeFields';
+import { copyDeleteCommands } from './copyDeleteCommands';
 import { parseReviewMessage } from './parseReviewMessage';
 import { RestoreReview, type ApprovedRestore, type ReviewServices, type ReviewTarget } from './restoreReview';
 import { ReviewBackups, toReviewSource } from './reviewBackups';
@@ -252,9 +253,13 @@ function ignoreDeniedListing(error: unknown): { streams: never[]; missing: strin
   throw error;
 }
 
-async function followLink(review: RestoreReview, { stream, from: { source } }: ReviewRow, link: LinkName) {
+async function followLink(review: RestoreReview, row: ReviewRow, link: LinkName) {
+  const { stream } = row;
+  const { source } = row.from;
   if (link === 'compare') {
     await commands.executeCommand(commandId('compareWithLive'), { context: review.context, source, streams: [stream] });
+  } else if (link === 'copyDeleteCommands') {
+    await copyDeleteCommands(review.planOf(row)?.planned?.steps ?? [], review.context);
   } else if (link === 'showConfiguration') {
     await window.showTextDocument(backupUri({ source, stream }, t('backup')), { viewColumn: ViewColumn.Beside });
   } else {

@@ -2,7 +2,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ConsumerEffect } from '../../../../archive/merge/mergedConsumer';
 import type { SourceStream } from '../../../../backupSet/read/source';
 import { withOverrides } from '../../../../config/fields/overrides';
-import type { ArchiveSummary } from '../../../../model';
+import type { ArchiveSummary, Bucket } from '../../../../model';
+import type { Advice, NextStep } from '../../../../nextStep';
 import type { MergeReport } from '../../../../results/runResults';
 import type { MergeTaskResult } from '../../../../transfer/threads/mergeTask';
 import { countSequences } from '../../../../util/sequenceRanges';
@@ -159,6 +160,21 @@ export function describeBucketMerge({ report, entries = [] }: PlannedMerge): Pla
     ...(errors.length > 0 ? [rejection] : []),
     ...listOmissions(report),
   ];
+}
+
+/** Names the entries whose deletion a bucket has lost, with the steps that delete its keys again. */
+export function adviseOnUndeleted({ name: bucket }: Bucket, { unit, undeletedNames = [] }: MergeReport): Advice[] {
+  if (undeletedNames.length === 0) return [];
+  const names = joinFirstNames(
+    undeletedNames.map((name) => JSON.stringify(name)),
+    maxListedNames,
+  );
+  const text =
+    undeletedNames.length === 1
+      ? `The ${unit} ${names} is deleted in the backup, but stays readable with an older value until you delete it.`
+      : `The ${unit}s ${names} are deleted in the backup, but stay readable with older values until you delete them.`;
+  const keys = unit === 'key' && /^[\w-]+$/.test(bucket) ? undeletedNames.filter((key) => /^[\w=./-]+$/.test(key)) : [];
+  return [{ text, steps: keys.map((key): NextStep => ({ kind: 'deleteKey', bucket, key })) }];
 }
 
 /** Returns warnings about the options that have no effect on a merge without an upload. */

@@ -5,6 +5,7 @@ import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../../.
 import { isUsersDurableConsumer } from '../../../../config/names/serverOwned';
 import { BackupError, isCancelled, isDamageCode, toBackupError } from '../../../../errors';
 import type { ArchiveSummary, Bucket, ConsumerSnapshot, StreamConfig, StreamInfo } from '../../../../model';
+import { stepsFieldOf } from '../../../../nextStep';
 import { joinFirstNames } from '../../../../util/text/format';
 import { findMergeObstacle } from '../../../repairPlan/findMergeObstacle';
 import { describeMergeInPlace } from '../../../repairPlan/planRepair';
@@ -23,7 +24,13 @@ import {
   type ReadableSource,
 } from '../restorePlan';
 import { checkSource, verifySources, type VerifiedSource } from '../verifySources';
-import { describeBucketMerge, describeMergeSource, describeStreamMerge, describeUnusedOptions } from './describeMerge';
+import {
+  adviseOnUndeleted,
+  describeBucketMerge,
+  describeMergeSource,
+  describeStreamMerge,
+  describeUnusedOptions,
+} from './describeMerge';
 import { findBucket, findMissingEntries, type MergePlanning } from './mergePlanning';
 import { writeMergedArchive } from './writeMergedArchive';
 import { type PlanWarning, type WarningFields } from '../../../run/planNotes';
@@ -157,8 +164,17 @@ async function planBucket(
   const { source, found } = await verifyMergeSource(described, planning, ctx);
   const { entries, report, warnings } = await findMissingEntries(request, planning, source, bucket, ctx);
   const merge = buildPlannedMerge(source, found.summary, { report, live, entries }, planning);
-  const notes = [...describeMergeSource(source, found.summary), ...describeBucketMerge(merge), ...warnings];
-  const planned = withoutUpload(entries.length === 0 ? 'skip' : 'merge', merge, notes);
+  const undeleted = adviseOnUndeleted(bucket, report);
+  const notes = [
+    ...undeleted.map(({ text }): PlanWarning => ({ kind: 'undeleted', text })),
+    ...describeMergeSource(source, found.summary),
+    ...describeBucketMerge(merge),
+    ...warnings,
+  ];
+  const planned = {
+    ...withoutUpload(entries.length === 0 ? 'skip' : 'merge', merge, notes),
+    ...stepsFieldOf(undeleted),
+  };
   if (!request.repairs?.get(source.name)?.isRecreated) return planned;
   return await withLostConsumers(planned, [...found.summary.consumers, ...source.missingConsumers], planning);
 }
