@@ -23,7 +23,7 @@ function useFailedJobs(version: string, replicas: number) {
         const js = nc.jetstream();
         for (const id of fates.keys())
           await eventually(() => js.publish('ORDERS.job', `job ${id}`, { msgID: String(id) }));
-        // Only the next request makes the server give up the last job.
+        // Only the next request makes the server count the last job as failed.
         await work(nc, 'ORDERS', worker, [...fates, 'ack']);
         await js.publish('ORDERS.lost', 'waiting');
       });

@@ -43,7 +43,8 @@ for (const [index, { version, replicas }] of servers.entries()) {
         const output = await site.undergo(operation, () => site.connect((nc) => declare(nc, original)));
         await site.reload();
 
-        const [held, heldByTwin] = [await site.readPayloads('ORDERS'), await site.readPayloads('TWIN')];
+        const held = await site.readPayloads('ORDERS');
+        const heldByTwin = await site.readPayloads('TWIN');
         const problems = subtract(heldByTwin, held).map((payload) => `the stream lacks ${payload}`);
         for (const { durable_name: name = '' } of original.consumers) {
           const [got, gotByTwin] = await Promise.all([drain('ORDERS', name), drain('TWIN', name)]);

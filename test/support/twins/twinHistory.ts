@@ -11,7 +11,7 @@ import {
 import { eventually } from '../eventually';
 import { SeededRandom } from '../mutation/seededRandom';
 
-/** What a worker does with a message. */
+/** The ways in which a worker handles a message. */
 const fates = ['ack', 'ackLast', 'retry', 'term', 'fail', 'fail', 'delay', 'hold'] as const;
 export type Fate = (typeof fates)[number];
 

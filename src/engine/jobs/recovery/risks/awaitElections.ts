@@ -9,7 +9,7 @@ import { doesMetaLeaderRespond, queryReplica } from './discoverStreams';
 /** Timeout for an election. A group with a quorum elects a leader within nine seconds. */
 const electionTimeoutMs = 10_000;
 const pollIntervalMs = 1000;
-/** Maximum number of streams that are polled individually. */
+/** Maximum number of streams that are polled at a time. */
 const maxPolledStreams = 16;
 
 /**
@@ -27,9 +27,9 @@ export async function awaitElections(
   const latestInfos = new Map<string, StreamInfo>();
   const deadline = performance.now() + electionTimeoutMs;
   const electing = streams.filter(mayBeElectingLeader);
-  let waiting = electing.slice(0, maxPolledStreams);
-  const refresh = async () => {
-    await inParallel(waiting, maxConcurrentApiRequests, async ({ config: { name } }) => {
+  let waiting = electing;
+  const refresh = async (count: number) => {
+    await inParallel(waiting.slice(0, count), maxConcurrentApiRequests, async ({ config: { name } }) => {
       throwIfAborted(signal, 'The assessment');
       const info = await queryReplica(api, name);
       if (info !== undefined && info !== 'notThere') latestInfos.set(name, info);
@@ -37,10 +37,13 @@ export async function awaitElections(
     waiting = waiting.filter(({ config: { name } }) => mayBeElectingLeader(latestInfos.get(name)));
   };
   if (waiting.length > 0) await delay(pollIntervalMs);
-  await poll(refresh, { delayMs: pollIntervalMs, isDone: () => waiting.length === 0 || performance.now() >= deadline });
+  await poll(() => refresh(maxPolledStreams), {
+    delayMs: pollIntervalMs,
+    isDone: () => waiting.length === 0 || performance.now() >= deadline,
+  });
   // The polled streams are a sample, which stands for the others only if none of them has elected a leader.
-  const overdue = waiting.length === maxPolledStreams ? electing : waiting;
-  return { infos: latestInfos, overdue: new Set(overdue.map(({ config }) => config.name)) };
+  if (waiting.length > maxPolledStreams && waiting.length < electing.length) await refresh(waiting.length);
+  return { infos: latestInfos, overdue: new Set(waiting.map(({ config }) => config.name)) };
 }
 
 /**

@@ -1,3 +1,4 @@
+import { isCancelled } from '../../../../errors';
 import type { MessagesTask } from '../../../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../../../transfer/threads/workerPool';
 import { parseTimeToNanoseconds } from '../../../../util/serverTime';
@@ -20,5 +21,11 @@ export function createMessageLookup(backup: OpenedBackup, pool: WorkerPool, ctx:
     return page.messages.some((each) => parseTimeToNanoseconds(each.time) === parseTimeToNanoseconds(time));
   };
   let previous = Promise.resolve(false);
-  return (upload, time) => (previous = previous.then(() => lookUp(upload, time)));
+  return (upload, time) => (previous = previous.then(() => lookUp(upload, time).catch(treatAsAbsent)));
+}
+
+/** A lookup only lowers an upper bound, so its failure must not fail the plan. */
+function treatAsAbsent(error: unknown): false {
+  if (isCancelled(error)) throw error;
+  return false;
 }

@@ -123,7 +123,7 @@ export function describeExternalOrigin(origin: string, reader: string, position:
 export function describeExternalRecopy(origin: string, reader: string, start: string): string {
   return (
     `${reader} will copy ${origin} from another account or domain again, including messages that were already processed. ` +
-    `To skip all earlier messages, restore it with ${start} as the start of that source.`
+    `If that source had caught up at the time of the backup, restore it with ${start} as its start, which skips all earlier messages.`
   );
 }
 

@@ -58,7 +58,7 @@ export async function findNewerMessages(
  * another server. Its history matches only if the backup has the last of those messages, which its time in nanoseconds identifies.
  */
 export async function countOlderMessages(
-  { state }: StreamInfo,
+  { state, created }: StreamInfo,
   upload: PlannedUpload,
   { count, precedingTime, hasReusedSequences }: NewerMessages,
   hasMessageAt: MessageLookup,
@@ -70,7 +70,9 @@ export async function countOlderMessages(
   const reachesEnd = time === backupEnd || time === archived;
   // A stream that stopped before the backup's end can still have the messages that were deleted later.
   const isBehind = !reachesEnd && (count === 0 || hasReusedSequences);
-  const deleted = isBehind ? Number(summary.lastSeq - summary.firstSeq) + 1 - summary.messages : 0;
+  // So can another copy of the stream, and the backup's earlier messages then hide that in the totals.
+  const mayHideGaps = state.firstSeq > summary.firstSeq && created !== upload.source.manifestEntry?.created;
+  const deleted = isBehind || mayHideGaps ? Number(summary.lastSeq - summary.firstSeq) + 1 - summary.messages : 0;
   const lacking = deleted + Math.max(0, candidates - summary.messages, Number(summary.firstSeq - state.firstSeq));
   return lacking < candidates && (reachesEnd || (await hasMessageAt(upload, precedingTime))) ? lacking : candidates;
 }
