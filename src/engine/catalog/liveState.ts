@@ -11,7 +11,7 @@ import { judgeRun } from './judgement/judgeRun';
 import type { StreamHistory } from './judgement/streamHistory';
 import type { Sighting } from './judgement/streamReplay';
 import { isDataRestorePoint } from './restorePoint';
-import { toLiveSample } from './streamSample';
+import { toLiveSample, type MessageTimes, type StreamSample } from './streamSample';
 
 /** The time and place at which a live state was read. */
 export interface LiveReading {
@@ -27,6 +27,14 @@ export interface LiveAccount extends LiveReading {
   isComplete: boolean;
   /** The reason for each stream that a running server keeps offline, by name. */
   keptOffline?: StreamListing['keptOffline'];
+  /** The messages that were read to detect a rewind, by stream name. Default: none. */
+  messageTimes?: ReadonlyMap<string, MessageTimes>;
+}
+
+/** Returns the state of a stream, or undefined if it is missing or does not respond. */
+export function liveSampleOf({ streams, messageTimes }: LiveAccount, stream: string): StreamSample | undefined {
+  const info = streams.get(stream);
+  return info && { ...toLiveSample(info), messageTimes: messageTimes?.get(stream) };
 }
 
 /** Converts a listing of an account's streams. */
@@ -54,7 +62,7 @@ export async function addLiveFindings(catalog: Catalog, account: LiveAccount): P
   const { time, deployment, streams, isComplete } = account;
   const { histories } = catalog;
   const sightings = new Map(
-    await mapYielding(streams, ([name, info]) => [name, toSighting(histories.get(name), info, time)] as const),
+    await mapYielding(streams, ([name]) => [name, toSighting(histories.get(name), liveSampleOf(account, name), time)] as const),
   );
   const declared = await mapYielding(histories, ([name, history]) => (expectsResets(name, history) ? [name] : []));
   const { verdict } = await judgeRun(catalog, {
@@ -78,7 +86,7 @@ export function judgeLiveStream(catalog: Catalog, info: StreamInfo, reading: Liv
   const { name } = info.config;
   const recorded = catalog.histories.get(name);
   if (recorded === undefined) return undefined;
-  const { sample } = toSighting(recorded, info, time);
+  const { sample } = toSighting(recorded, toLiveSample(info), time);
   const previous = recorded.baseline ?? recorded.latest?.sample;
   // A view calls this for thousands of streams, so replay only the histories that the live state can change.
   const hasReset = sample && previous && findLoss(name, previous, { sample, time })?.kind === 'reset';
@@ -92,9 +100,9 @@ export function judgeLiveStream(catalog: Catalog, info: StreamInfo, reading: Liv
 }
 
 /** Omits a state that may be older than the stream's latest backup. */
-function toSighting(history: StreamHistory | undefined, info: StreamInfo | undefined, time: number): Sighting {
-  const isCurrent = info !== undefined && (history?.points.at(-1)?.time ?? -Infinity) < time;
-  return { time, sample: isCurrent ? toLiveSample(info) : undefined };
+function toSighting(history: StreamHistory | undefined, sample: StreamSample | undefined, time: number): Sighting {
+  const isCurrent = (history?.points.at(-1)?.time ?? -Infinity) < time;
+  return { time, sample: isCurrent ? sample : undefined };
 }
 
 /** Returns whether the latest backup of a stream's messages declared its resets as routine. */

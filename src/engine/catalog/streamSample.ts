@@ -19,6 +19,21 @@ export interface StreamSample extends MessageRange {
   withoutTtl: number;
   /** The stored form, which includes the configuration fields listed in {@link configFields}. */
   config: JsonObject;
+  /** The messages that were read from the server to compare this state with earlier ones. They are never stored. */
+  messageTimes?: MessageTimes | undefined;
+  /** The message that a later state must still have. Default: the one at the last sequence. It is never stored. */
+  lastMessage?: KnownMessage | undefined;
+}
+
+/** Times of messages (RFC 3339), by sequence. */
+export type MessageTimes = ReadonlyMap<string, string>;
+
+export interface KnownMessage {
+  seq: string;
+  /** Time of the message (RFC 3339). */
+  time: string;
+  /** Whether `time` is only an upper bound. */
+  mayBeEarlier?: boolean;
 }
 
 /** The keys or objects of a bucket that are not deleted. See {@link BucketEntries}. */
@@ -89,18 +104,21 @@ export function encodeArchiveSample(
     ...(hasLaterMessages && { archive_last_seq: lastSeq }),
     ...(config['allow_msg_ttl'] === true && { without_ttl: Math.max(0, messages - expiring) }),
     ...(entries && { entries: encodeEntries(entries) }),
-    ...encodeOutline(config, outline, lastSeq),
+    ...encodeOutline(config, state, outline, lastSeq),
     ...(!hasLimitsRetention({ config }) && { consumers: encodeConsumers(consumers, listed) }),
   };
 }
 
-/** Omits the outline of a stream that has no gaps, or whose gaps are routine. */
-function encodeOutline(config: JsonObject, outline: SequenceOutline | undefined, lastSeq: bigint): JsonObject {
-  if (outline === undefined || hasRoutineGaps({ config })) return {};
+/** Omits the outline of a stream that has no gaps. If its gaps are routine, records only that its last sequence is not one. */
+function encodeOutline(config: JsonObject, state: JsonObject, outline: SequenceOutline | undefined, lastSeq: bigint): JsonObject {
+  if (outline === undefined) return {};
   const [beforeFirst = 0] = outline.findLast(([, messages]) => messages === 0) ?? [];
   const messages = outline.at(-1)?.[1];
   if (messages === 0 || messages === Number(lastSeq) - beforeFirst) return {};
-  return { outline: outline.map((point) => point.join(':')).join(' ') };
+  if (!hasRoutineGaps({ config })) return { outline: outline.map((point) => point.join(':')).join(' ') };
+  const announced = Number(integerOrZero(state['last_seq']));
+  const isStored = countMessagesUpTo(outline, announced).min > countMessagesUpTo(outline, announced - 1).max;
+  return isStored ? { has_last_message: true } : {};
 }
 
 /** Returns undefined for a live state, and for a backup that has no outline. */
@@ -243,7 +261,7 @@ export function encodeIncrementSample(
       without_ttl: Math.min(olderCount, olderWithoutTtl) + messages - expiring,
     }),
     ...(entries && { entries: encodeEntries(entries) }),
-    ...encodeOutline(config, outline, lastSeq),
+    ...encodeOutline(config, state, outline, lastSeq),
   };
 }
 

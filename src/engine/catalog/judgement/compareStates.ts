@@ -17,6 +17,7 @@ import {
   type StreamSample,
 } from '../streamSample';
 import { compareEntries, isBucket } from './compareEntries';
+import { findReplacement, hasLastMessageOf } from './lastMessage';
 
 /** Minimum share of unexplained losses for a reset, for a reset if they are not the oldest messages, and for a warning. */
 const minLossShare = { reset: 0.9, resetWithoutTrim: 0.5, warning: 0.1 } as const;
@@ -39,8 +40,7 @@ export interface Loss {
 /** Returns the unexplained loss or rewind of messages between two states of a stream, if there is one. */
 export function findLoss(stream: string, older: StreamSample, state: TimedState): Loss | undefined {
   const newer = state.sample;
-  // The index in an archive can end later than the stream does, if the server has cut off a damaged block.
-  const rewind = findRewind({ ...older, lastSeq: older.serverLastSeq }, { ...newer, lastSeq: newer.serverLastSeq });
+  const rewind = findReusedSequence(older, newer);
   if (rewind !== undefined) return { kind: 'reset', reason: rewind };
   // Consumers empty work queues and interest streams, and a crash can bring their acknowledged messages back.
   if (older.messages === 0 || !hasLimitsRetention(newer)) return undefined;
@@ -51,6 +51,14 @@ export function findLoss(stream: string, older: StreamSample, state: TimedState)
   // After a crash, a server revives messages that a per-subject limit or a bucket's purge marker had removed.
   const mayBeRevived = isBucket(stream, newer) || (numberOf(older.config['max_msgs_per_subject']) > 0 && !isFresh);
   return mayBeRevived ? (loss ?? { kind: 'partialLoss', reason }) : { kind: 'reset', reason };
+}
+
+/** Like {@link findRewind}, and also considers the messages that were read from the server. */
+function findReusedSequence(older: StreamSample, newer: StreamSample): string | undefined {
+  // The index in an archive can end later than the stream does, if the server has cut off a damaged block.
+  const rewind = findRewind({ ...older, lastSeq: older.serverLastSeq }, { ...newer, lastSeq: newer.serverLastSeq });
+  const replacement = findReplacement(older, newer);
+  return rewind ?? (replacement && `it was rewound, and sequence ${replacement.seq} is now a different message`);
 }
 
 /**
@@ -174,6 +182,8 @@ export function existedSideBySide({ sample: backedUp, time }: TimedState, other:
   // A mirror keeps the times of its origin, and a stream that was created later can have earlier messages from a restore.
   if (backedUp.isMirror || other.isMirror || Date.parse(other.created ?? '') > time) return false;
   if (hasSameCreationTime(backedUp, other)) return false;
+  const replacedAt = Date.parse(findReplacement(backedUp, other)?.time ?? '');
+  if (replacedAt < Date.parse(backedUp.lastTime ?? '') || replacedAt + clockSkewMs < time) return true;
   // Two message times need no allowance: whatever inverted them, a merge would put the messages in the wrong order.
   const isEarlier = startsBeforeEndOf(backedUp, other) || Date.parse(other.firstTime ?? '') + clockSkewMs < time;
   return isEarlier && (startsOutside(backedUp, other) || hasSeparateStart(backedUp, other));
@@ -227,6 +237,7 @@ export function hasSurvived(older: { sample: StreamSample | undefined; time: num
   const { sample, time } = older;
   if (sample !== undefined && findRewind({ ...sample, lastSeq: sample.serverLastSeq }, newer) !== undefined)
     return false;
+  if (sample !== undefined && findReplacement(sample, newer) !== undefined) return false;
   if (sample !== undefined && hasMessageOf(sample, newer)) return true;
   if (newer.created === undefined) return false;
   if (sample?.created !== undefined) return sample.created === newer.created;
@@ -257,6 +268,31 @@ export function hasRegainedMessages(
     BigInt(newer.firstSeq) < BigInt(previous.firstSeq) ||
     (!hasMessageOf(original, previous) &&
       findRewind({ ...previous, lastSeq: previous.serverLastSeq }, newer) !== undefined)
+  );
+}
+
+/** Returns whether `newer` has the last message of `original` again, which the rewound stream `previous` lacked. */
+export function hasUndoneRewind(original: StreamSample, newer: StreamSample, previous: StreamSample): boolean {
+  if (!hasLastMessageOf(original, newer)) return false;
+  return (findRewind(original, previous) ?? findReusedSequence(previous, newer)) !== undefined;
+}
+
+/**
+ * Returns whether a backup that seems to continue `original` is one of the rewound stream, which has grown past it.
+ *
+ * @param afterLoss The backed-up states since the loss of `original` was found.
+ */
+export function isAfterRewind(
+  stream: string,
+  original: StreamSample,
+  backup: StreamSample,
+  afterLoss: readonly TimedState[],
+): boolean {
+  return afterLoss.some(
+    (state) =>
+      !isLater(state.sample.lastTime ?? '', backup.lastTime ?? '') &&
+      hasMessageOf(original, state.sample) &&
+      findLoss(stream, original, state) === undefined,
   );
 }
 

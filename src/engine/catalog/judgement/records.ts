@@ -61,6 +61,8 @@ export type StreamObservation = {
    * of its messages is now in the stream, was superseded or had expired. `hasSuperseded` is present if any was superseded.
    */
   merge?: { backup?: JsonObject; hasSuperseded?: true };
+  /** Present if a repair had found a loss in this state that no backup had recorded. The state alone may not show it. */
+  loss?: Pick<StreamFinding, 'seenAt' | 'reason'>;
   /** The deployment that was changed. If absent, the observation is about the deployment that was backed up. */
   target?: Deployment;
 };
@@ -145,7 +147,7 @@ export function decodeAcceptances(json: JsonObject): ResetAcceptance[] {
 /** Decodes the member `observations`. */
 export function decodeObservations(json: JsonObject): StreamObservation[] {
   return entriesOf(json, 'observations').map(
-    ({ stream, time, sample, isConfirmed, isAccepted, isRestored, merge, target }) => ({
+    ({ stream, time, sample, isConfirmed, isAccepted, isRestored, merge, loss, target }) => ({
       stream: textOf(stream),
       time: numberOf(time),
       ...(sample !== undefined && { sample: objectOf(sample) }),
@@ -153,6 +155,7 @@ export function decodeObservations(json: JsonObject): StreamObservation[] {
       ...(isAccepted === true && { isAccepted }),
       ...(isRestored === true && { isRestored }),
       ...(merge !== undefined && { merge: decodeMerge(objectOf(merge)) }),
+      ...(loss !== undefined && { loss: decodeLoss(objectOf(loss)) }),
       ...(target !== undefined && { target: decodeDeployment(target) }),
     }),
   );
@@ -160,6 +163,10 @@ export function decodeObservations(json: JsonObject): StreamObservation[] {
 
 function decodeMerge({ backup, hasSuperseded }: JsonObject): NonNullable<StreamObservation['merge']> {
   return backup === undefined ? {} : { backup: objectOf(backup), ...(hasSuperseded === true && { hasSuperseded }) };
+}
+
+function decodeLoss({ seenAt, reason }: JsonObject): NonNullable<StreamObservation['loss']> {
+  return { seenAt: numberOf(seenAt), reason: textOf(reason) };
 }
 
 function entriesOf(json: JsonObject, member: string): JsonObject[] {

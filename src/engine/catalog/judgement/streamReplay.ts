@@ -1,6 +1,6 @@
 import { groupBy } from '../../util/groupBy';
 import { isDataRestorePoint, type DataRestorePoint, type RestorePoint } from '../restorePoint';
-import { decodeSample, hasLimitsRetention, type StreamSample } from '../streamSample';
+import { decodeSample, hasLimitsRetention, type KnownMessage, type StreamSample } from '../streamSample';
 import {
   endsLike,
   findLoss,
@@ -8,14 +8,18 @@ import {
   hasMessageOf,
   hasRegainedMessages,
   hasSurvived,
+  hasUndoneRewind,
+  isAfterRewind,
   isEmptyCache,
   isExpiredCache,
   isRestoreOf,
   isSameStreamAgain,
+  type Loss,
   type TimedState,
 } from './compareStates';
 import { isSameDeployment, mayBeSameDeployment, type Deployment } from './deployment';
 import { findLegacyLoss } from './findLegacyLoss';
+import { findLastMessage } from './lastMessage';
 import { PartialLossTracker } from './partialLossTracker';
 import type { StreamFinding, StreamObservation, StreamVerdict } from './records';
 
@@ -218,19 +222,20 @@ export class StreamReplay {
   }
 
   private applyObservation(observation: StreamObservation, isJudged: boolean): void {
-    const { time, sample: stored, isConfirmed, isAccepted, isRestored, merge, target } = observation;
+    const { time, sample: stored, isConfirmed, isAccepted, isRestored, merge, loss, target } = observation;
     const state = { sample: decodeSample(stored ?? {}), time };
     const before = this.current;
     if (merge !== undefined) this.applyMerge(isJudged ? {} : merge, state);
     else if (!isJudged) {
       const isMissing = stored === undefined;
       const run = { started: time, deployment: target, expectResets: isMissing ? [] : this.expectResets };
-      this.compare(state, run, { isConfirmed, isRestored, isMissing });
+      this.compare(state, run, { isConfirmed, isRestored, isMissing, loss });
     }
     if (isAccepted) this.current.isWrittenOff ||= stored === undefined || this.hasNoEarlierMessage(state);
     if (isRestored) this.current.isWrittenOff = false;
     if (merge === undefined) this.trackChange(observation, state);
-    this.tip = { sample: isRestored ? state.sample : this.tracker.withKnownEntries(state.sample), time };
+    const sample = { ...state.sample, lastMessage: this.findExpectedMessage(observation, state.sample) };
+    this.tip = { sample: isRestored ? sample : this.tracker.withKnownEntries(sample), time };
     if (isRestored || merge || target === undefined) this.witness = undefined;
     if (stored === undefined) {
       this.isDeletionConfirmed = isConfirmed;
@@ -244,6 +249,22 @@ export class StreamReplay {
     if (isRestored && state.sample.messages > 0) this.current.hadMessages = true;
   }
 
+  /** Returns the message that the next run checks instead of the last one of an observed state, if there is one. */
+  private findExpectedMessage(observation: StreamObservation, sample: StreamSample): KnownMessage | undefined {
+    if (observation.merge !== undefined) {
+      // A merge records the last time of its backup, even if only earlier messages of that backup were appended.
+      const last = findLastMessage(sample);
+      return last && { ...last, mayBeEarlier: true };
+    }
+    if (observation.isRestored) {
+      const backedUp = this.findLastDataPoint()?.sample;
+      return backedUp && endsLike(backedUp, sample) ? findLastMessage(backedUp) : undefined;
+    }
+    // A purge or a deletion reads no message, so its confirmation must not hide an earlier rewind.
+    const previous = observation.isAccepted ? undefined : this.tip?.sample;
+    return previous && findRewind(previous, sample) === undefined ? findLastMessage(previous) : undefined;
+  }
+
   /**
    * Closes the losses whose last good state a merged backup covers. The result of a merge does not show that, because it has
    * newer messages, and the entries of a bucket get new times.
@@ -253,10 +274,11 @@ export class StreamReplay {
     const { time } = result;
     const backup = merge.backup && decodeSample(merge.backup);
     if (backup !== undefined && !merge.hasSuperseded) tracker.closeByMerge(backup, time);
-    const repaired = this.endings.filter(({ era, restoredAt }) => {
+    const repaired = this.endings.filter((ending) => {
+ const { era, restoredAt } = ending;
       const original = this.findLastGoodPoint(era)?.sample;
       if (restoredAt !== undefined || original === undefined || backup === undefined) return restoredAt === time;
-      const continues = endsLike(original, backup) || hasMessageOf(original, backup);
+      const continues = endsLike(original, backup) || (hasMessageOf(original, backup) && !isAfterRewind(stream, original, backup, this.listPointsAfter(ending)));
       return continues && findLoss(stream, original, { sample: backup, time }) === undefined;
     });
     const last = this.findLastDataPoint()?.sample;
@@ -356,6 +378,7 @@ export class StreamReplay {
       const isBack =
         (change.isRestored && this.isRestoredBy(ending, sample)) ||
         isSameStreamAgain(original, tip?.sample, sample) ||
+        (tip !== undefined && hasUndoneRewind(original, sample, tip.sample)) ||
         [this.findRemnant(ending, original), tip?.sample].every((previous) =>
           hasRegainedMessages(original, sample, previous),
         );
@@ -369,7 +392,7 @@ export class StreamReplay {
     const point = this.findLastDataPoint();
     const hadNothingToLose =
       !change.isMissing && !isLegacy(run) && [tip, point].every((each) => each && isEmptyCache(each.sample));
-    const loss = isIntended || hadNothingToLose || tip === undefined ? undefined : find(stream, tip.sample, state);
+    const loss = isIntended || hadNothingToLose || tip === undefined ? undefined : (find(stream, tip.sample, state) ?? findReportedLoss(change, tip));
     if (tip !== undefined && loss !== undefined) {
       const hasExpired = !change.isMissing && !isLegacy(run) && isExpiredCache(tip.sample, sample, time);
       const reason = change.isMissing ? missingReason : loss.reason;
@@ -395,10 +418,15 @@ export class StreamReplay {
   }
 
   /** Returns the first backed-up state after a reset that still had some of the earlier messages. */
-  private findRemnant({ findings: [{ seenAt }] }: Ending, original: StreamSample): StreamSample | undefined {
+  private findRemnant(ending: Ending, original: StreamSample): StreamSample | undefined {
+    return this.listPointsAfter(ending).find(({ sample }) => hasMessageOf(original, sample))?.sample;
+  }
+
+  private listPointsAfter({ findings: [{ seenAt }] }: Ending): DataRestorePoint[] {
     return [...this.endings.map(({ era }) => era), this.current]
       .flatMap(({ points }) => points)
-      .find(({ time, sample }) => time >= seenAt && sample !== undefined && hasMessageOf(original, sample))?.sample;
+      .filter(isDataRestorePoint)
+      .filter(({ time }) => time >= seenAt);
   }
 
   private applyFinding(finding: StreamFinding): void {
@@ -459,6 +487,12 @@ interface Change {
   isConfirmed?: boolean;
   isRestored?: boolean | undefined;
   isMissing?: boolean;
+  loss?: StreamObservation['loss'];
+}
+
+/** Returns the loss that a repair has found, unless a later state has been recorded since. */
+function findReportedLoss({ loss }: Change, previous: TimedState): Loss | undefined {
+  return loss && previous.time < loss.seenAt ? { kind: 'reset', reason: loss.reason } : undefined;
 }
 
 /** Returns whether release 0.2.0 or an earlier one recorded a state, so that the rules of that release apply to it. */

@@ -22,6 +22,7 @@ import { EventLoopYielder, mapYielding } from '../../util/async/eventLoopYielder
 import type { StreamSelection } from '../../util/streamSelection';
 import { hasStartedEmpty, listMissingConsumers } from '../repairPlan/findFreshStart';
 import { identifyDeployment } from '../server/knownServer';
+import { readMessageTimes } from '../server/readMessageTimes';
 import { contextFolderOf, type StartedBackupRequest } from './backupRequest';
 import type { SelectedStreams } from './backupStreams';
 import { storedSampleOf, type StreamBackup } from './buildBackupManifest';
@@ -81,11 +82,7 @@ async function compare(
   const { request, api, startedAt, unsure, unselected = [], signal } = run;
   const started = startedAt.getTime();
   const catalog = await request.catalogReader.read([contextFolderOf(request)], request.settings.context, { signal });
-  const sightings = await mapYielding(
-    backups,
-    (backup) => [backup.result.name, toSighting(backup, startedAt)] as const,
-  );
-  const seen = new Map(sightings.flatMap(([name, sighting]) => (sighting === undefined ? [] : [[name, sighting]])));
+  const seen = await readSightings(run, backups, catalog);
   const witnesses = new Map(
     unselected.map((info) => [info.config.name, { time: started, sample: toLiveSample(info) }]),
   );
@@ -142,6 +139,26 @@ function selectListedStreams(
   if (selection === undefined && streams !== undefined) return undefined;
   const notFound = backups.flatMap(({ result }) => (result.error?.code === 'streamNotFound' ? result.name : []));
   return { ...selection, exclude: [...(selection?.exclude ?? []), ...notFound] };
+}
+
+/** Returns the state of each stream that exists, with the messages that show whether it was rewound. */
+async function readSightings(
+  { api, startedAt, signal }: ComparedRun,
+  backups: readonly StreamBackup[],
+  catalog: Catalog,
+): Promise<Map<string, Sighting>> {
+  const sightings = new Map<string, Sighting>();
+  const verified = await mapYielding(backups, (backup) => {
+    const { result, info } = backup;
+    const sighting = toSighting(backup, startedAt);
+    if (sighting !== undefined) sightings.set(result.name, sighting);
+    // A server cuts off a damaged block when a message is read from it.
+    return result.verified && info && sighting?.sample ? { info, sample: sighting.sample, time: sighting.time } : [];
+  });
+  const states = verified.flat();
+  const times = await readMessageTimes(api, catalog, states, signal);
+  for (const { info, sample } of states) sample.messageTimes = times.get(info.config.name);
+  return sightings;
 }
 
 /** Returns what the backup saw of a stream, or undefined if the stream does not exist. */

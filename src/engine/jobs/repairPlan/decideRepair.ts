@@ -2,9 +2,9 @@ import type { Catalog } from '../../catalog/catalog';
 import { hasSurvived } from '../../catalog/judgement/compareStates';
 import { selectPartialLoss, supersededReason } from '../../catalog/judgement/partialLosses';
 import type { StreamHistory } from '../../catalog/judgement/streamHistory';
-import { expectsResets, type LiveAccount } from '../../catalog/liveState';
+import { expectsResets, liveSampleOf, type LiveAccount } from '../../catalog/liveState';
 import { isSalvaged } from '../../catalog/restorePoint';
-import { hasLimitsRetention, toLiveSample } from '../../catalog/streamSample';
+import { hasLimitsRetention } from '../../catalog/streamSample';
 import type { OpenLoss, StreamMismatch, StreamRepair } from '../../results/recoveryResults';
 import { dayMs } from '../../util/dayMs';
 import type { StreamSelection } from '../../util/streamSelection';
@@ -89,7 +89,7 @@ function decideByLoss(name: string, history: StreamHistory, input: RepairInput):
   if (isAvailable && history.resets.length === 0 && !hasRemedy) return { ...stream, choice, remedy: intact };
   const loss = findOpenLoss(history, presence, { now: catalog.input.now, latestLoss, live: live?.time });
   const info = live?.streams.get(name);
-  const sample = info && toLiveSample(info);
+  const sample = live && liveSampleOf(live, name);
   const isUnconfirmed =
     presence.kind === 'used' &&
     existing !== 'replace' &&

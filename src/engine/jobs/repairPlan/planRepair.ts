@@ -1,6 +1,6 @@
 import type { Catalog } from '../../catalog/catalog';
 import { listRegularPoints, type StreamHistory } from '../../catalog/judgement/streamHistory';
-import { addLiveFindings, type LiveAccount } from '../../catalog/liveState';
+import { addLiveFindings, liveSampleOf, type LiveAccount } from '../../catalog/liveState';
 import {
   describeForeignSet,
   describeNameChange,
@@ -8,7 +8,6 @@ import {
 } from '../../catalog/queries/describeServerChange';
 import { findMismatches } from '../../catalog/queries/findMismatches';
 import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from '../../catalog/restorePoint';
-import { toLiveSample } from '../../catalog/streamSample';
 import { mirrorAndSourcesOf, originStreamNamesOf } from '../../config/names/origins';
 import { compareNames } from '../../nats/api/jetstreamApi';
 import type { RepairAction, RepairCaution, StreamRepair } from '../../results/recoveryResults';
@@ -35,11 +34,7 @@ export async function planRepair(
 ): Promise<StreamRepair[]> {
   const catalog = live === undefined ? recorded : await addLiveFindings(recorded, live);
   const latestLoss = catalog.findLatestResetTime(catalog.histories.keys()) ?? Infinity;
-  const liveStateOf = (name: string) => {
-    const info = live?.streams.get(name);
-    return info && toLiveSample(info);
-  };
-  const mismatches = await findMismatches(catalog, live && liveStateOf);
+  const mismatches = await findMismatches(catalog, live && ((name) => liveSampleOf(live, name)));
   const input = { ...options, catalog, live, latestLoss, mismatches };
   const named = new Set(options.streams);
   const histories = [...catalog.histories];

@@ -1,7 +1,7 @@
-import { findLoss, hasSurvived } from '../../catalog/judgement/compareStates';
+import { findLoss, hasSurvived, isAfterRewind } from '../../catalog/judgement/compareStates';
 import { findPointWithNewerMessages } from '../../catalog/judgement/findPointWithNewerMessages';
 import { findSalvageLoss, selectPartialLoss } from '../../catalog/judgement/partialLosses';
-import type { StreamHistory } from '../../catalog/judgement/streamHistory';
+import { listRegularPoints, type StreamHistory } from '../../catalog/judgement/streamHistory';
 import type { DataRestorePoint } from '../../catalog/restorePoint';
 
 export interface RepairChoice {
@@ -19,10 +19,13 @@ export interface RepairChoice {
 export function selectRepairPoint(history: StreamHistory, isAvailable: boolean): RepairChoice {
   const base = selectBeforeLatestLoss(history, isAvailable);
   if (base === undefined) return { point: undefined, base };
+  const seenAt = history.resets.find(({ before }) => before === base)?.seenAt;
+  const afterLoss = seenAt === undefined ? [] : listRegularPoints(history).filter(({ time }) => time >= seenAt);
   // The stream may have lost messages before its files were copied, which is no loss of the salvage.
   const continuations = history.salvaged.filter(
     (salvaged) =>
       hasSurvived(base, salvaged.sample) &&
+      !isAfterRewind(base.stream, base.sample, salvaged.sample, afterLoss) &&
       findSalvageLoss(salvaged, base) === undefined &&
       findLoss(base.stream, base.sample, salvaged) === undefined,
   );

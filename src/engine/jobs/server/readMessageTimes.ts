@@ -1,0 +1,53 @@
+import type { Catalog } from '../../catalog/catalog';
+import type { TimedState } from '../../catalog/judgement/compareStates';
+import { listSequencesToCheck } from '../../catalog/queries/listSequencesToCheck';
+import type { MessageTimes } from '../../catalog/streamSample';
+import type { StreamInfo } from '../../model';
+import { requestMessage } from '../../nats/api/apiRequest';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { canReadMessages } from '../../nats/api/leafNodeLimits';
+import { textOf } from '../../nats/api/replies';
+import { throwIfAborted } from '../../util/async/abort';
+import { inParallel } from '../../util/async/inParallel';
+import { Semaphore } from '../../util/async/semaphore';
+import { isServerTime } from '../../util/serverTime';
+
+/** Maximum number of streams read concurrently. Network latency dominates these requests. */
+const maxConcurrentStreams = 128;
+/** Maximum estimated size of the messages in flight. A reply has the entire message, and must not time out behind others. */
+const maxBytesInFlight = 512 * 1024;
+
+/**
+ * Reads from the leaders the times of the messages that show whether streams were rewound, by stream name. Omits a message
+ * that was removed or cannot be read, because that is no evidence.
+ *
+ * @throws BackupError `cancelled`
+ */
+export async function readMessageTimes(
+  api: JetStreamApi,
+  catalog: Catalog,
+  streams: readonly (TimedState & { info: StreamInfo })[],
+  signal: AbortSignal,
+): Promise<Map<string, MessageTimes>> {
+  const inFlight = new Semaphore(maxBytesInFlight);
+  const readTime = async (stream: string, seq: string) => {
+    throwIfAborted(signal, 'The comparison');
+    const request = requestMessage(api.connection, stream, `Reading stream ${stream}`, { seq: BigInt(seq) });
+    return textOf((await request.catch(() => undefined))?.['time']);
+  };
+  const found = new Map<string, Map<string, string>>();
+  await inParallel(streams, maxConcurrentStreams, async ({ info, ...state }) => {
+    const { name } = info.config;
+    const { messages, bytes } = state.sample;
+    const sequences = listSequencesToCheck(catalog, name, state);
+    if (sequences.length === 0 || !(await canReadMessages(api, { ...info, state: { ...info.state, messages, bytes } })))
+      return;
+    const times = new Map<string, string>();
+    for (const seq of sequences) {
+      const time = await inFlight.run(() => readTime(name, seq), Math.ceil(bytes / messages));
+      if (isServerTime(time)) times.set(seq, time);
+    }
+    found.set(name, times);
+  });
+  return found;
+}
