@@ -8,7 +8,7 @@ import { Evidence, wouldContainStream } from './judgement/evidence';
 import { explainEndings } from './judgement/explainEndings';
 import { findPointWithNewerMessages } from './judgement/findPointWithNewerMessages';
 import type { HistoryLog, SetVerdict } from './judgement/records';
-import { buildHistory, isDeleted, selectReset, type StreamHistory } from './judgement/streamHistory';
+import { buildHistory, isAccepted, isDeleted, selectReset, type StreamHistory } from './judgement/streamHistory';
 import { StreamReplay, type Ending, type Step } from './judgement/streamReplay';
 import { mergeHistoryLogs } from './logs/historyLog';
 import {
@@ -112,6 +112,7 @@ export class Catalog {
   replay(stream: string, further: readonly Step[] = []): StreamReplay {
     return new StreamReplay(stream, [...this.evidence.listSteps(stream), ...further], {
       isGood: (point) => this.isGood(point),
+      isAccepted: (ending) => isAccepted(ending, this.evidence.acceptances.get(stream) ?? []),
       isJudged: (from, to) => this.evidence.isJudged(from, to),
     });
   }

@@ -62,7 +62,10 @@ export async function addLiveFindings(catalog: Catalog, account: LiveAccount): P
   const { time, deployment, streams, isComplete } = account;
   const { histories } = catalog;
   const sightings = new Map(
-    await mapYielding(streams, ([name]) => [name, toSighting(histories.get(name), liveSampleOf(account, name), time)] as const),
+    await mapYielding(
+      streams,
+      ([name]) => [name, toSighting(histories.get(name), liveSampleOf(account, name), time)] as const,
+    ),
   );
   const declared = await mapYielding(histories, ([name, history]) => (expectsResets(name, history) ? [name] : []));
   const { verdict } = await judgeRun(catalog, {

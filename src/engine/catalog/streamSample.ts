@@ -110,7 +110,12 @@ export function encodeArchiveSample(
 }
 
 /** Omits the outline of a stream that has no gaps. If its gaps are routine, records only that its last sequence is not one. */
-function encodeOutline(config: JsonObject, state: JsonObject, outline: SequenceOutline | undefined, lastSeq: bigint): JsonObject {
+function encodeOutline(
+  config: JsonObject,
+  state: JsonObject,
+  outline: SequenceOutline | undefined,
+  lastSeq: bigint,
+): JsonObject {
   if (outline === undefined) return {};
   const [beforeFirst = 0] = outline.findLast(([, messages]) => messages === 0) ?? [];
   const messages = outline.at(-1)?.[1];

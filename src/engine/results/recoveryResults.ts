@@ -256,9 +256,9 @@ export type FollowerRepair = Pick<StreamRepair, 'name' | 'backup' | 'usedFollowe
 
 /** Evidence that an apparent loss is another stream of the same name. Such a stream is repaired only if it is named. */
 export interface StreamMismatch {
-  /** `otherStream` if a further stream continues its backup, which proves that the server is the right one. */
+  /** `otherStream` if a further stream proves that the server is the right one, or a repair is for another address. */
   kind: 'otherServer' | 'otherStream';
-  /** Sentence that names the streams with different messages. All affected streams have the same one. */
+  /** Text that names the streams with different messages, or both domains. All affected streams have the same one. */
   text: string;
 }
 

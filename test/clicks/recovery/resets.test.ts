@@ -7,6 +7,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { readPayloads } from '../../support/engine/replaceRun';
 import { eventually } from '../../support/eventually';
 import { startNatsServer } from '../../support/servers/natsServer';
+import { startRelay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 import { openWithContexts } from '../../support/vscode/openWithContexts';
@@ -27,8 +28,8 @@ describe('Stream resets and pruning in the workbench', () => {
         await jsm.streams.add({ name, subjects: [name] });
         await Promise.all(Array.from({ length: count }, (_, id) => nc.jetstream().publish(name, `order ${id}`)));
       });
-    const openWorkbench = async () => {
-      const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }), (each) => each.close());
+    const openWorkbench = async (address = url) => {
+      const vscode = cleanUp(await openWithContexts(temp(), { shop: { url: address } }), (each) => each.close());
       await vscode.openContainer('JetStream');
       await vscode.widenSideBar(560);
       await vscode.expandTreeRow('Contexts', /^shop/);
@@ -48,8 +49,10 @@ describe('Stream resets and pruning in the workbench', () => {
     await production.create('ORDERS', 200);
     await local.create('ORDERS', 30);
     await local.create('SCRATCH', 5);
-    await local.backUp();
-    const vscode = await production.open();
+    const forward = cleanUp(await startRelay({ target: new URL(local.url).host }), (each) => each.cut());
+    await createBackup(forward.url, 'shop', backupFolder());
+    forward.redirect(new URL(production.url).host);
+    const vscode = await production.open(forward.url);
     await vscode.treeRow('Contexts', /^shop.*looks like another server/);
     await vscode.treeRow('Contexts', /^ORDERS.*backup mismatch/);
     await vscode.screenshot('other-server');
@@ -58,6 +61,22 @@ describe('Stream resets and pruning in the workbench', () => {
     for (const stream of ['ORDERS', 'SCRATCH'])
       assert.equal(await vscode.review.row(stream).locator('.action select').inputValue(), 'skip');
     await vscode.screenshot('other-server-review');
+  });
+
+  it('selects all but the mismatched stream for the repair of a standby', async () => {
+    const standby = await startScenario();
+    const production = await startScenario();
+    await standby.create('SETTINGS', 1);
+    for (const stream of ['SETTINGS', 'ORDERS']) await production.create(stream, 30);
+    await production.backUp();
+    const vscode = await standby.open();
+    await vscode.treeRow('Contexts', /^SETTINGS.*backup mismatch/);
+    await (await vscode.treeRow('Contexts', /^Restore Lost Streams/)).click();
+    await vscode.review.waitFor(/This looks like another stream of the same name: SETTINGS/);
+    const readAction = (stream: string) => vscode.review.row(stream).locator('.action select').inputValue();
+    assert.equal(await readAction('SETTINGS'), 'skip');
+    assert.notEqual(await readAction('ORDERS'), 'skip');
+    await vscode.screenshot('standby-review');
   });
 
   it('marks the backup of another server in the backup picker and the history, and offers no repair', async () => {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { BackupResult } from '../../../src/engine';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { ToolSite } from '../../support/history/toolSite';
+import { startHubAndLeaf } from '../../support/servers/hubAndLeaf';
 import { startRelay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -49,12 +50,15 @@ describe('a context that leads to another server', () => {
       const first = await own.backUp();
 
       connectTo(other);
-      const outputs = [await own.run(3, ...repairAll), (await own.startTool('assess').ended).output];
-      outputs.push(await own.run(0, 'backup'), await own.run(7, 'status'), await own.run(3, ...repairAll));
-      for (const output of outputs) {
+      const repair = () => own.run(3, ...repairAll, ...(sharesPort ? [] : ['--dry-run']));
+      const live = [await repair(), (await own.startTool('assess').ended).output];
+      const recorded = [await own.run(0, 'backup'), await own.run(7, 'status')];
+      live.push(await repair());
+      for (const output of sharesPort ? [...live, ...recorded] : recorded) {
         assert.match(output, /another server: ORDERS already had different messages/);
-        assert.doesNotMatch(output, lossOrRepair);
+        assert.doesNotMatch(output.replace(/anyway, run:\n.*/, ''), lossOrRepair);
       }
+      if (!sharesPort) for (const output of live) assert.match(output, /another stream of the same name: ORDERS/);
       assert.deepEqual(await other.countMessages(), { IDLE: 3, ORDERS: 200, OTHER: 7 });
       const stray = own.listSets().at(-1);
       await own.run(0, 'prune', '--keep-last', '1', '--yes');
@@ -106,6 +110,115 @@ describe('a context that leads to another server', () => {
     await own.run(3, ...repairAll);
     await own.run(0, ...repairAll, '--stream', 'ORDERS');
     assert.deepEqual(await other.countMessages(), { A: 30, ORDERS: 230 });
+  });
+
+  it('is repaired by the command in the refusal, which leaves out deleted streams', async () => {
+    const { own, other, connectTo } = await startSites();
+    await other.create('ORDERS', 200);
+    for (const name of ['ORDERS', 'OWN', 'DELETED']) await own.create(name, 30);
+    await own.backUp();
+    await own.delete('DELETED');
+    await own.backUp();
+    connectTo(other);
+    const refusal = await own.run(3, ...repairAll);
+    assert.deepEqual(await other.countMessages(), { ORDERS: 200 });
+    await own.runPrinted(0, refusal, 'repair', '--confirm', '*');
+    assert.deepEqual(await other.countMessages(), { ORDERS: 230, OWN: 30 });
+  });
+
+  for (const isBackedUp of [false, true])
+    it(`holds back only the contradicted stream of a standby${isBackedUp ? ' that was backed up' : ''}`, async () => {
+      const { own, other, connectTo } = await startSites(['prod', 'standby'], false);
+      await own.changeKeys('KV_CONFIG', 'put', ['a', 'b']);
+      await other.changeKeys('KV_CONFIG', 'put', ['standby']);
+      await own.changeKeys('KV_CONFIG', 'put', ['c']);
+      for (const name of ['ORDERS', 'EVENTS']) await own.create(name, 30);
+      await own.backUp();
+      await other.create('EVENTS', 5);
+      connectTo(other);
+      if (isBackedUp) await own.backUp();
+      const output = await own.run(3, ...repairAll);
+      await own.run(3, ...repairAll);
+      assert.deepEqual(await other.countMessages(), { EVENTS: 35, KV_CONFIG: 1, ORDERS: 30 });
+      await own.runPrinted(0, output, 'repair --stream KV_CONFIG', '--confirm', '*');
+      assert.deepEqual(await other.countMessages(), { EVENTS: 35, KV_CONFIG: 4, ORDERS: 30 });
+      await own.run(0, ...repairAll);
+      await own.backUp();
+      await own.run(0, 'status');
+    });
+
+  it('is recognized by an older message at the last sequence of the backup', async () => {
+    const { own, other, connectTo } = await startSites();
+    await own.create('ORDERS', 10);
+    await other.create('ORDERS', 50);
+    await other.purge('ORDERS', 2);
+    await own.publish('ORDERS', 20);
+    await own.backUp();
+    connectTo(other);
+    assert.match(await own.run(3, ...repairAll), /looks like another server/);
+    assert.deepEqual(await other.countMessages(), { ORDERS: 49 });
+  });
+
+  for (const sharesPort of [true, false])
+    it(`does not resume a history whose loss was accepted (${sharesPort ? 'one port' : 'two ports'})`, async () => {
+      const { own: laptop, other: production, connectTo } = await startSites([], sharesPort);
+      for (const name of ['ORDERS', 'PAYMENTS']) await production.create(name, 200);
+      for (const name of ['ORDERS', 'SCRATCH']) await laptop.create(name, 30);
+      await laptop.backUp();
+      connectTo(production);
+      const good = await laptop.backUp();
+      await laptop.run(0, 'status', '--accept-reset', 'ORDERS', '--accept-reset', 'SCRATCH');
+      connectTo(laptop);
+      await laptop.backUp();
+      const status = await laptop.run(7, 'status');
+      for (const name of ['ORDERS', 'PAYMENTS'])
+        assert.match(status, new RegExp(`${name}: The latest backup seems to be from another server.*${good}`));
+      connectTo(production);
+      await laptop.backUp();
+      assert.doesNotMatch(await laptop.run(0, 'status'), lossOrRepair);
+    });
+
+  describe('through another JetStream domain', () => {
+    async function startDomains() {
+      const site = await startSite();
+      const { version } = site.server;
+      const { hub, leaf } = cleanUp(await startHubAndLeaf(version, version, { leafDomain: 'leaf' }), (each) =>
+        each.stop(),
+      );
+      writeContextFiles(site.folder, { prod: { url: leaf.url } });
+      site.server = hub;
+      await site.create('ORDERS', 30);
+      site.server = leaf;
+      return site;
+    }
+
+    for (const isEmpty of [false, true])
+      it(`names both domains and repairs nothing${isEmpty ? ' if the second one is empty' : ''}`, async () => {
+        const site = await startDomains();
+        if (!isEmpty) await site.create('SENSORS', 5);
+        await site.backUp('--js-domain', 'hub');
+        const repair = () => site.run(3, ...repairAll, '--js-domain', 'leaf');
+        const refusal = await repair();
+        const reports = [
+          (await site.startTool('backup', '--js-domain', 'leaf').ended).output,
+          await site.run(7, 'status'),
+        ];
+        for (const output of [refusal, ...reports, await repair()])
+          assert.match(output, /another server: the JetStream domain leaf instead of the JetStream domain hub.*--name/);
+        assert.doesNotMatch(reports.join(), /lost data|jetstream-backup repair|instead of 127/);
+        assert.deepEqual(await site.countMessages(), isEmpty ? {} : { SENSORS: 5 });
+        await site.backUp('--js-domain', 'hub');
+        await site.run(0, 'status');
+      });
+
+    it('is not assumed if only the repair names the domain of the connected server', async () => {
+      const site = await startDomains();
+      await site.create('SENSORS', 5);
+      await site.backUp();
+      await site.delete('SENSORS');
+      await site.run(0, ...repairAll, '--js-domain', 'leaf');
+      assert.deepEqual(await site.countMessages(), { SENSORS: 5 });
+    });
   });
 
   it('is not repaired if its stream starts before the first backed-up message', async () => {

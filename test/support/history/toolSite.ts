@@ -74,6 +74,17 @@ export class ToolSite {
     this.server = this.own(await this.server.restart());
   }
 
+  /** Copies the server's disk. Returns a function that restarts the server with that copy. */
+  async snapshotDisk(): Promise<() => Promise<void>> {
+    const copy = mkdtempSync(join(this.folder, 'disk-'));
+    await this.restart(() => cpSync(this.server.storeDirectory, copy, { recursive: true }));
+    return () =>
+      this.restart(() => {
+        rmSync(this.server.storeDirectory, { recursive: true });
+        cpSync(copy, this.server.storeDirectory, { recursive: true });
+      });
+  }
+
   /** Restarts the server with one flipped bit in the length of a record. The record must be in the stream's first block. */
   async damageRecord(stream: string, sequence: number): Promise<void> {
     await this.restart(() => {

@@ -57,7 +57,8 @@ describe('a stream that is created during a backup', () => {
     const findSurvivalStart = (created: number) => {
       const sample = decodeSample({ created: new Date(created).toISOString() });
       const step = { kind: 'sighting', time: started + 2000, sample, run: { started, deployment: undefined } } as const;
-      return new StreamReplay('A', [step], { isGood: () => true, isJudged: () => false }).verdict?.survivedSince;
+      return new StreamReplay('A', [step], { isGood: () => true, isAccepted: () => false, isJudged: () => false })
+        .verdict?.survivedSince;
     };
     assert.deepEqual([started - 1000, started + 1000].map(findSurvivalStart), [started, started + 2000]);
   });

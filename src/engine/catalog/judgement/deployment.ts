@@ -5,6 +5,8 @@ import { listOf, objectOf, textOf } from '../../nats/api/replies';
 export type Deployment = {
   addresses: string[];
   apiPrefix: string;
+  /** JetStream domain of the connected server, which the default prefix leads to. Release 0.6.0 does not record it. */
+  domain?: string;
   /** Name of the cluster or, if there is none, of the server. */
   name: string;
   /** ID of the connected server, which changes at every start. */
@@ -23,21 +25,32 @@ export function mayBeSameDeployment(a: Deployment, b: Deployment | undefined): b
   return b !== undefined && (sharesAddress(a, b) || a.serverId === b.serverId) && isSameAccount(a, b);
 }
 
+/** Returns whether two operations reached different JetStream domains or imported APIs through one address. */
+export function isOtherDomain(a: Deployment, b: Deployment): boolean {
+  return sharesAddress(a, b) && !isSameApi(a, b);
+}
+
 export function decodeDeployment(value: JsonValue | undefined): Deployment {
-  const { addresses, apiPrefix, name, serverId, account } = objectOf(value);
+  const { addresses, apiPrefix, domain, name, serverId, account } = objectOf(value);
   return {
     addresses: listOf(addresses).map(textOf),
     apiPrefix: textOf(apiPrefix),
+    ...(typeof domain === 'string' && { domain }),
     name: textOf(name),
     serverId: textOf(serverId),
     ...(typeof account === 'string' && { account }),
   };
 }
 
-function sharesAddress(a: Deployment, b: Deployment): boolean {
+export function sharesAddress(a: Deployment, b: Deployment): boolean {
   return a.addresses.some((address) => b.addresses.includes(address));
 }
 
 function isSameAccount(a: Deployment, b: Deployment): boolean {
-  return a.apiPrefix === b.apiPrefix && (a.account ?? b.account) === (b.account ?? a.account);
+  return isSameApi(a, b) && (a.account ?? b.account) === (b.account ?? a.account);
+}
+
+function isSameApi(a: Deployment, b: Deployment): boolean {
+  const local = ['$JS.API', `$JS.${a.domain ?? b.domain ?? ''}.API`];
+  return a.apiPrefix === b.apiPrefix || (local.includes(a.apiPrefix) && local.includes(b.apiPrefix));
 }

@@ -35,7 +35,8 @@ export function explainEndings(replays: readonly StreamReplay[], witnesses: read
     for (const { replay, ending, run } of group) {
       const { kind, seenAt } = ending.findings[0];
       const isStray =
-        existedOnlyDuring(interruptions, ending) && (wasElsewhere || wasOnOtherServer(ending, interruptions, run));
+        existedOnlyDuring(interruptions, ending, replay) &&
+        (wasElsewhere || wasOnOtherServer(ending, interruptions, run));
       const isForeign = isStray || (isBack && !wasReadBy(run, ending));
       if (kind === 'lost' && seenAt === replay.missingSince && (isForeign || isProvablyDeleted(ending)))
         explanations.deleted.add(ending);
@@ -50,9 +51,7 @@ export function explainEndings(replays: readonly StreamReplay[], witnesses: read
 
 /** Returns whether a run finds a lost stream again on its own server, as it does after a backup has read another server. */
 function isBackOnEarlierServer(replays: readonly StreamReplay[], run: Run): boolean {
-  return replays.some(({ endings }) =>
-    endings.some((ending) => (ending.restoredAt ?? 0) >= run.started && wasReadBy(run, ending)),
-  );
+  return replays.some((replay) => replay.listReturnsSince(run.started).some((ending) => wasReadBy(run, ending)));
 }
 
 /**
@@ -62,7 +61,8 @@ function isBackOnEarlierServer(replays: readonly StreamReplay[], run: Run): bool
  * @param started Start of the run.
  */
 function listInterruptions(replays: readonly StreamReplay[], started: number): Ending[] {
-  return replays.flatMap(({ endings, witness }) => {
+  return replays.flatMap((replay) => {
+    const { endings, witness } = replay;
     const current = witness?.sample;
     const interruptions = endings.filter(({ era, after, restoredAt }) => {
       const original = era.points.findLast(isDataRestorePoint)?.sample;
@@ -70,7 +70,7 @@ function listInterruptions(replays: readonly StreamReplay[], started: number): E
       const wasOnlyEmptied = after?.sample !== undefined && hasSameCreationTime(original, after.sample);
       return !wasOnlyEmptied && hasSameCreationTime(original, current);
     });
-    return interruptions.some(({ restoredAt = 0 }) => restoredAt >= started) ? interruptions : [];
+    return replay.listReturnsSince(started).some((ending) => interruptions.includes(ending)) ? interruptions : [];
   });
 }
 
@@ -89,11 +89,14 @@ function wasOnOtherServer(missing: Ending, resets: readonly Ending[], { deployme
   });
 }
 
-/** Returns whether every restore point before an ending was taken while one of some resets was open. */
-function existedOnlyDuring(resets: readonly Ending[], { era }: Ending): boolean {
-  return era.points.every(({ set: { finished } }) =>
-    resets.some(({ findings: [{ seenAt }], restoredAt = 0 }) => seenAt <= finished && finished < restoredAt),
-  );
+/** Returns whether a missing stream was backed up only while one of some resets was open, since it last returned. */
+function existedOnlyDuring(resets: readonly Ending[], { era }: Ending, { endings }: StreamReplay): boolean {
+  const returned = era.points.findLastIndex(({ time }) => endings.some(({ restoredAt }) => restoredAt === time));
+  return era.points
+    .slice(Math.max(0, returned))
+    .every(({ set: { finished } }) =>
+      resets.some(({ findings: [{ seenAt }], restoredAt = 0 }) => seenAt <= finished && finished < restoredAt),
+    );
 }
 
 /** Returns whether a restore point before an ending may come from the server that a run reads. */

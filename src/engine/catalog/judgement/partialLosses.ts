@@ -42,13 +42,26 @@ export function isStrayPoint(
     .filter(isDataRestorePoint)
     .findLast(({ sample }) => state && hasSameCreationTime(sample, state));
   if (original && isOtherStream(original, point)) return true;
+  if (original && point.sample && contradictsEarlierBackup(original, points, point.sample)) return true;
   const isOwn = ({ set: { verdict } }: RestorePoint) =>
     verdict === undefined || mayBeSameDeployment(verdict.deployment, current);
   return current !== undefined && !isOwn(point) && earlier.some(isOwn);
 }
 
+/** Returns whether the stream in a restore point already existed next to the stream `other` when that was last backed up. */
+export function contradictsEarlierBackup(
+  point: DataRestorePoint,
+  points: readonly RestorePoint[],
+  other: StreamSample,
+): boolean {
+  const earlier = points
+    .filter(isDataRestorePoint)
+    .findLast(({ time, sample, set }) => time < point.time && !set.safety && hasSameCreationTime(sample, other));
+  return earlier !== undefined && existedSideBySide(earlier, point.sample);
+}
+
 /** Returns whether a restore point has a stream that existed next to the one in an earlier restore point. */
-function isOtherStream(original: DataRestorePoint, { sample, set }: RestorePoint): boolean {
+export function isOtherStream(original: DataRestorePoint, { sample, set }: RestorePoint): boolean {
   if (sample === undefined || hasSameCreationTime(original.sample, sample)) return false;
   if (existedSideBySide(original, sample)) return true;
   if (original.sample.messages > 0) return false;

@@ -1,5 +1,6 @@
 import { isDataRestorePoint, isSalvaged, type DataRestorePoint, type RestorePoint } from '../restorePoint';
 import type { StreamSample } from '../streamSample';
+import type { Deployment } from './deployment';
 import { findPointWithNewerMessages } from './findPointWithNewerMessages';
 import { listPartialLosses, type PartialLoss } from './partialLosses';
 import type { StreamFinding, ResetAcceptance } from './records';
@@ -40,6 +41,8 @@ export interface StreamHistory {
   isDeletionConfirmed: boolean;
   /** The stream's last known state, if that is not the state in {@link latest}. */
   baseline: StreamSample | undefined;
+  /** The deployment that was read by the latest backup that selected the stream. */
+  deployment: Deployment | undefined;
 }
 
 interface HistoryInput {
@@ -86,6 +89,7 @@ export function buildHistory(replay: StreamReplay, input: HistoryInput): StreamH
     unsavedRepairs: partialLosses.filter(({ restoredAt }) => restoredAt !== undefined && !isSavedSince(restoredAt)),
     missingSince: replay.missingSince,
     isDeletionConfirmed: replay.isDeletionConfirmed,
+    deployment: replay.deployment,
     baseline: replay.tip?.sample === latest?.sample ? undefined : replay.tip?.sample,
   };
 }

@@ -20,6 +20,7 @@ import {
 import { isSameDeployment, mayBeSameDeployment, type Deployment } from './deployment';
 import { findLegacyLoss } from './findLegacyLoss';
 import { findLastMessage } from './lastMessage';
+import { isOtherStream } from './partialLosses';
 import { PartialLossTracker } from './partialLossTracker';
 import type { StreamFinding, StreamObservation, StreamVerdict } from './records';
 
@@ -75,6 +76,7 @@ export interface Ending {
 
 interface ReplayRules {
   isGood(point: RestorePoint): boolean;
+  isAccepted(ending: Ending): boolean;
   /** Returns whether a recorded verdict covers the period between two times, which is then not judged again. */
   isJudged(from: number, to: number): boolean;
 }
@@ -111,7 +113,7 @@ export class StreamReplay {
   /** The declaration of the latest run that saw the stream. It also applies to the observations until the next run. */
   private expectResets: Run['expectResets'];
   /** The deployment that the latest run read. */
-  private deployment: Deployment | undefined;
+  deployment: Deployment | undefined;
   /** Observations of other deployments, about which the next run decides. */
   private pending: StreamObservation[] = [];
 
@@ -139,6 +141,11 @@ export class StreamReplay {
   /** The facts that the restore point of the last step must record. */
   get verdict(): StreamVerdict | undefined {
     return this.witness && { survivedSince: this.witness.since, hadMessages: this.current.hadMessages };
+  }
+
+  /** Returns the resets whose stream has returned since a time, except those after which the user chose its successor. */
+  listReturnsSince(time: number): Ending[] {
+    return this.endings.filter((ending) => (ending.restoredAt ?? 0) >= time && !this.rules.isAccepted(ending));
   }
 
   /** Returns the good restore point that best preserves the last state of an era. */
@@ -275,10 +282,12 @@ export class StreamReplay {
     const backup = merge.backup && decodeSample(merge.backup);
     if (backup !== undefined && !merge.hasSuperseded) tracker.closeByMerge(backup, time);
     const repaired = this.endings.filter((ending) => {
- const { era, restoredAt } = ending;
+      const { era, restoredAt } = ending;
       const original = this.findLastGoodPoint(era)?.sample;
       if (restoredAt !== undefined || original === undefined || backup === undefined) return restoredAt === time;
-      const continues = endsLike(original, backup) || (hasMessageOf(original, backup) && !isAfterRewind(stream, original, backup, this.listPointsAfter(ending)));
+      const continues =
+        endsLike(original, backup) ||
+        (hasMessageOf(original, backup) && !isAfterRewind(stream, original, backup, this.listPointsAfter(ending)));
       return continues && findLoss(stream, original, { sample: backup, time }) === undefined;
     });
     const last = this.findLastDataPoint()?.sample;
@@ -371,19 +380,7 @@ export class StreamReplay {
     const { stream, tip } = this;
     const find = isLegacy(run) ? findLegacyLoss : findLoss;
     const { sample, time } = state;
-    const restored = this.endings.findLast((ending) => {
-      if (ending.restoredAt !== undefined) return false;
-      const original = this.findLastGoodPoint(ending.era)?.sample;
-      if (original === undefined) return false;
-      const isBack =
-        (change.isRestored && this.isRestoredBy(ending, sample)) ||
-        isSameStreamAgain(original, tip?.sample, sample) ||
-        (tip !== undefined && hasUndoneRewind(original, sample, tip.sample)) ||
-        [this.findRemnant(ending, original), tip?.sample].every((previous) =>
-          hasRegainedMessages(original, sample, previous),
-        );
-      return isBack && find(stream, original, state)?.kind !== 'reset';
-    });
+    const restored = this.endings.findLast((ending) => this.isResumedBy(ending, state, find, change));
     // A rollback or purge records a state that is later than the last backup. Restoring that backup is the best that
     // the user can do after a loss, so it must not open a reset that asks for the same backup again.
     const backedUp = change.isRestored ? this.findLastGoodPoint(this.current)?.sample : undefined;
@@ -392,7 +389,10 @@ export class StreamReplay {
     const point = this.findLastDataPoint();
     const hadNothingToLose =
       !change.isMissing && !isLegacy(run) && [tip, point].every((each) => each && isEmptyCache(each.sample));
-    const loss = isIntended || hadNothingToLose || tip === undefined ? undefined : (find(stream, tip.sample, state) ?? findReportedLoss(change, tip));
+    const loss =
+      isIntended || hadNothingToLose || tip === undefined
+        ? undefined
+        : (find(stream, tip.sample, state) ?? findReportedLoss(change, tip));
     if (tip !== undefined && loss !== undefined) {
       const hasExpired = !change.isMissing && !isLegacy(run) && isExpiredCache(tip.sample, sample, time);
       const reason = change.isMissing ? missingReason : loss.reason;
@@ -409,12 +409,26 @@ export class StreamReplay {
     if (restored !== undefined) this.resume(restored, time);
   }
 
-  /** Returns whether a stream is back after a backup saw another one instead. That was no reset if it had no messages. */
+  /** Returns whether a state has the messages from before a reset again. */
+  private isResumedBy(ending: Ending, state: TimedState, find: typeof findLoss, { isRestored }: Change): boolean {
+    const original = ending.restoredAt === undefined ? this.findLastGoodPoint(ending.era)?.sample : undefined;
+    if (original === undefined || find(this.stream, original, state)?.kind === 'reset') return false;
+    const { sample } = state;
+    const previous = this.tip?.sample;
+    if (isRestored && this.isRestoredBy(ending, sample)) return true;
+    // By accepting the reset, the user has chosen the stream in between, so its messages must not vanish without an alarm.
+    if (isSameStreamAgain(original, previous, sample))
+      return !this.current.hadMessages || !this.rules.isAccepted(ending);
+    if (previous !== undefined && hasUndoneRewind(original, sample, previous)) return true;
+    return [this.findRemnant(ending, original), previous].every((each) => hasRegainedMessages(original, sample, each));
+  }
+
+  /** Returns whether an empty stream is back after a stray backup. Without proof of that, its disk may have been rolled back. */
   private isEmptyStreamBack(state: TimedState): boolean {
-    const original = this.current.points.findLast(
-      ({ sample }) => sample && isSameStreamAgain(sample, this.tip?.sample, state.sample),
-    )?.sample;
-    return original?.messages === 0 && findLoss(this.stream, original, state) === undefined;
+    const points = this.current.points.filter(isDataRestorePoint);
+    const original = points.findLast(({ sample }) => isSameStreamAgain(sample, this.tip?.sample, state.sample));
+    if (original?.sample.messages !== 0 || findLoss(this.stream, original.sample, state) !== undefined) return false;
+    return points.some((point) => point.time > original.time && isOtherStream(original, point));
   }
 
   /** Returns the first backed-up state after a reset that still had some of the earlier messages. */

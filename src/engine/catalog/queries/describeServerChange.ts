@@ -1,4 +1,5 @@
-import { mayBeSameDeployment, type Deployment } from '../judgement/deployment';
+import { isCommandLine } from '../../util/userTerms';
+import { isOtherDomain, mayBeSameDeployment, type Deployment } from '../judgement/deployment';
 import type { CatalogSet } from '../restorePoint';
 
 /**
@@ -13,6 +14,8 @@ export function describeServerChange(
 ): string | undefined {
   const earlier = before?.verdict?.deployment;
   if (earlier === undefined || after === undefined || mayBeSameDeployment(earlier, after)) return undefined;
+  // The mismatch names the domains.
+  if (isOtherDomain(earlier, after)) return undefined;
   return (
     `The backup that found the loss came from another server or account: ${describe(after)} instead of ${describe(earlier)}. ` +
     'If that was a mistake, back up the right one again.'
@@ -23,6 +26,7 @@ export function describeServerChange(
 export function describeForeignSet(set: CatalogSet | undefined, live: Deployment | undefined): string | undefined {
   const origin = set?.verdict?.deployment;
   if (origin === undefined || live === undefined || mayBeSameDeployment(origin, live)) return undefined;
+  if (isOtherDomain(origin, live)) return undefined;
   return `The backup came from another server or account: ${describe(origin)}.`;
 }
 
@@ -33,11 +37,23 @@ export function describeNameChange(set: CatalogSet, live: Deployment | undefined
   return `The backup came from ${describeName(origin)}, but the target is ${describeName(live)}. Check that it is the right one.`;
 }
 
+/** Returns the clause that names two domains at one address, followed by the advice. */
+export function describeDomainChange(earlier: Deployment, current: Deployment): string {
+  const separator = isCommandLine() ? '--name' : 'context';
+  return `${describeDomain(current)} instead of ${describeDomain(earlier)}. Back up each one with a separate ${separator}.`;
+}
+
+function describeDomain({ apiPrefix, domain }: Deployment): string {
+  const name = apiPrefix === '$JS.API' ? domain : /^\$JS\.(.+)\.API$/.exec(apiPrefix)?.[1];
+  if (name !== undefined) return `the JetStream domain ${name}`;
+  return apiPrefix === '$JS.API' ? 'the default JetStream domain' : `the JetStream API ${apiPrefix}`;
+}
+
 /** A server without a configured name is named after its ID, which changes at every start. */
 function describeName({ name, serverId }: Deployment): string {
   return name === serverId ? 'an unnamed server' : `the server or cluster ${name}`;
 }
 
 function describe({ addresses, account }: Deployment): string {
-  return addresses.join(', ') + (account === undefined ? '' : ` (account ${account})`);
+  return addresses.join(', ') + (account === undefined ? '' : ` (${account})`);
 }

@@ -7,53 +7,95 @@ import { mapYielding } from '../../util/async/eventLoopYielder';
 import { joinFirstNames } from '../../util/text/format';
 import type { Catalog } from '../catalog';
 import { existedSideBySide, hasMessageOf, hasSameCreationTime, hasSurvived } from '../judgement/compareStates';
+import { isOtherDomain, sharesAddress, type Deployment } from '../judgement/deployment';
 import { wouldContainStream } from '../judgement/evidence';
-import { isStrayPoint } from '../judgement/partialLosses';
+import { contradictsEarlierBackup, isStrayPoint } from '../judgement/partialLosses';
 import type { StreamObservation } from '../judgement/records';
-import { listRegularPoints, type Reset } from '../judgement/streamHistory';
+import { listRegularPoints, type Reset, type StreamHistory } from '../judgement/streamHistory';
 import { isDataRestorePoint, type DataRestorePoint, type RestorePoint } from '../restorePoint';
 import { decodeSample, type StreamSample } from '../streamSample';
+import { describeDomainChange } from './describeServerChange';
 
 const maxNames = 3;
 
 /** Returns the current state of a stream, or undefined if it is missing or unknown. */
 type StateLookup = (stream: string) => StreamSample | undefined;
 
+/** The server that a run is connected to. */
+interface LiveServer {
+  stateOf: StateLookup;
+  deployment: Deployment;
+  /** Whether the run plans a repair. Another address is then the user's choice, as in a failover. Default: false. */
+  isRepairTarget?: boolean;
+}
+
 /**
  * Returns the streams that do not seem to be the ones that were backed up, by name. On another server, that is every stream.
  *
  * @param catalog Must include the findings about the current states.
- * @param liveStateOf Default: the states that the latest backups found.
+ * @param live Default: the server and the states that the latest backups found.
  */
-export async function findMismatches(
-  catalog: Catalog,
-  liveStateOf?: StateLookup,
-): Promise<Map<string, StreamMismatch>> {
+export async function findMismatches(catalog: Catalog, live?: LiveServer): Promise<Map<string, StreamMismatch>> {
   const { histories } = catalog;
-  const stateOf = liveStateOf ?? ((stream: string) => recordedStateOf(catalog, stream));
+  const changes = (await mapYielding(histories.values(), (history) => findDomainChange(history, live) ?? [])).flat();
+  if (changes[0] !== undefined)
+    return markOtherServer(
+      catalog,
+      changes.map(({ point }) => point),
+      changes[0].text,
+      live,
+    );
+
+  const stateOf = live?.stateOf ?? ((stream: string) => recordedStateOf(catalog, stream));
   const contradicted = (
     await mapYielding(histories.keys(), (name) => findContradictedPoint(catalog, name, stateOf) ?? [])
   ).flat();
   if (contradicted.length === 0) return new Map();
   const names = contradicted.map(({ stream }) => stream).sort();
-  const latest = contradicted.reduce((a, b) => (b.time > a.time ? b : a));
+  const latest = selectLatest(contradicted);
+  const isFailover =
+    live?.isRepairTarget &&
+    contradicted.every(({ set: { verdict } }) => verdict && !sharesAddress(verdict.deployment, live.deployment));
   const proofs = await mapYielding(histories.keys(), (name) => continuesBackup(catalog, name, stateOf(name), latest));
-  if (proofs.includes(true)) {
-    const opening =
-      names.length === 1
-        ? 'This looks like another stream of the same name'
-        : 'These look like other streams of the same names';
-    const mismatch: StreamMismatch = { kind: 'otherStream', text: `${opening}: ${describeEvidence(names)}` };
-    return new Map(names.map((name) => [name, mismatch]));
-  }
-  const opening = liveStateOf ? 'This looks like another server' : 'The latest backup seems to be from another server';
-  const mismatch: StreamMismatch = { kind: 'otherServer', text: `${opening}: ${describeEvidence(names)}` };
+  if (!isFailover && !proofs.includes(true))
+    return markOtherServer(catalog, contradicted, describeEvidence(names), live);
+  const opening =
+    names.length === 1
+      ? 'This looks like another stream of the same name'
+      : 'These look like other streams of the same names';
+  const mismatch: StreamMismatch = { kind: 'otherStream', text: `${opening}: ${describeEvidence(names)}` };
+  return new Map(names.map((name) => [name, mismatch]));
+}
+
+/** @param points The restore points that were not taken from the current server. */
+function markOtherServer(
+  { histories }: Catalog,
+  points: readonly RestorePoint[],
+  evidence: string,
+  live: LiveServer | undefined,
+): Map<string, StreamMismatch> {
+  const opening = live ? 'This looks like another server' : 'The latest backup seems to be from another server';
+  const mismatch: StreamMismatch = { kind: 'otherServer', text: `${opening}: ${evidence}` };
+  const names = new Set(points.map(({ stream }) => stream));
+  const { finished } = selectLatest(points).set;
   // The backup of another server does not explain a loss that was already open.
   const affected = [...histories].filter(
-    ([name, { resets }]) =>
-      liveStateOf !== undefined || names.includes(name) || (resets[0]?.seenAt ?? 0) > latest.set.finished,
+    ([name, { resets }]) => live !== undefined || names.has(name) || (resets[0]?.seenAt ?? 0) > finished,
   );
   return new Map(affected.map(([name]) => [name, mismatch]));
+}
+
+function selectLatest(points: readonly RestorePoint[]): RestorePoint {
+  return points.reduce((a, b) => (b.time > a.time ? b : a));
+}
+
+/** Returns the restore point before a stream's latest open reset, if it was taken from another domain at the same address. */
+function findDomainChange(history: StreamHistory, live: LiveServer | undefined) {
+  const point = history.resets.at(-1)?.earlierPoints.at(-1);
+  const earlier = point?.set.verdict?.deployment;
+  const current = live?.deployment ?? history.deployment;
+  if (!point || !earlier || !current || !isOtherDomain(earlier, current)) return undefined;
+  return { point, text: describeDomainChange(earlier, current) };
 }
 
 /**
@@ -94,12 +136,16 @@ function recordedStateOf({ histories }: Catalog, stream: string): StreamSample |
 
 /** Returns the restore point before an open reset, if the current stream already existed elsewhere at that time. */
 function findContradictedPoint(catalog: Catalog, stream: string, stateOf: StateLookup): DataRestorePoint | undefined {
-  return catalog.histories.get(stream)?.resets.findLast(({ before, after }) => {
+  const history = catalog.histories.get(stream);
+  return history?.resets.findLast(({ before, after }) => {
     const current = stateOf(stream);
     if (before === undefined || current === undefined) return false;
     // The messages that were evidence may have expired since a backup saw them.
     const states = after?.sample && hasSameCreationTime(after.sample, current) ? [current, after.sample] : [current];
-    return states.some((state) => existedSideBySide(before, state) && !mayBeRestored(catalog, before, state));
+    const wasContradicted = contradictsEarlierBackup(before, history.points, current);
+    return states.some(
+      (state) => (wasContradicted || existedSideBySide(before, state)) && !mayBeRestored(catalog, before, state),
+    );
   })?.before;
 }
 
@@ -119,16 +165,19 @@ function continuesBackup(
   catalog: Catalog,
   stream: string,
   state: StreamSample | undefined,
-  { set }: DataRestorePoint,
+  { set }: RestorePoint,
 ): boolean {
   const history = catalog.histories.get(stream);
   const point = history && listRegularPoints(history).findLast(({ time }) => time <= set.finished);
   if (point === undefined || state === undefined || state.isMirror) return false;
   const wasMissing = point.set !== set && wouldContainStream(set, stream);
-  if (wasMissing || listRestores(catalog, stream).some(({ time }) => time > point.time)) return false;
+  const changes = listRestores(catalog, stream).filter(({ time }) => time > point.time);
+  // A restore can take the creation time to another server. A merge takes only messages there.
+  if (wasMissing || changes.some(({ isRestored }) => isRestored)) return false;
+  if (hasSameCreationTime(point.sample, state)) return true;
   // Another server's stream can have older messages too, so only an identical time is proof.
   const hasSameFirstMessage = state.firstTime !== undefined && state.firstTime === point.sample.firstTime;
-  return (hasSameFirstMessage || hasSameCreationTime(point.sample, state)) && hasSurvived(point, state);
+  return changes.length === 0 && hasSameFirstMessage && hasSurvived(point, state);
 }
 
 function listRestores({ evidence }: Catalog, stream: string): StreamObservation[] {

@@ -100,7 +100,10 @@ async function compare(
   const findings = describeJudgement(catalog, judgement, seen);
   if (findings.resets !== undefined) {
     const judged = await catalog.withVerdict(judgement.verdict, Date.now());
-    const mismatches = await findMismatches(judged, (name) => (seen.get(name) ?? witnesses.get(name))?.sample);
+    const mismatches = await findMismatches(judged, {
+      stateOf: (name) => (seen.get(name) ?? witnesses.get(name))?.sample,
+      deployment: judgement.verdict.deployment,
+    });
     findings.resets = findings.resets.map((found) => {
       const mismatch = mismatches.get(found.stream);
       return { ...found, ...(mismatch && { mismatch }) };

@@ -9,6 +9,7 @@ import { countOf, joinFirstNames } from '../../util/text/format';
 import {
   listAcceptanceSteps,
   listAlternativesToMerge,
+  listMismatchSteps,
   listOfferSteps,
   listRepairSteps,
 } from '../repairPlan/listRepairSteps';
@@ -115,7 +116,9 @@ function findMismatch(repairs: readonly StreamRepair[]): Finding[] {
   const origins = repairs.flatMap(({ cautions }) => cautions).find(({ kind }) => kind === 'otherServer');
   const advice = mismatch.kind === 'otherServer' && 'Check which server the connection leads to.';
   const rule = `${names} ${repairs.length === 1 ? 'is' : 'are'} repaired only if selected by name.`;
-  return toFindings('error', [[mismatch.text, origins?.text ?? advice, rule].filter(Boolean).join(' ')]);
+  return toFindings('error', [[mismatch.text, origins?.text ?? advice, rule].filter(Boolean).join(' ')], {
+    steps: listMismatchSteps(repairs),
+  });
 }
 
 function listPostponedSteps({ plan, streams }: RepairResult): NextStep[] {

@@ -28,6 +28,22 @@ export function listRepairSteps({ name, actionIfNamed, reason, backup, configura
   return backup === undefined || reason === 'intact' ? [] : listAlternativesToMerge(name, backup);
 }
 
+/** Returns the steps that repair lost streams despite a mismatch. Naming a deleted stream would bring that back too. */
+export function listMismatchSteps(repairs: readonly StreamRepair[]): NextStep[] {
+  const lost = repairs.filter(({ loss, backup }) => loss && backup);
+  const repairable = lost.filter(({ actionIfNamed }) => actionIfNamed !== 'none');
+  if (repairable.length === 0) return lost.flatMap(listRepairSteps);
+  const streams = repairable.map(({ name }) => name);
+  const step: NextStep = {
+    kind: 'repair',
+    streams,
+    goal: `repair ${joinFirstNames(streams, 3)} on this server anyway`,
+  };
+  return [
+    repairable.some(({ actionIfNamed }) => actionIfNamed === 'replace') ? { ...step, existing: 'replace' } : step,
+  ];
+}
+
 /** Returns the choices for a stream that cannot be merged. The first removes no message. */
 export function listAlternativesToMerge(stream: string, backup: VerifiedBackup): NextStep[] {
   const goal = `replace ${stream}, which moves its current messages to a safety backup`;

@@ -34,7 +34,10 @@ export async function planRepair(
 ): Promise<StreamRepair[]> {
   const catalog = live === undefined ? recorded : await addLiveFindings(recorded, live);
   const latestLoss = catalog.findLatestResetTime(catalog.histories.keys()) ?? Infinity;
-  const mismatches = await findMismatches(catalog, live && ((name) => liveSampleOf(live, name)));
+  const mismatches = await findMismatches(
+    catalog,
+    live && { stateOf: (name) => liveSampleOf(live, name), deployment: live.deployment, isRepairTarget: true },
+  );
   const input = { ...options, catalog, live, latestLoss, mismatches };
   const named = new Set(options.streams);
   const histories = [...catalog.histories];

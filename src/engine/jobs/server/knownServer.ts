@@ -93,7 +93,8 @@ export function deploymentOf(server: KnownServer): Deployment {
 
 /** Returns the deployment of the connected server. */
 export function identifyDeployment(api: JetStreamApi): Deployment {
-  return deploymentOf(identifyServer(api, []));
+  const { domain } = api.server;
+  return { ...deploymentOf(identifyServer(api, [])), ...(domain !== undefined && { domain }) };
 }
 
 /** Lists the account's streams for a comparison with its backups. */

@@ -107,7 +107,10 @@ export interface RestoreRequest {
   isRepair?: boolean;
   /** The findings of the repair plan for each stream, by its name. */
   repairs?:
-    | ReadonlyMap<string, Partial<Pick<StreamRepair, 'isRecreated' | 'holdsOnlyCopies' | 'keptBackups' | 'cautions' | 'loss'>>>
+    | ReadonlyMap<
+        string,
+        Partial<Pick<StreamRepair, 'isRecreated' | 'holdsOnlyCopies' | 'keptBackups' | 'cautions' | 'loss'>>
+      >
     | undefined;
   /** Whether a stream is replaced with its own backup, only to change fields that no update can. Default: false. */
   isRecreation?: boolean;
