@@ -4,7 +4,7 @@ import { listSequencesToCheck } from '../../catalog/queries/listSequencesToCheck
 import type { MessageTimes } from '../../catalog/streamSample';
 import type { StreamInfo } from '../../model';
 import { requestMessage } from '../../nats/api/apiRequest';
-import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { canReadMessages } from '../../nats/api/leafNodeLimits';
 import { textOf } from '../../nats/api/replies';
 import { throwIfAborted } from '../../util/async/abort';
@@ -13,9 +13,11 @@ import { Semaphore } from '../../util/async/semaphore';
 import { isServerTime } from '../../util/serverTime';
 
 /** Maximum number of streams read concurrently. Network latency dominates these requests. */
-const maxConcurrentStreams = 128;
+const maxConcurrentStreams = 512;
 /** Maximum estimated size of the messages in flight. A reply has the entire message, and must not time out behind others. */
 const maxBytesInFlight = 512 * 1024;
+/** Maximum size of a block. The server loads an entire block from its disk to read one message. */
+const maxBlockBytes = 8 * 1024 * 1024;
 
 /**
  * Reads from the leaders the times of the messages that show whether streams were rewound, by stream name. Omits a message
@@ -42,9 +44,11 @@ export async function readMessageTimes(
     const sequences = listSequencesToCheck(catalog, name, state);
     if (sequences.length === 0 || !(await canReadMessages(api, { ...info, state: { ...info.state, messages, bytes } })))
       return;
+    const blockShare = Math.min(1, bytes / maxBlockBytes) / maxConcurrentApiRequests;
+    const cost = Math.ceil(Math.max(bytes / messages, blockShare * maxBytesInFlight));
     const times = new Map<string, string>();
     for (const seq of sequences) {
-      const time = await inFlight.run(() => readTime(name, seq), Math.ceil(bytes / messages));
+      const time = await inFlight.run(() => readTime(name, seq), cost);
       if (isServerTime(time)) times.set(seq, time);
     }
     found.set(name, times);
