@@ -102,8 +102,7 @@ eachCluster('backup and restore', (cluster, version) => {
     );
     const { backedUp, set, log } = await backUp('WIDE');
     assert.deepEqual(backedUp.missingConsumers, [], 'all consumers are on the same server as the stream');
-    const redeliveryWarning = /consumer DURABLE-07 at sequence 20, but sequence 30 was delivered .* redelivered/;
-    assert.equal(redeliveryWarning.test(log), hasArchiveV2(version), log);
+    assert.deepEqual(backedUp.rolledBackConsumers, hasArchiveV2(version) ? ['DURABLE-07'] : undefined, log);
 
     await withClusterClient((_, jsm) => jsm.streams.delete('WIDE'));
     const { result } = await runRestore(restoreRequest(settings(), set, { overrides: { replicas: 3 } }));

@@ -102,7 +102,7 @@ eachServerTiered('a stream whose messages have all expired', (server, version) =
     const set = await backUpAndExpire('LEADER', { max_msgs_per_subject: 1 });
     const restore = ['restore', set, '--server', url(), '--yes'];
     const { details, summary } = await tool.runWithJson(0, ...restore);
-    assert.match(summary, /\(0 messages\).* has 0 of the 3 messages in the backup: max_age is \w+\.$/);
+    assert.match(summary, /\(0 messages\).* has 0 of the 3 messages in the backup: max_age is 5 s\.$/);
     assert.match(
       details.join('\n'),
       /LEADER: 3 messages had expired.*\nNow restart.*\n.*--config.*"max_age": 0.*--existing replace/,

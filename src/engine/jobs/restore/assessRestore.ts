@@ -84,6 +84,8 @@ function statusOfErrors(errors: readonly PlainError[], hasOtherStreams: boolean)
 interface RestoreAssessment extends Assessment {
   /** The sentence that opens the summary of a restore that did not succeed. */
   conclusion: string | undefined;
+  /** The findings that are left out because the summary states them. Default: none. */
+  summarized?: Finding[];
 }
 
 interface RestoreAssessmentOptions {
@@ -161,8 +163,9 @@ export function assessRestore(
   const rest = dropped + changedCount === 0 ? '' : ` The rest matches ${reference}${exception}.`;
   const comparison = fewer === undefined ? `The restored state matches ${reference}${exception}.` : fewer + rest;
   const summary = restored.length === 0 ? totals : `${totals} ${comparison}`;
-  const unrepeated = findings.map((each) => (each.text === fewer ? { ...each, brief: '' } : each));
-  return { ...createAssessment(status, summary, unrepeated), conclusion: undefined };
+  const remaining = findings.filter(({ text }) => text !== fewer);
+  const summarized = findings.filter(({ text }) => text === fewer);
+  return { ...createAssessment(status, summary, remaining), conclusion: undefined, summarized };
 }
 
 /** Returns how long publishers were rejected and which clients need a restart, once for all streams. */

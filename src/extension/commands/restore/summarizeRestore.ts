@@ -29,7 +29,7 @@ export function summarizeRestore(
   remainder: readonly Finding[] = [],
 ): Summary {
   const own = assessRestore(context, result, { formatPath, gaps });
-  const assessment = { ...own, findings: afterReview([...own.findings, ...remainder]) };
+  const assessment = { ...own, findings: afterReview([...(own.summarized ?? []), ...own.findings, ...remainder]) };
   const { conclusion, findings } = assessment;
   const streamsOf = (kind: Finding['kind']) => findings.flatMap((each) => (each.kind === kind && each.stream) || []);
   const groupedKinds = groupableKinds.filter((kind) => streamsOf(kind).length > 1);

@@ -71,7 +71,7 @@ export async function countOlderMessages(
   // A stream that stopped before the backup's end can still have the messages that were deleted later.
   const isBehind = !reachesEnd && (count === 0 || hasReusedSequences);
   // So can another copy of the stream, and the backup's earlier messages then hide that in the totals.
-  const mayHideGaps = state.firstSeq > summary.firstSeq && created !== upload.source.manifestEntry?.created;
+  const mayHideGaps = state.firstSeq > summary.firstSeq && created !== upload.source.manifestEntry?.sample?.['created'];
   const deleted = isBehind || mayHideGaps ? Number(summary.lastSeq - summary.firstSeq) + 1 - summary.messages : 0;
   const lacking = deleted + Math.max(0, candidates - summary.messages, Number(summary.firstSeq - state.firstSeq));
   return lacking < candidates && (reachesEnd || (await hasMessageAt(upload, precedingTime))) ? lacking : candidates;
