@@ -25,8 +25,8 @@ export interface StreamSample extends MessageRange {
   lastMessage?: KnownMessage | undefined;
 }
 
-/** Times of messages (RFC 3339), by sequence. */
-export type MessageTimes = ReadonlyMap<string, string>;
+/** Times of messages (RFC 3339), by sequence. A time is undefined if its request failed, for example during an election. */
+export type MessageTimes = ReadonlyMap<string, string | undefined>;
 
 export interface KnownMessage {
   seq: string;

@@ -256,6 +256,8 @@ export type FollowerRepair = Pick<StreamRepair, 'name' | 'backup' | 'usedFollowe
 
 /** Evidence that an apparent loss is another stream of the same name. Such a stream is repaired only if it is named. */
 export interface StreamMismatch {
+  /** Present if the backup was taken from another JetStream domain or API prefix at the same address. */
+  isOtherDomain?: true;
   /** `otherStream` if a further stream proves that the server is the right one, or a repair is for another address. */
   kind: 'otherServer' | 'otherStream';
   /** Text that names the streams with different messages, or both domains. All affected streams have the same one. */

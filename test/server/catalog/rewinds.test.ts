@@ -12,6 +12,7 @@ import { mainLocation, useToolSite, type ToolSite } from '../../support/history/
 import { startCluster } from '../../support/servers/cluster';
 import { startHubAndLeaf } from '../../support/servers/hubAndLeaf';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { startRelay, type Relay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { watchRequests } from '../../support/servers/watchRequests';
 import { moveLeader } from '../../support/streams/moveLeader';
@@ -122,14 +123,15 @@ for (const version of natsServerVersions) {
       await site.run(7, 'status');
     });
 
-    it('is not repaired from a salvage of the rewound disk', async () => {
-      const { expected } = await loseMessages();
-      await site.backUp();
-      await site.restart(() => cpSync(site.server.storeDirectory, join(site.folder, 'disk'), { recursive: true }));
-      await site.run(0, 'salvage', 'disk');
-      await site.run(0, ...repairAll);
-      assert.deepEqual(await readTimes(), expected);
-    });
+    for (const isSeen of [true, false])
+      it(`is not repaired from a salvage of the rewound disk, ${isSeen ? 'after' : 'before'} a backup has seen it`, async () => {
+        const { expected } = await loseMessages();
+        if (isSeen) await site.backUp();
+        await site.restart(() => cpSync(site.server.storeDirectory, join(site.folder, 'disk'), { recursive: true }));
+        await site.run(0, 'salvage', 'disk');
+        await site.run(0, ...repairAll);
+        assert.deepEqual(await readTimes(), expected);
+      });
 
     for (const state of ['unrecorded', 'open', 'accepted'])
       it(`raises no alarm after a repair from another machine, if the loss was ${state}`, async () => {
@@ -333,6 +335,18 @@ for (const version of natsServerVersions) {
       await site.backUp('--js-domain', 'hub');
       for (const name of ['LARGE', 'SMALL']) await site.publish(name, 1);
       assert.deepEqual(await listReads('--js-domain', 'hub'), ['STREAM.MSG.GET.SMALL']);
+    });
+
+    it('keeps the earlier backup without an alarm if the message gets no reply', async () => {
+      const { set } = await loseMessages();
+      const hold = (bytes: Buffer) => void (bytes.includes('MSG.GET.ORDERS') && relay.dropConnections());
+      const relay: Relay = cleanUp(await startRelay({ target: new URL(site.server.url).host, hold }), (each) =>
+        each.cut(),
+      );
+      assert.deepEqual(await findLosses('--server', relay.url, '--name', 'prod'), []);
+      await site.backUp();
+      await prune();
+      assert.equal(site.listSets()[0], set);
     });
 
     it('is skipped if the user may not read messages', async () => {

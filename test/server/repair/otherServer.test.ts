@@ -27,7 +27,7 @@ describe('a context that leads to another server', () => {
       writeContextFiles(own.folder, { prod: { url: sharesPort ? relay.url : site.server.url } });
     };
     connectTo(own);
-    return { own, other, connectTo };
+    return { own, other, connectTo, relay };
   }
 
   for (const [names, sharesPort, older] of [
@@ -147,6 +147,42 @@ describe('a context that leads to another server', () => {
       await own.run(0, 'status');
     });
 
+  it('is no standby if only the name of the loopback address differs', async () => {
+    const { own, other, connectTo, relay } = await startSites();
+    await other.create('ORDERS', 200);
+    for (const name of ['ORDERS', 'OWN']) await own.create(name, 30);
+    await own.backUp();
+    connectTo(other);
+    writeContextFiles(own.folder, { prod: { url: relay.url.replace('127.0.0.1', 'localhost') } });
+    await own.run(3, ...repairAll);
+    assert.deepEqual(await other.countMessages(), { ORDERS: 200 });
+  });
+
+  it('is not proven by the creation time of an outdated clone', async () => {
+    const { own, other, connectTo } = await startSites([], true, '2.14.9');
+    await other.create('ORDERS', 200);
+    for (const name of ['ORDERS', 'CLONED']) await own.create(name, 30);
+    await own.run(0, 'restore', await own.backUp(), '--stream', 'CLONED', '--server', other.server.url, '--yes');
+    await own.publish('CLONED', 10);
+    await own.backUp();
+    connectTo(other);
+    await own.run(3, ...repairAll);
+    assert.deepEqual(await other.countMessages(), { CLONED: 30, ORDERS: 200 });
+  });
+
+  it('does not make an empty stream look lost after a stray backup at another address', async () => {
+    const { own, other, connectTo } = await startSites([], false);
+    await own.create('ORDERS');
+    await own.create('PAYMENTS', 30);
+    await own.backUp();
+    await other.create('ORDERS', 10);
+    for (const site of [other, own]) {
+      connectTo(site);
+      await own.backUp();
+    }
+    await own.run(0, 'status');
+  });
+
   it('is recognized by an older message at the last sequence of the backup', async () => {
     const { own, other, connectTo } = await startSites();
     await own.create('ORDERS', 10);
@@ -205,11 +241,21 @@ describe('a context that leads to another server', () => {
         ];
         for (const output of [refusal, ...reports, await repair()])
           assert.match(output, /another server: the JetStream domain leaf instead of the JetStream domain hub.*--name/);
-        assert.doesNotMatch(reports.join(), /lost data|jetstream-backup repair|instead of 127/);
+        assert.doesNotMatch(refusal + reports.join(), /lost data|jetstream-backup repair|instead of 127/);
         assert.deepEqual(await site.countMessages(), isEmpty ? {} : { SENSORS: 5 });
         await site.backUp('--js-domain', 'hub');
         await site.run(0, 'status');
       });
+
+    it('does not hold back the streams that were backed up from the same domain', async () => {
+      const site = await startDomains();
+      await site.create('SENSORS', 5);
+      await site.backUp('--js-domain', 'hub', '--stream', 'ORDERS');
+      await site.backUp('--stream', 'SENSORS');
+      await site.delete('SENSORS');
+      await site.run(0, ...repairAll, '--exclude', 'ORDERS');
+      assert.deepEqual(await site.countMessages(), { SENSORS: 5 });
+    });
 
     it('is not assumed if only the repair names the domain of the connected server', async () => {
       const site = await startDomains();

@@ -278,21 +278,14 @@ export function hasUndoneRewind(original: StreamSample, newer: StreamSample, pre
 }
 
 /**
- * Returns whether a backup that seems to continue `original` is one of the rewound stream, which has grown past it.
+ * Returns whether a rewound stream has grown past `original`. A later backup that seems to continue `original` may then
+ * be one of the rewound stream.
  *
- * @param afterLoss The backed-up states since the loss of `original` was found.
+ * @param afterLoss The states since the loss of `original` was found.
  */
-export function isAfterRewind(
-  stream: string,
-  original: StreamSample,
-  backup: StreamSample,
-  afterLoss: readonly TimedState[],
-): boolean {
+export function hasGrownPastLoss(stream: string, original: StreamSample, afterLoss: readonly TimedState[]): boolean {
   return afterLoss.some(
-    (state) =>
-      !isLater(state.sample.lastTime ?? '', backup.lastTime ?? '') &&
-      hasMessageOf(original, state.sample) &&
-      findLoss(stream, original, state) === undefined,
+    (state) => hasMessageOf(original, state.sample) && findLoss(stream, original, state) === undefined,
   );
 }
 

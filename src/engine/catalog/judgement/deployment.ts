@@ -1,5 +1,6 @@
 import type { JsonValue } from '../../model';
 import { listOf, objectOf, textOf } from '../../nats/api/replies';
+import { isLoopbackAddress } from '../../util/isLoopbackAddress';
 
 /** The server or cluster that a backup read, or that a restore or deletion changed. It contains no secrets. */
 export type Deployment = {
@@ -27,7 +28,7 @@ export function mayBeSameDeployment(a: Deployment, b: Deployment | undefined): b
 
 /** Returns whether two operations reached different JetStream domains or imported APIs through one address. */
 export function isOtherDomain(a: Deployment, b: Deployment): boolean {
-  return sharesAddress(a, b) && !isSameApi(a, b);
+  return mayShareAddress(a, b) && !isSameApi(a, b);
 }
 
 export function decodeDeployment(value: JsonValue | undefined): Deployment {
@@ -42,7 +43,13 @@ export function decodeDeployment(value: JsonValue | undefined): Deployment {
   };
 }
 
-export function sharesAddress(a: Deployment, b: Deployment): boolean {
+/** Returns whether two operations may have used one address. A port forward listens under every name of the local machine. */
+export function mayShareAddress(a: Deployment, b: Deployment): boolean {
+  const normalize = (address: string) => (isLoopbackAddress(address) ? address.replace(/^.*:/, ':') : address);
+  return a.addresses.some((address) => b.addresses.map(normalize).includes(normalize(address)));
+}
+
+function sharesAddress(a: Deployment, b: Deployment): boolean {
   return a.addresses.some((address) => b.addresses.includes(address));
 }
 

@@ -27,6 +27,11 @@ export function hasLastMessageOf(older: StreamSample, newer: StreamSample): bool
   return compareLastMessage(older, newer)?.isSame === true;
 }
 
+/** Returns whether a request for a message failed. No later run repeats it, so the earlier backup must be kept. */
+export function hasUnreadMessage({ messageTimes }: StreamSample): boolean {
+  return [...(messageTimes?.values() ?? [])].includes(undefined);
+}
+
 function compareLastMessage(older: StreamSample, { messageTimes }: StreamSample) {
   const last = messageTimes && findLastMessage(older);
   const time = last && messageTimes?.get(last.seq);

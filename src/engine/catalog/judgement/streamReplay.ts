@@ -9,7 +9,7 @@ import {
   hasRegainedMessages,
   hasSurvived,
   hasUndoneRewind,
-  isAfterRewind,
+  hasGrownPastLoss,
   isEmptyCache,
   isExpiredCache,
   isRestoreOf,
@@ -19,8 +19,8 @@ import {
 } from './compareStates';
 import { isSameDeployment, mayBeSameDeployment, type Deployment } from './deployment';
 import { findLegacyLoss } from './findLegacyLoss';
-import { findLastMessage } from './lastMessage';
-import { isOtherStream } from './partialLosses';
+import { hasUnreadMessage, findLastMessage } from './lastMessage';
+import { isStrayPoint } from './partialLosses';
 import { PartialLossTracker } from './partialLossTracker';
 import type { StreamFinding, StreamObservation, StreamVerdict } from './records';
 
@@ -285,9 +285,10 @@ export class StreamReplay {
       const { era, restoredAt } = ending;
       const original = this.findLastGoodPoint(era)?.sample;
       if (restoredAt !== undefined || original === undefined || backup === undefined) return restoredAt === time;
+      const afterLoss = [...this.listPointsAfter(ending), ...(this.tip ? [this.tip] : [])];
       const continues =
         endsLike(original, backup) ||
-        (hasMessageOf(original, backup) && !isAfterRewind(stream, original, backup, this.listPointsAfter(ending)));
+        (hasMessageOf(original, backup) && !hasGrownPastLoss(stream, original, afterLoss));
       return continues && findLoss(stream, original, { sample: backup, time }) === undefined;
     });
     const last = this.findLastDataPoint()?.sample;
@@ -397,7 +398,7 @@ export class StreamReplay {
       const hasExpired = !change.isMissing && !isLegacy(run) && isExpiredCache(tip.sample, sample, time);
       const reason = change.isMissing ? missingReason : loss.reason;
       // A stream that continues the state from before a reset has been repaired, whatever it had in between.
-      if ((restored !== undefined || this.isEmptyStreamBack(state)) && !isLegacy(run))
+      if ((restored !== undefined || this.isEmptyStreamBack(state, run)) && !isLegacy(run))
         this.tracker.addInterim(point, time);
       else if (hasExpired)
         this.tracker.add({ lastSeen: point?.time ?? tip.time, seenAt: time, reason: expiredReason, isEstimate: true });
@@ -405,6 +406,8 @@ export class StreamReplay {
         this.tracker.add({ lastSeen: point?.time ?? tip.time, seenAt: time, reason });
       else if (this.current.hadMessages || tip.sample.messages > 0)
         this.end(this.createFinding('reset', tip.time, time, reason), run);
+    } else if (point !== undefined && hasUnreadMessage(sample)) {
+      this.tracker.add({ lastSeen: point.time, seenAt: time, reason: unreadReason, isEstimate: true });
     }
     if (restored !== undefined) this.resume(restored, time);
   }
@@ -424,11 +427,11 @@ export class StreamReplay {
   }
 
   /** Returns whether an empty stream is back after a stray backup. Without proof of that, its disk may have been rolled back. */
-  private isEmptyStreamBack(state: TimedState): boolean {
+  private isEmptyStreamBack(state: TimedState, { deployment }: Run): boolean {
     const points = this.current.points.filter(isDataRestorePoint);
     const original = points.findLast(({ sample }) => isSameStreamAgain(sample, this.tip?.sample, state.sample));
     if (original?.sample.messages !== 0 || findLoss(this.stream, original.sample, state) !== undefined) return false;
-    return points.some((point) => point.time > original.time && isOtherStream(original, point));
+    return points.some((point) => point.time > original.time && isStrayPoint(point, points, deployment, state.sample));
   }
 
   /** Returns the first backed-up state after a reset that still had some of the earlier messages. */
@@ -515,6 +518,7 @@ function isLegacy({ deployment }: Run): boolean {
 }
 
 const expiredReason = 'this memory stream started again, but its backed-up messages had expired anyway';
+const unreadReason = 'the server did not return the message that shows whether it was rewound';
 export const missingReason = 'it no longer exists';
 
 /** Returns the newest point, unless it lacks the consumers of an older point that ends at the same message. */

@@ -7,14 +7,14 @@ import { mapYielding } from '../../util/async/eventLoopYielder';
 import { joinFirstNames } from '../../util/text/format';
 import type { Catalog } from '../catalog';
 import { existedSideBySide, hasMessageOf, hasSameCreationTime, hasSurvived } from '../judgement/compareStates';
-import { isOtherDomain, sharesAddress, type Deployment } from '../judgement/deployment';
+import { isOtherDomain, mayShareAddress, type Deployment } from '../judgement/deployment';
 import { wouldContainStream } from '../judgement/evidence';
 import { contradictsEarlierBackup, isStrayPoint } from '../judgement/partialLosses';
 import type { StreamObservation } from '../judgement/records';
 import { listRegularPoints, type Reset, type StreamHistory } from '../judgement/streamHistory';
 import { isDataRestorePoint, type DataRestorePoint, type RestorePoint } from '../restorePoint';
 import { decodeSample, type StreamSample } from '../streamSample';
-import { describeDomainChange } from './describeServerChange';
+import { describeDomainChange, describeNameChange } from './describeServerChange';
 
 const maxNames = 3;
 
@@ -36,27 +36,32 @@ interface LiveServer {
  * @param live Default: the server and the states that the latest backups found.
  */
 export async function findMismatches(catalog: Catalog, live?: LiveServer): Promise<Map<string, StreamMismatch>> {
-  const { histories } = catalog;
-  const changes = (await mapYielding(histories.values(), (history) => findDomainChange(history, live) ?? [])).flat();
-  if (changes[0] !== undefined)
-    return markOtherServer(
-      catalog,
-      changes.map(({ point }) => point),
-      changes[0].text,
-      live,
-    );
+  const changes = await mapYielding(catalog.histories, ([name, history]) => {
+    const mismatch = findDomainChange(history, live);
+    return mismatch ? [[name, mismatch] as const] : [];
+  });
+  const inOtherDomain = new Map(changes.flat());
+  const streams = [...catalog.histories.keys()].filter((name) => !inOtherDomain.has(name));
+  return new Map([...(await findContradictions(catalog, streams, live)), ...inOtherDomain]);
+}
 
+/** Returns the mismatches that the messages of some streams show. */
+async function findContradictions(
+  catalog: Catalog,
+  streams: readonly string[],
+  live: LiveServer | undefined,
+): Promise<Map<string, StreamMismatch>> {
   const stateOf = live?.stateOf ?? ((stream: string) => recordedStateOf(catalog, stream));
   const contradicted = (
-    await mapYielding(histories.keys(), (name) => findContradictedPoint(catalog, name, stateOf) ?? [])
+    await mapYielding(streams, (name) => findContradictedPoint(catalog, name, stateOf) ?? [])
   ).flat();
   if (contradicted.length === 0) return new Map();
   const names = contradicted.map(({ stream }) => stream).sort();
   const latest = selectLatest(contradicted);
   const isFailover =
     live?.isRepairTarget &&
-    contradicted.every(({ set: { verdict } }) => verdict && !sharesAddress(verdict.deployment, live.deployment));
-  const proofs = await mapYielding(histories.keys(), (name) => continuesBackup(catalog, name, stateOf(name), latest));
+    contradicted.every(({ set: { verdict } }) => verdict && !mayShareAddress(verdict.deployment, live.deployment));
+  const proofs = await mapYielding(streams, (name) => continuesBackup(catalog, name, stateOf(name), latest, live));
   if (!isFailover && !proofs.includes(true))
     return markOtherServer(catalog, contradicted, describeEvidence(names), live);
   const opening =
@@ -74,8 +79,7 @@ function markOtherServer(
   evidence: string,
   live: LiveServer | undefined,
 ): Map<string, StreamMismatch> {
-  const opening = live ? 'This looks like another server' : 'The latest backup seems to be from another server';
-  const mismatch: StreamMismatch = { kind: 'otherServer', text: `${opening}: ${evidence}` };
+  const mismatch = createServerMismatch(evidence, live);
   const names = new Set(points.map(({ stream }) => stream));
   const { finished } = selectLatest(points).set;
   // The backup of another server does not explain a loss that was already open.
@@ -85,17 +89,22 @@ function markOtherServer(
   return new Map(affected.map(([name]) => [name, mismatch]));
 }
 
+function createServerMismatch(evidence: string, live: LiveServer | undefined): StreamMismatch {
+  const opening = live ? 'This looks like another server' : 'The latest backup seems to be from another server';
+  return { kind: 'otherServer', text: `${opening}: ${evidence}` };
+}
+
 function selectLatest(points: readonly RestorePoint[]): RestorePoint {
   return points.reduce((a, b) => (b.time > a.time ? b : a));
 }
 
-/** Returns the restore point before a stream's latest open reset, if it was taken from another domain at the same address. */
-function findDomainChange(history: StreamHistory, live: LiveServer | undefined) {
-  const point = history.resets.at(-1)?.earlierPoints.at(-1);
+/** Returns a mismatch if a stream would be repaired from a backup of another domain at the same address. */
+function findDomainChange(history: StreamHistory, live: LiveServer | undefined): StreamMismatch | undefined {
+  const point = history.resets.at(-1)?.earlierPoints.at(-1) ?? (live && history.latest);
   const earlier = point?.set.verdict?.deployment;
   const current = live?.deployment ?? history.deployment;
-  if (!point || !earlier || !current || !isOtherDomain(earlier, current)) return undefined;
-  return { point, text: describeDomainChange(earlier, current) };
+  if (!earlier || !current || !isOtherDomain(earlier, current)) return undefined;
+  return { ...createServerMismatch(describeDomainChange(earlier, current), live), isOtherDomain: true };
 }
 
 /**
@@ -166,6 +175,7 @@ function continuesBackup(
   stream: string,
   state: StreamSample | undefined,
   { set }: RestorePoint,
+  live: LiveServer | undefined,
 ): boolean {
   const history = catalog.histories.get(stream);
   const point = history && listRegularPoints(history).findLast(({ time }) => time <= set.finished);
@@ -174,7 +184,11 @@ function continuesBackup(
   const changes = listRestores(catalog, stream).filter(({ time }) => time > point.time);
   // A restore can take the creation time to another server. A merge takes only messages there.
   if (wasMissing || changes.some(({ isRestored }) => isRestored)) return false;
-  if (hasSameCreationTime(point.sample, state)) return true;
+  // An outdated clone looks like a stream whose disk was rolled back.
+  const mayBeClone =
+    listRestores(catalog, stream).some(({ isRestored }) => isRestored) ||
+    describeNameChange(set, live?.deployment ?? history?.deployment) !== undefined;
+  if (hasSameCreationTime(point.sample, state)) return !mayBeClone || hasSurvived(point, state);
   // Another server's stream can have older messages too, so only an identical time is proof.
   const hasSameFirstMessage = state.firstTime !== undefined && state.firstTime === point.sample.firstTime;
   return changes.length === 0 && hasSameFirstMessage && hasSurvived(point, state);

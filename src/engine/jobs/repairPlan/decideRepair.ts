@@ -4,7 +4,7 @@ import { selectPartialLoss, supersededReason } from '../../catalog/judgement/par
 import type { StreamHistory } from '../../catalog/judgement/streamHistory';
 import { expectsResets, liveSampleOf, type LiveAccount } from '../../catalog/liveState';
 import { isSalvaged } from '../../catalog/restorePoint';
-import { hasLimitsRetention } from '../../catalog/streamSample';
+import { hasLimitsRetention, toLiveSample } from '../../catalog/streamSample';
 import type { OpenLoss, StreamMismatch, StreamRepair } from '../../results/recoveryResults';
 import { dayMs } from '../../util/dayMs';
 import type { StreamSelection } from '../../util/streamSelection';
@@ -83,12 +83,16 @@ function decideByLoss(name: string, history: StreamHistory, input: RepairInput):
   const quietLoss = freshStart && decideFreshStart(stream, freshStart, input);
   if (quietLoss !== undefined) return quietLoss;
 
-  const choice = selectRepairPoint(history, isAvailable);
+  const info = live?.streams.get(name);
+  const choice = selectRepairPoint(
+    history,
+    isAvailable,
+    live && info && { sample: toLiveSample(info), time: live.time },
+  );
   const partialLoss = selectPartialLoss(history.partialLosses);
   const hasRemedy = partialLoss !== undefined && (partialLoss.reason !== supersededReason || existing === 'replace');
   if (isAvailable && history.resets.length === 0 && !hasRemedy) return { ...stream, choice, remedy: intact };
   const loss = findOpenLoss(history, presence, { now: catalog.input.now, latestLoss, live: live?.time });
-  const info = live?.streams.get(name);
   const sample = live && liveSampleOf(live, name);
   const isUnconfirmed =
     presence.kind === 'used' &&

@@ -30,9 +30,12 @@ export function listRepairSteps({ name, actionIfNamed, reason, backup, configura
 
 /** Returns the steps that repair lost streams despite a mismatch. Naming a deleted stream would bring that back too. */
 export function listMismatchSteps(repairs: readonly StreamRepair[]): NextStep[] {
-  const lost = repairs.filter(({ loss, backup }) => loss && backup);
+  const lost = repairs.filter(
+    ({ loss, isRecreated, backup, mismatch }) => (loss ?? isRecreated) && backup && !mismatch?.isOtherDomain,
+  );
   const repairable = lost.filter(({ actionIfNamed }) => actionIfNamed !== 'none');
-  if (repairable.length === 0) return lost.flatMap(listRepairSteps);
+  const alternatives = lost.filter(({ actionIfNamed }) => actionIfNamed === 'none').flatMap(listRepairSteps);
+  if (repairable.length === 0) return alternatives;
   const streams = repairable.map(({ name }) => name);
   const step: NextStep = {
     kind: 'repair',
@@ -41,6 +44,7 @@ export function listMismatchSteps(repairs: readonly StreamRepair[]): NextStep[] 
   };
   return [
     repairable.some(({ actionIfNamed }) => actionIfNamed === 'replace') ? { ...step, existing: 'replace' } : step,
+    ...alternatives,
   ];
 }
 

@@ -1,4 +1,4 @@
-import { findLoss, hasSurvived, isAfterRewind } from '../../catalog/judgement/compareStates';
+import { findLoss, hasGrownPastLoss, hasSurvived, type TimedState } from '../../catalog/judgement/compareStates';
 import { findPointWithNewerMessages } from '../../catalog/judgement/findPointWithNewerMessages';
 import { findSalvageLoss, selectPartialLoss } from '../../catalog/judgement/partialLosses';
 import { listRegularPoints, type StreamHistory } from '../../catalog/judgement/streamHistory';
@@ -15,17 +15,18 @@ export interface RepairChoice {
  * Selects the last good restore point before a stream's latest loss, or a salvaged set that continues it.
  *
  * @param isAvailable Whether the stream exists and responds. If not, its current state is the latest that it has lost.
+ * @param current The stream's state on the server, if it is known.
  */
-export function selectRepairPoint(history: StreamHistory, isAvailable: boolean): RepairChoice {
+export function selectRepairPoint(history: StreamHistory, isAvailable: boolean, current?: TimedState): RepairChoice {
   const base = selectBeforeLatestLoss(history, isAvailable);
   if (base === undefined) return { point: undefined, base };
-  const seenAt = history.resets.find(({ before }) => before === base)?.seenAt;
-  const afterLoss = seenAt === undefined ? [] : listRegularPoints(history).filter(({ time }) => time >= seenAt);
+  const seenAt = history.resets.find(({ before }) => before === base)?.seenAt ?? Infinity;
+  const afterLoss = [...listRegularPoints(history), ...(current ? [current] : [])].filter(({ time }) => time >= seenAt);
+  if (hasGrownPastLoss(base.stream, base.sample, afterLoss)) return { point: base, base };
   // The stream may have lost messages before its files were copied, which is no loss of the salvage.
   const continuations = history.salvaged.filter(
     (salvaged) =>
       hasSurvived(base, salvaged.sample) &&
-      !isAfterRewind(base.stream, base.sample, salvaged.sample, afterLoss) &&
       findSalvageLoss(salvaged, base) === undefined &&
       findLoss(base.stream, base.sample, salvaged) === undefined,
   );

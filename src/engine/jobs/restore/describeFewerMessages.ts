@@ -12,7 +12,9 @@ export function describeFewerMessages(restored: readonly StreamRestoreResult[]):
   if (first === undefined) return undefined;
   const sum = (field: 'actual' | 'expected') => reduced.reduce((total, each) => total + Number(each[field]), 0);
   const subject = others.length === 0 ? `${first.stream.restoredAs} has` : `${countOf(reduced.length, 'stream')} have`;
-  const origin = reduced.some(({ stream }) => stream.merged ?? stream.filtered) ? 'that were uploaded' : 'in the backup';
+  const origin = reduced.some(({ stream }) => stream.merged ?? stream.filtered)
+    ? 'that were uploaded'
+    : 'in the backup';
   const causes = joinFirstNames([...new Set(reduced.map(({ because }) => because))], 3);
   return `${subject} ${groupDigits(sum('actual'))} of the ${countOf(sum('expected'), 'message')} ${origin}: ${causes}.`;
 }

@@ -2,6 +2,7 @@ import type { Catalog } from '../../catalog/catalog';
 import type { TimedState } from '../../catalog/judgement/compareStates';
 import { listSequencesToCheck } from '../../catalog/queries/listSequencesToCheck';
 import type { MessageTimes } from '../../catalog/streamSample';
+import { toBackupError } from '../../errors';
 import type { StreamInfo } from '../../model';
 import { requestMessage } from '../../nats/api/apiRequest';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
@@ -21,7 +22,7 @@ const maxBlockBytes = 8 * 1024 * 1024;
 
 /**
  * Reads from the leaders the times of the messages that show whether streams were rewound, by stream name. Omits a message
- * that was removed or cannot be read, because that is no evidence.
+ * that was removed or may not be read, because that is no evidence.
  *
  * @throws BackupError `cancelled`
  */
@@ -35,9 +36,12 @@ export async function readMessageTimes(
   const readTime = async (stream: string, seq: string) => {
     throwIfAborted(signal, 'The comparison');
     const request = requestMessage(api.connection, stream, `Reading stream ${stream}`, { seq: BigInt(seq) });
-    return textOf((await request.catch(() => undefined))?.['time']);
+    return await request.then(
+      (message) => textOf(message?.['time']),
+      (error: unknown) => (['permissionDenied', 'streamNotFound'].includes(toBackupError(error).code) ? '' : undefined),
+    );
   };
-  const found = new Map<string, Map<string, string>>();
+  const found = new Map<string, MessageTimes>();
   await inParallel(streams, maxConcurrentStreams, async ({ info, ...state }) => {
     const { name } = info.config;
     const { messages, bytes } = state.sample;
@@ -46,10 +50,10 @@ export async function readMessageTimes(
       return;
     const blockShare = Math.min(1, bytes / maxBlockBytes) / maxConcurrentApiRequests;
     const cost = Math.ceil(Math.max(bytes / messages, blockShare * maxBytesInFlight));
-    const times = new Map<string, string>();
+    const times = new Map<string, string | undefined>();
     for (const seq of sequences) {
       const time = await inFlight.run(() => readTime(name, seq), cost);
-      if (isServerTime(time)) times.set(seq, time);
+      if (time === undefined || isServerTime(time)) times.set(seq, time);
     }
     found.set(name, times);
   });
