@@ -113,3 +113,12 @@ export function messageRangeOf(sample: StreamSample): MessageRange {
     ...(lastTimeSeq !== undefined && { lastTimeSeq }),
   };
 }
+
+/** Returns the newest point, unless it lacks the consumers of an older point that ends at the same message. */
+export function selectLatestPoint(points: readonly DataRestorePoint[]): DataRestorePoint | undefined {
+  const newest = points.at(-1);
+  if (newest === undefined || newest.consumers !== undefined) return newest;
+  return (
+    points.findLast(({ consumers = 0, sample }) => consumers > 0 && sample.lastSeq === newest.sample.lastSeq) ?? newest
+  );
+}

@@ -1,10 +1,16 @@
-import { isDataRestorePoint, isSalvaged, type DataRestorePoint, type RestorePoint } from '../restorePoint';
+import {
+  isDataRestorePoint,
+  isSalvaged,
+  selectLatestPoint,
+  type DataRestorePoint,
+  type RestorePoint,
+} from '../restorePoint';
 import type { StreamSample } from '../streamSample';
 import type { Deployment } from './deployment';
 import { findPointWithNewerMessages } from './findPointWithNewerMessages';
 import { listPartialLosses, type PartialLoss } from './partialLosses';
 import type { StreamFinding, ResetAcceptance } from './records';
-import { selectLatestPoint, type Ending, type StreamReplay } from './streamReplay';
+import type { Ending, StreamReplay } from './streamReplay';
 
 /** A loss that raises an alarm: the stream was recreated, rewound or emptied, or is lost. Users read "data loss". */
 export interface Reset extends Pick<StreamFinding, 'stream' | 'kind' | 'lastSeen' | 'seenAt' | 'reason'> {

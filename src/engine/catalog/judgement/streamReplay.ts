@@ -1,6 +1,6 @@
 import { groupBy } from '../../util/groupBy';
-import { isDataRestorePoint, type DataRestorePoint, type RestorePoint } from '../restorePoint';
-import { decodeSample, hasLimitsRetention, type KnownMessage, type StreamSample } from '../streamSample';
+import { isDataRestorePoint, selectLatestPoint, type DataRestorePoint, type RestorePoint } from '../restorePoint';
+import { decodeSample, hasLimitsRetention, type StreamSample } from '../streamSample';
 import {
   endsLike,
   findLoss,
@@ -18,8 +18,9 @@ import {
   type TimedState,
 } from './compareStates';
 import { isSameDeployment, mayBeSameDeployment, type Deployment } from './deployment';
+import { findExpectedMessage } from './findExpectedMessage';
 import { findLegacyLoss } from './findLegacyLoss';
-import { hasUnreadMessage, findLastMessage } from './lastMessage';
+import { hasUnreadMessage } from './lastMessage';
 import { isStrayPoint } from './partialLosses';
 import { PartialLossTracker } from './partialLossTracker';
 import type { StreamFinding, StreamObservation, StreamVerdict } from './records';
@@ -241,7 +242,8 @@ export class StreamReplay {
     if (isAccepted) this.current.isWrittenOff ||= stored === undefined || this.hasNoEarlierMessage(state);
     if (isRestored) this.current.isWrittenOff = false;
     if (merge === undefined) this.trackChange(observation, state);
-    const sample = { ...state.sample, lastMessage: this.findExpectedMessage(observation, state.sample) };
+    const expected = findExpectedMessage(observation, state.sample, this.tip?.sample, this.findLastDataPoint()?.sample);
+    const sample = { ...state.sample, lastMessage: expected };
     this.tip = { sample: isRestored ? sample : this.tracker.withKnownEntries(sample), time };
     if (isRestored || merge || target === undefined) this.witness = undefined;
     if (stored === undefined) {
@@ -254,22 +256,6 @@ export class StreamReplay {
     if (target !== undefined || isConfirmed || this.current !== before) this.markPresent(time);
     this.isDeletionConfirmed = false;
     if (isRestored && state.sample.messages > 0) this.current.hadMessages = true;
-  }
-
-  /** Returns the message that the next run checks instead of the last one of an observed state, if there is one. */
-  private findExpectedMessage(observation: StreamObservation, sample: StreamSample): KnownMessage | undefined {
-    if (observation.merge !== undefined) {
-      // A merge records the last time of its backup, even if only earlier messages of that backup were appended.
-      const last = findLastMessage(sample);
-      return last && { ...last, mayBeEarlier: true };
-    }
-    if (observation.isRestored) {
-      const backedUp = this.findLastDataPoint()?.sample;
-      return backedUp && endsLike(backedUp, sample) ? findLastMessage(backedUp) : undefined;
-    }
-    // A purge or a deletion reads no message, so its confirmation must not hide an earlier rewind.
-    const previous = observation.isAccepted ? undefined : this.tip?.sample;
-    return previous && findRewind(previous, sample) === undefined ? findLastMessage(previous) : undefined;
   }
 
   /**
@@ -520,12 +506,3 @@ function isLegacy({ deployment }: Run): boolean {
 const expiredReason = 'this memory stream started again, but its backed-up messages had expired anyway';
 const unreadReason = 'the server did not return the message that shows whether it was rewound';
 export const missingReason = 'it no longer exists';
-
-/** Returns the newest point, unless it lacks the consumers of an older point that ends at the same message. */
-export function selectLatestPoint(points: readonly DataRestorePoint[]): DataRestorePoint | undefined {
-  const newest = points.at(-1);
-  if (newest === undefined || newest.consumers !== undefined) return newest;
-  return (
-    points.findLast(({ consumers = 0, sample }) => consumers > 0 && sample.lastSeq === newest.sample.lastSeq) ?? newest
-  );
-}

@@ -19,9 +19,8 @@ import {
 } from './explainRestorePoints';
 import { findMismatches } from './findMismatches';
 import { listRegularPoints, selectReset, type StreamHistory } from '../judgement/streamHistory';
-import { selectLatestPoint } from '../judgement/streamReplay';
 import type { ContextBackups } from '../readLocation';
-import { toVerifiedBackup, type DataRestorePoint } from '../restorePoint';
+import { toVerifiedBackup, selectLatestPoint, type DataRestorePoint } from '../restorePoint';
 
 interface DefaultRestoreRequest extends StreamSelection {
   /** Time before which the restore points must have been taken, in milliseconds since 1970. Default: any time. */
