@@ -25,7 +25,7 @@ export interface StreamSample extends MessageRange {
   lastMessage?: KnownMessage | undefined;
 }
 
-/** Times of messages (RFC 3339), by sequence. A time is undefined if its request failed, for example during an election. */
+/** Times of messages (RFC 3339), by sequence. A time is undefined if it is unknown and that leaves a doubt, as after a failed request. */
 export type MessageTimes = ReadonlyMap<string, string | undefined>;
 
 export interface KnownMessage {

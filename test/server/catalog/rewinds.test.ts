@@ -145,6 +145,25 @@ for (const version of natsServerVersions) {
         await assertNoAlarm();
       });
 
+    for (const first of [['backup'], repairAll])
+      it(`keeps the backup of a queue that cannot be checked, if a ${first[0]} finds the rewind of another stream`, async () => {
+        await site.create('ORDERS', 10);
+        await site.create('JOBS', 0, { retention: RetentionPolicy.Workqueue });
+        await site.addConsumer('JOBS');
+        const rollBack = await site.snapshotDisk();
+        for (const name of ['JOBS', 'ORDERS']) await site.publish(name, 3);
+        await site.backUp();
+        await rollBack();
+        for (const name of ['JOBS', 'ORDERS']) await site.publish(name, 5);
+        await site.drain('JOBS');
+        assert.match(await site.run(0, ...first), /JOBS.*could not be checked for a rewind/);
+        await site.run(0, ...repairAll);
+        await site.backUp();
+        await prune();
+        await site.run(0, ...repairAll, '--stream', 'JOBS');
+        assert.deepEqual(await site.countMessages(), { JOBS: 3, ORDERS: 18 });
+      });
+
     it('is repaired in a queue and in a stream with gaps', async () => {
       await site.create('JOBS', 10, { retention: RetentionPolicy.Workqueue });
       await site.create('ORDERS', 10);

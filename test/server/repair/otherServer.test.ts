@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { BackupResult } from '../../../src/engine';
 import { useCleanUp } from '../../support/disk/cleanUp';
+import { eventually } from '../../support/eventually';
 import { ToolSite } from '../../support/history/toolSite';
 import { startHubAndLeaf } from '../../support/servers/hubAndLeaf';
 import { startRelay } from '../../support/servers/network/relay';
@@ -146,6 +147,20 @@ describe('a context that leads to another server', () => {
       await own.backUp();
       await own.run(0, 'status');
     });
+
+  it('holds back the mirror of a contradicted stream on a standby', async () => {
+    const { own, other, connectTo } = await startSites([], false);
+    await other.create('ORDERS', 8);
+    for (const name of ['ORDERS', 'EVENTS']) await own.create(name, 5);
+    await own.create('COPY', 0, { mirror: { name: 'ORDERS' } });
+    await eventually(async () => assert.equal((await own.countMessages())['COPY'], 5));
+    await own.backUp();
+    connectTo(other);
+    const output = await own.run(3, ...repairAll);
+    assert.deepEqual(await other.countMessages(), { EVENTS: 5, ORDERS: 8 });
+    await own.runPrinted(0, output, 'repair', '--existing', 'replace', '--confirm', 'ORDERS');
+    assert.deepEqual(await other.countMessages(), { COPY: 5, EVENTS: 5, ORDERS: 5 });
+  });
 
   it('is no standby if only the name of the loopback address differs', async () => {
     const { own, other, connectTo, relay } = await startSites();

@@ -54,7 +54,7 @@ export function findLoss(stream: string, older: StreamSample, state: TimedState)
 }
 
 /** Like {@link findRewind}, and also considers the messages that were read from the server. */
-function findReusedSequence(older: StreamSample, newer: StreamSample): string | undefined {
+export function findReusedSequence(older: StreamSample, newer: StreamSample): string | undefined {
   // The index in an archive can end later than the stream does, if the server has cut off a damaged block.
   const rewind = findRewind({ ...older, lastSeq: older.serverLastSeq }, { ...newer, lastSeq: newer.serverLastSeq });
   const replacement = findReplacement(older, newer);

@@ -27,7 +27,7 @@ export function hasLastMessageOf(older: StreamSample, newer: StreamSample): bool
   return compareLastMessage(older, newer)?.isSame === true;
 }
 
-/** Returns whether a request for a message failed. No later run repeats it, so the earlier backup must be kept. */
+/** Returns whether the check for a rewind has left a doubt. No later run repeats it, so the earlier backup must be kept. */
 export function hasUnreadMessage({ messageTimes }: StreamSample): boolean {
   return [...(messageTimes?.values() ?? [])].includes(undefined);
 }

@@ -504,5 +504,5 @@ function isLegacy({ deployment }: Run): boolean {
 }
 
 const expiredReason = 'this memory stream started again, but its backed-up messages had expired anyway';
-const unreadReason = 'the server did not return the message that shows whether it was rewound';
+const unreadReason = 'it could not be checked for a rewind';
 export const missingReason = 'it no longer exists';

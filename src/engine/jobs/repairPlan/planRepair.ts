@@ -16,6 +16,7 @@ import { bucketOf } from '../../util/bucketNames';
 import { isStreamSelected } from '../../util/streamSelection';
 import { decideMqttRepair, isMqttStream } from './decideMqttRepair';
 import { decideRepair, type Decision, type Remedy, type RepairInput, type RepairOptions } from './decideRepair';
+import { findHeldFollowers } from './findHeldFollowers';
 import { findMergeObstacle } from './findMergeObstacle';
 import { listKeptPoints, listOffers, toKeptOffer } from './listOffers';
 import type { RepairChoice } from './selectRepairPoint';
@@ -38,6 +39,7 @@ export async function planRepair(
     catalog,
     live && { stateOf: (name) => liveSampleOf(live, name), deployment: live.deployment, isRepairTarget: true },
   );
+  if (live) for (const [name, mismatch] of await findHeldFollowers(catalog, mismatches)) mismatches.set(name, mismatch);
   const input = { ...options, catalog, live, latestLoss, mismatches };
   const named = new Set(options.streams);
   const histories = [...catalog.histories];

@@ -1,6 +1,7 @@
 import type { Catalog } from '../../catalog/catalog';
 import type { TimedState } from '../../catalog/judgement/compareStates';
 import { listSequencesToCheck } from '../../catalog/queries/listSequencesToCheck';
+import { listUncheckedStreams } from '../../catalog/queries/listUncheckedStreams';
 import type { MessageTimes } from '../../catalog/streamSample';
 import { toBackupError } from '../../errors';
 import type { StreamInfo } from '../../model';
@@ -57,5 +58,12 @@ export async function readMessageTimes(
     }
     found.set(name, times);
   });
+  const states = new Map(
+    streams.map(({ info: { config }, sample }) => [config.name, { ...sample, messageTimes: found.get(config.name) }]),
+  );
+  for (const name of listUncheckedStreams(catalog, states)) {
+    const seq = catalog.histories.get(name)?.latest?.sample.lastSeq ?? '0';
+    found.set(name, new Map([[seq, undefined], ...(found.get(name) ?? [])]));
+  }
   return found;
 }
