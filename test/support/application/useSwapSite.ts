@@ -118,8 +118,9 @@ export function useSwapSite(version: string, replicas: number, serverConfig = ''
         await jsm.consumers.add('ORDERS', { ...consumer });
         for (const payload of history.slice(10)) await js.publish('ORDERS.old', payload);
         const worker = await js.consumers.get('ORDERS', 'worker');
-        for await (const message of await worker.fetch({ max_messages: (await worker.info()).num_pending }))
-          await message.ackAck();
+        // The server counts a message as pending only after it has acknowledged the publish (`signalConsumersLoop`).
+        for (let info = await worker.info(); info.num_pending > 0; info = await worker.info())
+          for await (const message of await worker.fetch({ max_messages: info.num_pending })) await message.ackAck();
         for (const payload of backlog) await js.publish('ORDERS.lost', payload);
       });
     },
