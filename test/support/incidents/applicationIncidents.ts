@@ -251,8 +251,9 @@ export const applicationIncidents: Incident[] = [
       await site.rollBackVolume(volume);
       await site.publish('ORDERS', 15);
     },
-    start: 'repair --stream ORDERS',
-    paste: [{ exits: 0 }],
+    start: repairAll,
+    exits: 0,
+    paste: [],
     contents: { ORDERS: '1-65' },
   },
   {
