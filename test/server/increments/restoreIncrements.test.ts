@@ -79,7 +79,7 @@ eachServer('an incremental backup', (server, version) => {
     assert.deepEqual(stream.rolledBackConsumers, ['BUSY', 'NEW']);
     assert.match(
       (await plan(set)).streams[0]?.warnings.map(textOfWarning).join() ?? '',
-      /continue at their ack floor.*BUSY, NEW/,
+      /continue at their ack floor.*BUSY and NEW/,
     );
     const { consumers } = await replaceFrom(set);
     assert.deepEqual(consumers.get('DONE'), before.consumers.get('DONE'));
