@@ -23,6 +23,7 @@ import { readCpuSeconds } from './processor.mjs';
  * @property {((folder: string) => Promise<Cost>) | undefined} verify
  * @property {(url: string, folder: string, ...flags: string[]) => Promise<Cost>} restore Restores all streams onto a
  * server that has none.
+ * @property {(url: string, folder: string, streams: string[]) => Promise<Cost>} replace Restores the streams in place of the existing ones.
  * @property {(url: string, folder: string, ...flags: string[]) => Promise<Cost>} [repair]
  */
 
@@ -47,6 +48,17 @@ export async function createToolImplementation(parallel) {
     backup: (url, folder, ...flags) => run('backup', folder, '--server', url, ...flags),
     verify: (folder) => run('verify', folder),
     restore: (url, folder, ...flags) => run('restore', folder, '--server', url, '--yes', ...flags),
+    replace: (url, folder, streams) =>
+      run(
+        'restore',
+        folder,
+        '--server',
+        url,
+        '--yes',
+        '--existing',
+        'replace',
+        ...streams.map((name) => `--confirm=${name}`),
+      ),
     repair: (url, folder, ...flags) => run('repair', folder, '--server', url, '--yes', ...flags),
   };
 }
@@ -59,12 +71,22 @@ export async function createToolImplementation(parallel) {
  */
 export function createNatsCliImplementation(program, canVerify) {
   const run = (/** @type {string[]} */ ...args) => measureProcess(program, args);
+  /** @type {Implementation['restore']} */
+  const restore = (url, folder) => run('--server', url, 'backup', 'restore', 'account', folder);
   return {
     name: 'nats',
     start: () => run('--help'),
     backup: (url, folder) => run('--server', url, 'backup', 'account', folder, '--force'),
     verify: canVerify ? (folder) => run('backup', 'validate', join(folder, readdirSync(folder)[0] ?? '')) : undefined,
-    restore: (url, folder) => run('--server', url, 'backup', 'restore', 'account', folder),
+    restore,
+    async replace(url, folder, streams) {
+      const deletions = [];
+      for (const name of streams) deletions.push(await run('--server', url, 'stream', 'rm', name, '--force'));
+      return deletions.reduce(
+        (sum, each) => ({ ...sum, seconds: sum.seconds + each.seconds, processor: sum.processor + each.processor }),
+        await restore(url, folder),
+      );
+    },
   };
 }
 

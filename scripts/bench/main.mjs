@@ -6,6 +6,7 @@ import { connect } from 'nats';
 import { getNatsCli, getNatsServer } from '../tools/nats.mjs';
 import { messageOf, runTimed } from '../tools/say.mjs';
 import { build } from '../testRun/build.mjs';
+import { compareAccountRestores } from './accounts.mjs';
 import { compareFullBackups, compareIncrements } from './comparisons.mjs';
 import { benchEncryptedUpload } from './encryptedUpload.mjs';
 import { createNatsCliImplementation, createToolImplementation } from './implementations.mjs';
@@ -99,6 +100,7 @@ async function benchWorkload(workload, version, { runs, parallel }) {
       },
     };
     if (workload.existing !== undefined) await compareOutages(comparison, workload.existing);
+    else if (workload.operations) await compareAccountRestores(comparison, workload.operations);
     else if (workload.repairs === 'streams') await compareRepairs(comparison);
     else if (workload.repairs === 'keys') await measureKeyWrites(comparison);
     else await (workload.growth === undefined ? compareFullBackups(comparison) : compareIncrements(comparison));

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { AckPolicy, StorageType } from 'nats';
+import { AckPolicy, RetentionPolicy, StorageType } from 'nats';
 
 /**
  * Size of the random pool that supplies the incompressible half of the message bodies. The other half compresses well.
@@ -20,8 +20,9 @@ const bucketPrefix = 'KV_';
  */
 export async function createStreams(nc, workload) {
   const jsm = await nc.jetstreamManager({ timeout: 60_000 });
-  const { replicas = 1, consumers = 0, isBucket } = workload;
-  await forEachConcurrently(listNames(workload), async (name) => {
+  const { replicas = 1, consumers = 0, queues = 0, isBucket } = workload;
+  const names = listNames(workload);
+  await forEachConcurrently(names, async (name) => {
     const limit = consumers > 1 && { max_consumers: consumers };
     if (isBucket) await nc.jetstream().views.kv(name.slice(bucketPrefix.length), { replicas });
     else
@@ -29,6 +30,7 @@ export async function createStreams(nc, workload) {
         name,
         subjects: [`${name}.*`],
         storage: StorageType.File,
+        retention: names.indexOf(name) < queues ? RetentionPolicy.Workqueue : RetentionPolicy.Limits,
         num_replicas: replicas,
         ...limit,
       });

@@ -1,3 +1,5 @@
+/** @typedef {'restore' | 'repair' | 'repair used' | 'replace'} AccountOperation */
+
 /**
  * The data to back up and restore, and the network conditions.
  * @typedef {object} Workload
@@ -7,6 +9,8 @@
  * @property {number} messages Number of messages in each stream.
  * @property {number} messageSize Size of each message body in bytes.
  * @property {number} [consumers] Number of consumers of each stream. If there are several, each has its own subject.
+ * @property {number} [queues] Number of the streams that are work queues. Default: 0.
+ * @property {AccountOperation[]} [operations] If set, time these ways to bring all streams back.
  * @property {boolean} [isBucket] Whether each stream is a KV bucket, with a key for each message.
  * @property {number} [newMessages] Number of messages that each stream receives before its repair. Default: 1.
  * @property {number} roundTripMs Added round-trip latency. 0 means plain loopback.
@@ -257,6 +261,31 @@ export const workloads = [
     cluster: false,
     inQuick: false,
     repairs: 'streams',
+  },
+  {
+    id: 'lost-cluster',
+    title: '12 streams of 1 MB with three replicas and two consumers, of which 8 are queues, loopback',
+    streams: 12,
+    queues: 8,
+    messages: 1000,
+    messageSize: 1000,
+    consumers: 2,
+    roundTripMs: 0,
+    cluster: true,
+    replicas: 3,
+    inQuick: false,
+    operations: ['restore', 'repair', 'repair used'],
+  },
+  {
+    id: 'replace-few',
+    title: '12 streams of 20 messages that are replaced, loopback',
+    streams: 12,
+    messages: 20,
+    messageSize: 256,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+    operations: ['replace'],
   },
   {
     id: 'repair-small',
