@@ -8,7 +8,7 @@ import {
   type NextStep,
   type RestoreStep,
 } from '../engine';
-import { asOfTimeOf, countOf, joinNames } from '../engine/helpers';
+import { asOfTimeOf, countOf, groupBy, joinNames } from '../engine/helpers';
 import { commandTable, fileSelection, placement, recipients, type CommandSpec } from './commandTable';
 import { findContext } from './findContext';
 import { connectionFlags, storageFlags } from './flags';
@@ -109,7 +109,21 @@ export async function formatNextSteps(
   return formatted;
 }
 
-function toLines(steps: readonly FormattedStep[]): string[] {
+/** Joins the resolutions that differ only in their stream, because a kill can leave many streams closed. */
+function joinResolutions(steps: readonly FormattedStep[]): FormattedStep[] {
+  const flagOf = (step: FormattedStep) =>
+    step.kind === 'resolve' ? formatFlag('stream', step.stream).map(quote).join(' ') : '';
+  const groups = groupBy(steps, (step) => (step.kind === 'resolve' ? step.command.replace(flagOf(step), '') : step));
+  return [...groups.values()].flatMap((group) => {
+    const [first] = group;
+    if (first?.kind !== 'resolve' || group.length === 1) return group;
+    const command = first.command.replace(flagOf(first), () => group.map(flagOf).join(' '));
+    return { ...first, command, goal: `${first.goal}, and ${countOf(group.length - 1, 'other operation')}` };
+  });
+}
+
+function toLines(separate: readonly FormattedStep[]): string[] {
+  const steps = joinResolutions(separate);
   const lines = steps
     // The many keys of a bucket must not displace the other commands.
     .toSorted((a, b) => Number(a.kind === 'deleteKey') - Number(b.kind === 'deleteKey'))

@@ -1,4 +1,4 @@
-import type { RunProgress } from '../engine';
+import type { RunProgress, Wait } from '../engine';
 import { countOf, formatBytes } from '../engine/helpers';
 
 /** Minimum interval between progress lines outside a terminal. It is long because a CI log keeps every line. */
@@ -52,6 +52,7 @@ export class ProgressDisplay {
 
 /** Formats the bar with as many figures as fit, the most useful first. */
 function formatBar(progress: RunProgress, width: number): string {
+  if (progress.wait) return describeWait(progress, progress.wait).slice(0, width);
   const { phase, fraction = 0, bytes, total, streamsDone, streamsTotal, bytesPerSecond, secondsLeft = 0 } = progress;
   const bar = '#'.repeat(Math.floor(fraction * barWidth)).padEnd(barWidth, '-');
   const figures = [
@@ -72,7 +73,13 @@ function formatClock(seconds: number): string {
   return parts.map((part, index) => String(part).padStart(index === 0 ? 1 : 2, '0')).join(':');
 }
 
-function describeProgress({ streamsDone, streamsTotal, bytes, total }: RunProgress): string {
+function describeWait({ active }: RunProgress, { reason, seconds, usualSeconds }: Wait): string {
+  return `waiting for the ${reason} of ${countOf(active.length, 'stream')}: ${formatClock(seconds)}, usually up to ${formatClock(usualSeconds)}`;
+}
+
+function describeProgress(progress: RunProgress): string {
+  const { streamsDone, streamsTotal, bytes, total, wait } = progress;
   const streams = `${streamsDone} of ${countOf(streamsTotal, 'stream')}`;
+  if (wait) return `${streams}, ${describeWait(progress, wait)}`;
   return total === 0 ? streams : `${streams}, ${formatBytes(bytes)} of ${formatBytes(total)}`;
 }

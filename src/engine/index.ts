@@ -331,7 +331,7 @@ export { connectServer } from './nats/connection/connect';
 export { readOnlyContextError } from './nats/connection/readOnly';
 export { ServerConnection, type ConnectionStatus } from './nats/connection/serverConnection';
 export { collectSteps, createRepairStep, type NextStep, type RestoreStep } from './nextStep';
-export { RateLimiter, type Emit, type Phase, type RunProgress } from './progress';
+export { RateLimiter, type Emit, type Phase, type RunProgress, type Wait } from './progress';
 export type {
   BucketComparison,
   BucketEntry,

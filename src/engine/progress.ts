@@ -97,6 +97,18 @@ export interface RunProgress {
   secondsLeft?: number;
   /** Names of the streams in progress. */
   active: string[];
+  /** Present while the run only waits. `active` then has the streams that wait for this reason. */
+  wait?: Wait;
+}
+
+/** A wait for a server, which reports no progress during it. */
+export interface Wait {
+  /** The part of a restored stream that is not ready yet. */
+  reason: 'consumers' | 'replicas' | 'followers';
+  /** Time since the wait started. */
+  seconds: number;
+  /** Time within which such a wait usually ends. */
+  usualSeconds: number;
 }
 
 export interface LogMessage {

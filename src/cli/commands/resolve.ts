@@ -7,7 +7,8 @@ import {
   parseNextSequenceOption,
   planResolution,
   reopenStreams,
-  resolveOperation,
+  resolveOperations,
+  watchHeartbeats,
   messageOf,
   collectSteps,
   type ConnectionSettings,
@@ -52,6 +53,7 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
   const latest = new Map(operations.map((each) => [each.stream, each]));
   for (const each of operations)
     if (latest.get(each.stream) !== each) problems.push(`${describeOperation(each)} Resolve or dismiss it next.`);
+  await watchHeartbeats(request, [...latest.values()], ctx);
   for (const { folder } of latest.values()) {
     plans.push(await planResolution({ ...request, folder, resolution, nextSequence }, ctx));
   }
@@ -68,17 +70,13 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
   await approvePlan(invocation, { lines, question, destroyed }, ctx.signal);
 
   const otherLocations = [findBackupLocation(invocation)];
-  const results: (ResolutionResult & { stream: string })[] = [];
-  for (const plan of plans) {
-    const result = await resolveOperation({ ...request, otherLocations, confirmed: destroyed }, plan, ctx).catch(
-      (error: unknown) => {
-        // Once the server has changed, the user needs the result.
-        if (results.length === 0) throw error;
-        return { isResolved: false, warnings: [messageOf(error)] };
-      },
-    );
-    results.push({ stream: plan.operation.stream, ...result });
-  }
+  const outcomes = await resolveOperations({ ...request, otherLocations, confirmed: destroyed }, plans, ctx);
+  // Once the server has changed, the user needs the result.
+  if (outcomes.every((each) => 'error' in each)) throw outcomes[0]?.error;
+  const results = outcomes.map((each): ResolutionResult & { stream: string } => ({
+    stream: each.stream,
+    ...('result' in each ? each.result : { isResolved: false, warnings: [messageOf(each.error)] }),
+  }));
   const reports = results.map((result) => assessResolution(settings.context, result));
   const resolvedCount = results.filter(({ isResolved }) => isResolved).length;
   const isComplete = problems.length === 0 && reports.every(({ status }) => status === 'ok');

@@ -12,6 +12,7 @@ export { dismissOperation } from '../jobs/recovery/interrupted/dismissOperation'
 export { planResolution } from '../jobs/recovery/interrupted/planResolution';
 export { reopenStreams } from '../jobs/recovery/interrupted/reopenStreams';
 export { resolveOperation } from '../jobs/recovery/interrupted/resolveOperation';
+export { resolveOperations, watchHeartbeats } from '../jobs/recovery/interrupted/resolveOperations';
 export { awaitReplicas, scaleReplicas } from '../jobs/recovery/peers/scaleReplicas';
 export { removePeer } from '../jobs/recovery/peers/removePeer';
 export { rollBackToPoint } from '../jobs/restore/rollBackToPoint';

@@ -1,4 +1,4 @@
-import type { Phase, RunProgress } from '../../engine';
+import type { Phase, RunProgress, Wait } from '../../engine';
 import { formatBytes, groupDigits } from '../../engine/helpers';
 import { t } from './l10n';
 import { sanitizeLine } from './sanitize';
@@ -28,6 +28,12 @@ const phaseTexts: Record<Phase, (streams: string) => string> = {
   replicate: (streams) => t('Waiting for the replicas of {0}', streams),
 };
 
+const waitTexts: Record<Wait['reason'], (...values: [streams: string, elapsed: string, usual: string]) => string> = {
+  consumers: (...values) => t('Waiting for the consumers of {0}: {1}, usually up to {2}', ...values),
+  replicas: (...values) => t('Waiting for the replicas of {0}: {1}, usually up to {2}', ...values),
+  followers: (...values) => t('Waiting for the streams that copy {0}: {1}, usually up to {2}', ...values),
+};
+
 /**
  * Formats progress as `45 % · 210 MiB of 466 MiB · 95 MiB/s · 3 s left · 2 of 5 streams · Backing up ORDERS`. Unknown
  * values are omitted: a server reports no progress while it recovers a stream, and a stalled transfer has no rate.
@@ -35,18 +41,21 @@ const phaseTexts: Record<Phase, (streams: string) => string> = {
  * @param idleSeconds Seconds since this progress was reported.
  */
 export function describeProgress(progress: RunProgress, idleSeconds = 0): string {
-  const { phase, bytes, total, streamsDone, streamsTotal, active } = progress;
+  const { phase, bytes, total, streamsDone, streamsTotal, active, wait } = progress;
   const isProgressing = !phasesWithoutProgress.has(phase) && idleSeconds < staleAfterSeconds;
   const { bytesPerSecond, secondsLeft } = isProgressing ? progress : { bytesPerSecond: 0, secondsLeft: undefined };
   const percent = percentOf(progress);
   const names = active.length > 2 ? countOf(active.length, 'stream') : active.join(', ');
+  const activity = wait
+    ? waitTexts[wait.reason](names, describeSeconds(wait.seconds + idleSeconds), describeSeconds(wait.usualSeconds))
+    : describePhase(phase, names, idleSeconds);
   const parts = [
     percent === undefined ? '' : `${percent} %`,
     total > 0 ? t('{0} of {1}', formatBytes(bytes), formatBytes(total)) : '',
     bytesPerSecond > 0 ? `${formatBytes(bytesPerSecond)}/s` : '',
     secondsLeft === undefined ? '' : t('{0} left', describeSeconds(secondsLeft)),
     streamsTotal > 1 ? t('{0} of {1}', groupDigits(streamsDone), countOf(streamsTotal, 'stream')) : '',
-    names === '' && phase !== 'flush' ? '' : describePhase(phase, names, idleSeconds),
+    names === '' && phase !== 'flush' ? '' : activity,
   ];
   return sanitizeLine(parts.filter((part) => part !== '').join(' · '));
 }

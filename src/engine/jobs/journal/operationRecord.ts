@@ -38,6 +38,8 @@ export interface OperationRecord {
   isRepair?: true;
   /** Present if the replacement is the stream's own safety backup with another configuration. */
   isRecreation?: true;
+  /** An ID that the operations share which ran concurrently. */
+  wave?: string | undefined;
   /** Present once the replacement has passed its checks, and only needs its subjects and its records in the catalog. */
   verified?: { closed: ClosedStream; created: string; observations: StreamObservation[] } | undefined;
   /** True once the server has confirmed the deletion. A stream of this name is then no longer the original. */

@@ -1,16 +1,15 @@
 import { isCancelled, messageOf } from '../../errors';
 import { withWorkers } from '../../transfer/threads/workerPool';
+import { groupBy } from '../../util/groupBy';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { findOperations, type UnfinishedOperation } from '../journal/findOperations';
 import { isFinishedByRepair } from '../journal/resolutionsOf';
 import type { OperationContext } from '../run/operationContext';
-import { withApi } from '../server/withApi';
-import { awaitAbandonedOperation } from './interrupted/abandonedOperation';
 import { describeResolution } from './interrupted/describeResolution';
 import type { FinishedWork } from './interrupted/finishedWork';
 import { planResolution, type ResolutionPlan, type ResolutionRequest } from './interrupted/planResolution';
 import { reopenStreams } from './interrupted/reopenStreams';
-import { resolveOperation } from './interrupted/resolveOperation';
+import { resolveOperations, watchHeartbeats, waveKeyOf } from './interrupted/resolveOperations';
 
 /** A plan that changes a server. */
 export interface Proposal {
@@ -54,30 +53,51 @@ export async function finishInterrupted(
       each.context === request.settings.context && isStreamSelected(each.stream, request) && isFinishedByRepair(each),
   );
   const finishAll = async (ctx: OperationContext) => {
-    for (const operation of operations) {
-      const { stream } = operation;
-      if (work.obstacles.has(stream)) continue;
-      try {
-        const plan = await planFinish(request, operation, ctx);
-        const confirmed = plan.deletesStream ? [stream] : [];
-        if (!(await approve(describeResolution(plan, request.settings.servers), [stream], confirmed))) continue;
-        const { isResolved, restore, warnings = [] } = await resolveOperation({ ...request, confirmed }, plan, ctx);
-        work.streams.push(...(restore?.streams ?? []));
-        work.seconds += restore?.seconds ?? 0;
-        if (isResolved)
-          work.finished.push([`Resolved the interrupted operation on stream ${stream}.`, ...warnings].join(' '));
-      } catch (error) {
-        if (isCancelled(error)) throw error;
-        work.obstacles.set(stream, { text: `${stream}: ${messageOf(error)}` });
+    for (const wave of groupBy(operations, waveKeyOf).values()) {
+      const approved: ResolutionPlan[] = [];
+      for (const operation of wave.filter(({ stream }) => !work.obstacles.has(stream))) {
+        try {
+          const plan = await planFinish(request, operation, ctx);
+          const lines = describeResolution(plan, request.settings.servers);
+          if (await approve(lines, [operation.stream], listDeletedStreams([plan]))) approved.push(plan);
+        } catch (error) {
+          addObstacle(work, operation.stream, error);
+        }
       }
+      await finishApproved(request, approved, work, ctx);
     }
   };
   if (operations.length < 2) return await finishAll(ctx);
-  // The streams of an interrupted wave are all closed. Watch their heartbeats together, and leave any error to each one's plan.
-  await withApi(request, ctx.signal, (api) =>
-    Promise.allSettled(operations.map((each) => awaitAbandonedOperation(api, each, ctx))),
-  );
+  await watchHeartbeats(request, operations, ctx);
   await withWorkers(ctx, 'restore', (pool) => pool.share(ctx, finishAll));
+}
+
+async function finishApproved(
+  request: FinishRequest,
+  plans: readonly ResolutionPlan[],
+  work: FinishedWork,
+  ctx: OperationContext,
+): Promise<void> {
+  const startTime = performance.now();
+  const outcomes = await resolveOperations({ ...request, confirmed: listDeletedStreams(plans) }, plans, ctx);
+  if (plans.length > 0) work.seconds += (performance.now() - startTime) / 1000;
+  for (const { stream, result } of outcomes.filter((each) => 'result' in each)) {
+    const { isResolved, restore, warnings = [] } = result;
+    work.streams.push(...(restore?.streams ?? []));
+    if (isResolved)
+      work.finished.push([`Resolved the interrupted operation on stream ${stream}.`, ...warnings].join(' '));
+  }
+  for (const { stream, error } of outcomes.filter((each) => 'error' in each)) addObstacle(work, stream, error);
+}
+
+function listDeletedStreams(plans: readonly ResolutionPlan[]): string[] {
+  return plans.filter(({ deletesStream }) => deletesStream).map(({ operation }) => operation.stream);
+}
+
+/** @throws The error, if it is a cancellation. */
+function addObstacle(work: FinishedWork, stream: string, error: unknown): void {
+  if (isCancelled(error)) throw error;
+  work.obstacles.set(stream, { text: `${stream}: ${messageOf(error)}` });
 }
 
 /** A stream that an interrupted repair has not deleted only needs its subjects, because the new plan covers it. */

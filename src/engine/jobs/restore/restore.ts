@@ -12,7 +12,7 @@ import type { LocalArchives } from '../source/fetchArchives';
 import type { OpenedBackup } from '../source/openBackup';
 import { addPlannedAdvice } from './addPlannedAdvice';
 import { mergeKeptBackups } from './mergeKeptBackups';
-import { listRepairStages, type RepairStage } from './plan/repairOrder';
+import { listRepairStages } from './plan/repairOrder';
 import {
   createFailedResult,
   createNotRestoredResult,
@@ -28,8 +28,9 @@ import { replaceStream, type ReplaceRequest } from './replace/replaceStream';
 import { restoreMissingStream } from './replace/restoreMissingStream';
 import { buildRestoreObservations } from './replace/restoreObservations';
 import { runMerge } from './runMerge';
-import { canJoinWave, runWave, waveLimits } from './runWave';
 import { uploadStreams } from './upload/uploadStreams';
+import { runWave } from './waves/runWave';
+import { selectWave } from './waves/selectWave';
 
 /**
  * Runs a restore plan. Each stream that the plan replaces is backed up, verified, deleted and then
@@ -47,9 +48,12 @@ export async function restore(
   ctx: OperationContext,
 ): Promise<RestoreResult> {
   const repairStarted = request.repairStarted ?? (plan.isRepair && new Date().toISOString());
+  const { changingStreams = [] } = request;
+  const server = changingStreams.length > 0 ? omitStreamFromIdentity(plan.server, ...changingStreams) : plan.server;
   try {
     // Hold the read locks throughout, because a backup may be the only copy of a stream that this run deletes.
-    const run = async () => await executePlan({ ...request, repairStarted }, await withCurrentCopies(plan, ctx), ctx);
+    const run = async () =>
+      await executePlan({ ...request, repairStarted }, await withCurrentCopies({ ...plan, server }, ctx), ctx);
     return await whileReading(plan.backups, run, ctx.signal);
   } finally {
     for (const backup of plan.backups) await backup.close();
@@ -65,37 +69,24 @@ function whileReading<T>(
   return first === undefined ? body() : first.read(() => whileReading(others, body, signal), signal);
 }
 
-/** Streams that run in the same way. A batch starts after the previous one has ended, so no stream is closed during another batch. */
-interface Batch {
-  mode: 'upload' | 'waves' | 'oneAtATime';
-  streams: PlannedStream[];
-  group?: RepairStage['group'];
-}
-
 /** Runs the streams of a plan in their order, and records the result. Call it while the plan's backups are in use. */
 async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: OperationContext): Promise<RestoreResult> {
   const startTime = performance.now();
-  const batches = splitIntoBatches(plan);
+  const stages = plan.isRepair ? listRepairStages(plan.streams) : [{ streams: plan.streams, group: undefined }];
   // The progress of a single upload covers the plan.
-  const needsMeter = batches.length > 1 || plan.streams.some(needsOwnOperation);
+  const needsMeter = stages.length > 1 || plan.streams.some(needsOwnOperation);
   const run = new PlanRun(plan, needsMeter ? new PlanMeter(plan.streams) : undefined);
-  const firstQueues = batches.find(({ group }) => group === 'queues');
+  const firstQueues = stages.find(({ group }) => group === 'queues');
   let postpone: ((queue: string) => unknown) | undefined;
-  for (const batch of batches) {
-    const { mode } = batch;
-    if (batch === firstQueues)
+  for (const stage of stages) {
+    if (stage === firstQueues)
       postpone = await findQueueObstacle({ ...request, server: run.server }, plan.streams, run.results, ctx.signal);
-    const streams = plan.isRepair ? run.postponeFollowers(batch.streams) : batch.streams;
-    if (streams.length === 0) continue;
-    if (postpone !== undefined) run.fail(streams, postpone);
-    else if (mode === 'upload') await run.upload(request, streams, ctx);
-    else if (mode === 'oneAtATime') await run.runOneAtATime(request, streams, ctx);
-    else
-      await reuseConnections(request.settings, (settings) =>
-        withWorkers(ctx, 'restore', (pool) =>
-          pool.share(ctx, (shared) => run.runInWaves({ ...request, settings }, streams, shared)),
-        ),
-      );
+    // Only the stages of a repair may run in any order.
+    const streams = plan.isRepair
+      ? [...groupBy(run.postponeFollowers(stage.streams), needsOwnOperation).values()].flat()
+      : stage.streams;
+    if (postpone === undefined) await run.runStage(request, streams, ctx);
+    else run.fail(streams, postpone);
   }
   const result = {
     streams: await addPlannedAdvice(run.results, plan, request.safetyFolder),
@@ -105,32 +96,13 @@ async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: Oper
   return result;
 }
 
-function splitIntoBatches(plan: RestorePlan): Batch[] {
-  if (plan.isRepair)
-    return listRepairStages(plan.streams).flatMap((stage) =>
-      [...groupBy(stage.streams, modeOf)].map(([mode, streams]) => ({ mode, streams, group: stage.group })),
-    );
-  // Keep the plan's order, in which origins precede the streams that mirror or source them.
-  const batches: Batch[] = [];
-  for (const planned of plan.streams) {
-    const mode = modeOf(planned);
-    const last = batches.at(-1);
-    if (last?.mode === mode) last.streams.push(planned);
-    else batches.push({ mode, streams: [planned] });
-  }
-  return batches;
-}
-
-function modeOf(planned: PlannedStream): Batch['mode'] {
-  if (!needsOwnOperation(planned)) return 'upload';
-  return canJoinWave(planned) ? 'waves' : 'oneAtATime';
-}
-
-/** Collects the results of a plan's batches. */
+/** Runs the stages of a plan, and collects their results. */
 class PlanRun {
   readonly results: StreamRestoreResult[] = [];
   /** The server's identity, without the streams that have been replaced. */
   server: KnownServer;
+  /** The streams of the current stage that have not started, in the order that the plan has checked. */
+  private pending: PlannedStream[] = [];
 
   constructor(
     private readonly plan: RestorePlan,
@@ -139,7 +111,27 @@ class PlanRun {
     this.server = plan.server;
   }
 
-  async upload(request: ReplaceRequest, streams: PlannedStream[], ctx: OperationContext): Promise<void> {
+  /** Alternates between plain uploads and swaps, so that no stream is closed during a plain upload. */
+  async runStage(request: ReplaceRequest, streams: readonly PlannedStream[], ctx: OperationContext): Promise<void> {
+    const start = this.results.length;
+    this.pending = [...streams];
+    while (this.pending.length > 0) {
+      const firstSwap = this.pending.findIndex(needsOwnOperation);
+      if (firstSwap !== 0)
+        await this.upload(request, this.pending.splice(0, firstSwap < 0 ? Infinity : firstSwap), ctx);
+      else
+        await reuseConnections(request.settings, (settings) =>
+          withWorkers(ctx, 'restore', (pool) =>
+            pool.share(ctx, (shared) => this.swap({ ...request, settings }, shared)),
+          ),
+        );
+    }
+    const positions = new Map(streams.map(({ name }, index) => [name, index]));
+    const positionOf = ({ restoredAs }: StreamRestoreResult) => positions.get(restoredAs) ?? 0;
+    this.results.push(...this.results.splice(start).sort((a, b) => positionOf(a) - positionOf(b)));
+  }
+
+  private async upload(request: ReplaceRequest, streams: PlannedStream[], ctx: OperationContext): Promise<void> {
     const plan = { ...this.plan, server: this.server, streams };
     const work = async (tracked: OperationContext) => {
       // Take the time before the restore. These streams do not exist yet, so every backup of the restored streams will be newer.
@@ -151,22 +143,30 @@ class PlanRun {
     await this.collect(streams, () => this.meter?.track(streams, ctx, work) ?? work(ctx));
   }
 
-  async runOneAtATime(request: ReplaceRequest, streams: PlannedStream[], ctx: OperationContext): Promise<void> {
-    for (const planned of streams)
+  /** Runs the pending swaps up to the next plain upload. */
+  private async swap(request: ReplaceRequest, ctx: OperationContext): Promise<void> {
+    // Testing a rejected wave again for each of its streams would only slow them down.
+    let rejected: PlannedStream[] = [];
+    for (let [first] = this.pending; first !== undefined && needsOwnOperation(first); [first] = this.pending) {
+      if (request.parallel > 1 && !rejected.includes(first)) {
+        const wave = selectWave(this.pending);
+        if (wave.length > 1 && (await this.tryWave(request, wave, ctx))) continue;
+        rejected = wave;
+      }
+      const planned = first;
+      this.pending.shift();
       await this.collect([planned], async () => [await this.runStream(request, planned, this.server, ctx)]);
+    }
   }
 
-  async runInWaves(request: ReplaceRequest, streams: PlannedStream[], ctx: OperationContext): Promise<void> {
+  /** Returns false if the server cannot take the first swap together with another. */
+  private async tryWave(request: ReplaceRequest, wave: PlannedStream[], ctx: OperationContext): Promise<boolean> {
     assertWritable(request.settings);
-    const size = request.parallel > 1 ? waveLimits.streams : 1;
-    for (let start = 0; start < streams.length; start += size) {
-      const wave = streams.slice(start, start + size);
-      const target = { ...request, server: this.server };
-      const results =
-        wave.length > 1 && (await runWave(target, wave, (...args) => this.runStream(request, ...args), ctx));
-      if (results) this.add(results);
-      else await this.runOneAtATime(request, wave, ctx);
-    }
+    const results = await runWave(request, this.server, wave, (...args) => this.runStream(...args), ctx);
+    this.add(results);
+    const ended = wave.filter(({ name }) => results.some(({ restoredAs }) => restoredAs === name));
+    this.pending = this.pending.filter((planned) => !ended.includes(planned));
+    return results.length > 0;
   }
 
   /** Leaves the followers of an origin that has failed for the next repair, and returns the other streams. */

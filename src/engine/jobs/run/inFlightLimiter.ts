@@ -1,4 +1,5 @@
 import { Semaphore } from '../../util/async/semaphore';
+import { TransferSlot } from './transferSlot';
 
 /**
  * Maximum size of a small stream in bytes. This much data may always be in flight: a 0.5 Mbit/s network transfers it in
@@ -38,18 +39,38 @@ export class InFlightLimiter {
    * @param transferredBytes Returns the number of bytes known to have been transferred. Zero leaves the limit unchanged.
    */
   async run<T>(size: number, transfer: () => Promise<T>, transferredBytes: (result: T) => number): Promise<T> {
-    const transferAndMeasure = async () => {
-      const startTime = this.now();
-      const transferredBefore = this.totalTransferredBytes;
+    const release = await this.acquire(size, false);
+    let bytes = 0;
+    try {
       const result = await transfer();
-      const bytes = transferredBytes(result);
+      bytes = transferredBytes(result);
+      return result;
+    } finally {
+      release(bytes);
+    }
+  }
+
+  /** Creates the slot of a stream. If `size` exceeds the current limit, the stream is transferred alone. */
+  createSlot(size: number): TransferSlot {
+    return new TransferSlot(async (isUrgent) => {
+      const release = await this.acquire(size, isUrgent);
+      return (hasArrived) => release(hasArrived ? size : 0);
+    });
+  }
+
+  private async acquire(size: number, isUrgent: boolean): Promise<(transferredBytes: number) => void> {
+    const releaseStream = await this.streams.acquire(1, isUrgent);
+    const releaseBytes = await this.bytes.acquire(size, isUrgent);
+    const startTime = this.now();
+    const transferredBefore = this.totalTransferredBytes;
+    return (bytes) => {
       this.totalTransferredBytes += bytes;
       const bytesPerWindow =
         ((this.totalTransferredBytes - transferredBefore) * targetLatencyMs) / Math.max(1, this.now() - startTime);
       if (bytes > 0)
         this.bytes.resize(Math.max(maxSmallStreamBytes, Math.min(this.limits.bytes, Math.floor(bytesPerWindow))));
-      return result;
+      releaseBytes();
+      releaseStream();
     };
-    return await this.streams.run(() => this.bytes.run(transferAndMeasure, size));
   }
 }

@@ -4,6 +4,8 @@ import type { Emit, RunProgress } from '../../progress';
 import type { Runtime } from '../../transfer/threads/workerPool';
 import { neverAborted } from '../../util/async/abort';
 import type { Semaphore } from '../../util/async/semaphore';
+import type { TransferSlot } from './transferSlot';
+import { WaitMeter, type StreamWait } from './waitMeter';
 
 /**
  * Everything that an operation needs besides its request. Every operation has the form `(request, ctx) => Promise`. The
@@ -16,10 +18,16 @@ export interface OperationContext extends Runtime {
   emit: Emit;
   /** Present while the operation's stream is swapped together with others. */
   wave?: Wave;
+  /** Present while the operation's stream shares the network with those of other operations. */
+  slot?: TransferSlot;
+  /** Present within {@link runOperation}. */
+  waits?: WaitMeter;
 }
 
-/** The state that the concurrent swaps of a few small streams share. */
+/** The state that concurrent swaps share. */
 export interface Wave {
+  /** The ID in the records of the swaps. */
+  id: string;
   /** The queue that takes the place of the server lock, which is held for the whole wave. */
   serverQueue: Semaphore;
   /**
@@ -50,6 +58,11 @@ export function reportProgress({ emit }: Pick<OperationContext, 'emit'>, progres
   emit({ kind: 'progress', progress });
 }
 
+/** Shows a wait for the server as the operation's progress until `work` has ended. */
+export function reportWait<T>({ waits }: OperationContext, wait: StreamWait, work: Promise<T>): Promise<T> {
+  return waits?.track(wait, work) ?? work;
+}
+
 /**
  * Runs an operation for a front end. Drops the events of work that the operation has abandoned, such as a write to a hung
  * disk, so that nothing is reported after the result.
@@ -64,10 +77,13 @@ export async function runOperation<Result>(
   const emit: Emit = (event) => {
     // A meter counts a canceled stream as finished. Work that continues, such as a rollback, is still reported.
     const isCanceledWork = ctx.signal.aborted && event.kind === 'progress' && event.progress.active.length === 0;
-    if (!hasEnded && !isCanceledWork) ctx.emit(event);
+    if (hasEnded || isCanceledWork) return;
+    if (event.kind === 'progress') waits.recordProgress(event.progress);
+    ctx.emit(event);
   };
+  const waits = new WaitMeter(emit);
   try {
-    return await start({ ...ctx, emit });
+    return await start({ ...ctx, emit, waits });
   } catch (error) {
     throw toBackupError(error);
   } finally {

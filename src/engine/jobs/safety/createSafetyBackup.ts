@@ -35,6 +35,8 @@ export interface SafetyBackupRequest
   otherLocations?: readonly string[];
   /** Collects the records of changed streams, even if no location can store them. */
   recordedChanges?: StreamObservation[];
+  /** Other streams that the caller replaces after the plan, so that their creation times do not identify the server. */
+  changingStreams?: readonly string[];
   toolVersion: string;
 }
 

@@ -66,6 +66,7 @@ export class SwapGuard {
       context: settings.context,
       stream: this.stream,
       ...(resolves && { resolves }),
+      wave: this.ctx.wave?.id,
     });
   }
 

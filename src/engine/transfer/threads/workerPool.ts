@@ -361,9 +361,11 @@ class TransferWorker {
 
 /**
  * Returns whether a task can share a thread with similar tasks. Tasks for small archives can, and so can reads of
- * messages and buckets, because the thread caches the archives' message indexes.
+ * messages and buckets, because the thread caches the archives' message indexes. So can the comparisons of queues, which
+ * would otherwise each start a thread, or keep their streams closed during another stream's transfer.
  */
 function canShareWorker(task: TransferTask): boolean {
+  if (task.kind === 'queueRemovals') return true;
   return indexedReadKinds.includes(task.kind) || ('isSmall' in task && task.isSmall === true);
 }
 

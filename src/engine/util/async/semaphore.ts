@@ -1,6 +1,6 @@
-/** A weighted semaphore that limits concurrent work. Waiters are served in FIFO order. */
+/** A weighted semaphore that limits concurrent work. Waiters are served in FIFO order, the urgent ones first. */
 export class Semaphore {
-  private readonly waiting: { share: number; begin: () => void }[] = [];
+  private readonly waiting: { share: number; isUrgent: boolean; begin: (acquiredShare: number) => void }[] = [];
   private freeCapacity: number;
 
   constructor(private capacity: number) {
@@ -30,10 +30,12 @@ export class Semaphore {
    * Acquires capacity for work that does not fit into one callback. Returns a release function that is safe to call
    * more than once.
    */
-  async acquire(share = 1): Promise<() => void> {
-    const acquiredShare = Math.min(share, this.capacity);
-    if (this.waiting.length === 0 && this.freeCapacity >= acquiredShare) this.freeCapacity -= acquiredShare;
-    else await new Promise<void>((begin) => this.waiting.push({ share: acquiredShare, begin }));
+  async acquire(share = 1, isUrgent = false): Promise<() => void> {
+    const acquiredShare = await new Promise<number>((begin) => {
+      const position = isUrgent ? this.waiting.findLastIndex((each) => each.isUrgent) + 1 : this.waiting.length;
+      this.waiting.splice(position, 0, { share, isUrgent, begin });
+      this.admitWaiters();
+    });
     let isReleased = false;
     return () => {
       if (isReleased) return;
@@ -43,11 +45,7 @@ export class Semaphore {
     };
   }
 
-  /**
-   * Changes the capacity without affecting work in progress.
-   *
-   * @param capacity New capacity. Must be at least as large as every share.
-   */
+  /** Changes the capacity without affecting work in progress. */
   resize(capacity: number): void {
     this.freeCapacity += capacity - this.capacity;
     this.capacity = capacity;
@@ -55,10 +53,12 @@ export class Semaphore {
   }
 
   private admitWaiters(): void {
-    for (let next = this.waiting[0]; next !== undefined && this.freeCapacity >= next.share; next = this.waiting[0]) {
+    for (let next = this.waiting[0]; next !== undefined; next = this.waiting[0]) {
+      const share = Math.min(next.share, this.capacity);
+      if (share > this.freeCapacity) return;
       this.waiting.shift();
-      this.freeCapacity -= next.share;
-      next.begin();
+      this.freeCapacity -= share;
+      next.begin(share);
     }
   }
 }

@@ -47,6 +47,8 @@ export async function runMerges(
   const startTime = performance.now();
   const results: StreamRestoreResult[] = [];
   for (const request of requests) {
+    // The plan of a merge transfers the live stream.
+    await ctx.slot?.acquire();
     const merge = { ...request, settings: target.settings };
     try {
       results.push(...(await restore({ ...target, ...merge }, await planRestore(merge, ctx), ctx)).streams);

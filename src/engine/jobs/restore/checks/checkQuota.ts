@@ -85,7 +85,10 @@ export function storageTermsOf({ storage }: StreamConfig): { storageType: string
 }
 
 /** Returns undefined if the account has no limit tier for the stream, which the configuration rules report. */
-function findQuota(config: StreamConfig, { account, plannedBytes, rules }: TargetServer): Quota | undefined {
+export function findQuota(
+  config: StreamConfig,
+  { account, plannedBytes, rules }: Pick<TargetServer, 'account' | 'plannedBytes' | 'rules'>,
+): Quota | undefined {
   const [limitKey, usageKey, plannedKey] =
     config.storage === 'memory'
       ? (['maxMemory', 'memory', 'memory'] as const)

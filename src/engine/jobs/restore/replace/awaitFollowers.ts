@@ -5,7 +5,7 @@ import type { StreamRestoreResult } from '../../../results/runResults';
 import { neverAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
 import { joinNames } from '../../../util/text/format';
-import type { OperationContext } from '../../run/operationContext';
+import { reportWait, type OperationContext } from '../../run/operationContext';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import type { PlannedStream } from '../plan/restorePlan';
 import { diffValues } from '../upload/diffValues';
@@ -13,6 +13,7 @@ import { withShortfall } from '../upload/withShortfall';
 
 /** A follower waits up to 30 seconds for a reply from its origin, and up to 2 minutes before its next attempt. */
 const reconnectTimeoutMs = 160_000;
+const usualSeconds = 30;
 const pollIntervalMs = 250;
 
 /**
@@ -44,9 +45,9 @@ export async function awaitFollowers(
     }
   };
   const isDone = () => remaining.size === 0 || ctx.signal.aborted || performance.now() - startTime > reconnectTimeoutMs;
-  await withApi(target, neverAborted, (api) => poll(() => check(api), { delayMs: pollIntervalMs, isDone })).catch(
-    () => undefined,
-  );
+  ctx.slot?.release();
+  const polling = withApi(target, neverAborted, (api) => poll(() => check(api), { delayMs: pollIntervalMs, isDone }));
+  await reportWait(ctx, { stream: name, reason: 'followers', usualSeconds }, polling).catch(() => undefined);
   return withShortfall(result, {
     differences: [...remaining].flatMap((follower) =>
       diffValues('follower', `follower ${follower}`, 'connected', 'not connected'),

@@ -33,6 +33,7 @@ export function createStabilityCheck(
   return async (planned, isPaused = false) => {
     if (planned.isReplicated !== true) return;
     await withApi(target, ctx.signal, (api) => awaitStableReplicas(api, planned, silentSince, isPaused, ctx));
+    await ctx.slot?.acquire();
   };
 }
 
@@ -61,6 +62,7 @@ async function awaitStableReplicas(
         `Until then, the cluster could assign the restore of stream ${name} to a server that is down.`;
       if (!hasWaited) ctx.emit({ kind: 'message', level: 'warning', text });
       hasWaited = true;
+      ctx.slot?.release();
       return false;
     },
   });

@@ -130,6 +130,8 @@ async function swap(
     await space.checkSafetyBackup(archive.planned, saved.rollback);
     return buildReplacement(archive);
   };
+  // A stream is not paused until its transfers can run.
+  await ctx.slot?.acquire();
   try {
     const isConfirmed = target.confirmedDeletions.includes(stream);
     if (reviewed !== undefined) {

@@ -68,6 +68,7 @@ export async function rollBackStream(
   const uploadRequest = { ...restoreRequest, safetyFolder: request.safetyFolder };
   let unfinishedUpload = upload;
   const attempt = async () => {
+    await ctx.slot?.acquire();
     if (unfinishedUpload !== undefined) await removeLeftover(unfinishedUpload);
     unfinishedUpload = undefined;
     const plan = await planRestore(restoreRequest, ctx);

@@ -3,21 +3,24 @@
  * be observed, so each wait lasts for the longest time that a server needs.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { OperationContext } from '../../run/operationContext';
+import { reportWait, type OperationContext } from '../../run/operationContext';
 import { followerWaitSeconds } from '../plan/effects/planFollowers';
 import type { PlannedStream } from '../plan/restorePlan';
 
 /** Waits for one step of the followers' reconnection, if the stream needs it. Never throws. */
 export async function awaitFollowerStep(
   step: keyof typeof followerWaitSeconds,
-  { name, upload, reconnectsFollowers }: PlannedStream,
-  { emit, signal }: OperationContext,
+  { name, upload, exists, reconnectsFollowers }: PlannedStream,
+  ctx: OperationContext,
 ): Promise<void> {
   if (!reconnectsFollowers) return;
   const seconds = followerWaitSeconds[step];
   const text = `Waiting ${seconds} seconds for the streams that copy ${name} to ${step}`;
-  emit({ kind: 'message', level: 'info', text, brief: text });
+  ctx.emit({ kind: 'message', level: 'info', text, brief: text });
   // A closed stream that has been restored is opened even after a cancellation.
   const mustComplete = step === 'reconnect' && upload?.openConfig !== undefined;
-  await delay(1000 * seconds, undefined, mustComplete ? {} : { signal }).catch(() => undefined);
+  // The upload of a stream that was deleted for it must not wait for another stream.
+  if (step === 'reconnect' || !exists) ctx.slot?.release();
+  const timer = delay(1000 * seconds, undefined, mustComplete ? {} : { signal: ctx.signal }).catch(() => undefined);
+  await reportWait(ctx, { stream: name, reason: 'followers', usualSeconds: seconds }, timer);
 }

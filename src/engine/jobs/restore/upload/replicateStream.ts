@@ -38,6 +38,11 @@ const queueMigrationTimeoutMs = 20_000;
 /** Maximum number of updates while a cluster elects its meta leader, or still counts the storage of the deleted stream. */
 const maxUpdateAttempts = 3;
 
+/** Returns the time within which {@link replicateStream} usually ends: the server's timers, and a catch-up at 5 MB per second. */
+export function estimateReplicationSeconds({ config, summary }: PlannedUpload): number {
+  return ((config.retention ?? 'limits') === 'limits' ? 10 : 25) + Math.round(summary.bytes / 5e6);
+}
+
 /**
  * Gives a stream that was uploaded with one replica its other replicas, and waits for them and for those of its consumers.
  * Returns what is still missing from a stream that can be used.

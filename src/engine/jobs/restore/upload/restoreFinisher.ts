@@ -7,7 +7,7 @@ import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { neverAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
 import { countOf } from '../../../util/text/format';
-import type { OperationContext } from '../../run/operationContext';
+import { reportWait, type OperationContext } from '../../run/operationContext';
 import { retryRequest } from '../../server/retryRequest';
 import { statisticsOfState } from '../../sets/verify/archiveStatistics';
 import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
@@ -17,12 +17,15 @@ import { createFailedResult, type PlannedStream, type PlannedUpload, type Restor
 import { compareRestoredStream, type RestoreComparison, type RestoreSuccessReply } from './compareRestoredStream';
 import { fillLastSequence } from './fillLastSequence';
 import { recreateConsumers } from './recreateConsumers';
-import { rejectDisturbedUpload, replicateStream } from './replicateStream';
+import { estimateReplicationSeconds, rejectDisturbedUpload, replicateStream } from './replicateStream';
 import { advanceFollowerConsumers } from './resumeFollowers';
 import type { TemporaryLimits } from './temporaryLimits';
 
 /** Maximum attempts to create a consumer if it starts at an earlier sequence than expected. */
 const maxConsumerAttempts = 5;
+
+/** Time within which a cluster usually has leaders for the restored consumers, even if a replica stalls. */
+const usualElectionSeconds = 10;
 
 /** Completes the streams that the server has restored, and compares them with their backups. */
 export class RestoreFinisher {
@@ -146,8 +149,10 @@ export class RestoreFinisher {
     upload: PlannedUpload,
     compare: () => Promise<RestoreComparison>,
   ): Promise<RestoreComparison> {
-    const first = await compare();
     const { name, num_replicas: replicas = 1 } = upload.openConfig ?? upload.config;
+    const first = await (this.api.clustered
+      ? reportWait(this.ctx, { stream: name, reason: 'consumers', usualSeconds: usualElectionSeconds }, compare())
+      : compare());
     if (replicas === (upload.config.num_replicas ?? 1)) return first;
     // The consumers of a queue also affect its messages.
     const countsMessages =
@@ -158,9 +163,13 @@ export class RestoreFinisher {
       differences.some(({ kind }) => countsMessages || kind === 'consumer' || kind === 'missingConsumer');
     if (isDisturbed(first)) rejectDisturbedUpload(upload);
     const text = `Replicating stream ${name} to ${replicas} servers`;
-    this.ctx.emit({ kind: 'message', level: 'info', text, brief: text });
+    this.ctx.emit({ kind: 'message', level: 'info', text, brief: '' });
     await this.assertOwner?.(this.api);
-    const { differences, nextSteps } = await replicateStream(this.api, upload, replicas);
+    const { differences, nextSteps } = await reportWait(
+      this.ctx,
+      { stream: name, reason: 'replicas', usualSeconds: estimateReplicationSeconds(upload) },
+      replicateStream(this.api, upload, replicas),
+    );
     const found = first.differences.length > 0 ? first : await compare();
     // The new replicas of a consumer can elect a leader before they have received its position (seen on 2.12.15).
     if (found !== first && isDisturbed(found)) rejectDisturbedUpload(upload);

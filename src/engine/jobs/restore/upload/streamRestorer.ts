@@ -20,6 +20,7 @@ import { countOf, formatBytes, withFinalPeriod } from '../../../util/text/format
 import { TakenOverError } from '../../journal/takeover';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import type { RunMeter } from '../../run/runMeter';
+import type { TransferSlot } from '../../run/transferSlot';
 import { stopCreatorAdvice } from '../../server/emptyStreams';
 import { findLiveStream } from '../../server/findAssignedStream';
 import type { KnownServer } from '../../server/knownServer';
@@ -65,6 +66,14 @@ const cleanupAbortReplyTimeoutMs = 3000;
 /** Maximum number of restore requests while a cluster may still count the storage of the deleted stream. */
 const maxPlacementAttempts = 3;
 
+/** The shared resources that one stream needs for its upload. Both are still held during the cleanup after a failure. */
+interface UploadPermits {
+  /** The server lock. It is acquired when the upload starts, and released once the stream is restored. */
+  lock: ServerLockHandle;
+  /** Undefined if the stream runs alone. */
+  slot: TransferSlot | undefined;
+}
+
 /**
  * Restores the individual streams of a run: uploads each archive, waits for the server to recover it, compares the
  * result with the backup, and handles the leftovers of a failure.
@@ -89,19 +98,14 @@ export class StreamRestorer {
     this.finisher = new RestoreFinisher(api, pool, ctx, this.querySignal, this.cleanupSignal, request.assertOwner);
   }
 
-  /**
-   * Restores one stream. Never throws: failures are reported in the result.
-   *
-   * @param lock The server lock. It is acquired when the upload starts and released here once the stream is restored.
-   * After a failure it is still held during the cleanup.
-   */
-  async restore(planned: PlannedStream, lock: ServerLockHandle): Promise<StreamRestoreResult> {
+  /** Restores one stream. Never throws: failures are reported in the result. */
+  async restore(planned: PlannedStream, permits: UploadPermits): Promise<StreamRestoreResult> {
     const { upload } = planned;
     if (upload === undefined) return createNotRestoredResult(planned);
     const followsDeletion = this.request.followsDeletion === true;
     const attempts = new UploadAttempts(this.api, { ...planned, upload }, followsDeletion, () => this.convert(upload));
     try {
-      const result = await this.attempt(await attempts.chooseFirst(), attempts, lock);
+      const result = await this.attempt(await attempts.chooseFirst(), attempts, permits);
       if (result.outcome === 'restored') await awaitFollowerStep('reconnect', planned, this.ctx);
       return result;
     } finally {
@@ -122,18 +126,19 @@ export class StreamRestorer {
   private async attempt(
     planned: UploadedStream,
     attempts: UploadAttempts,
-    lock: ServerLockHandle,
+    permits: UploadPermits,
   ): Promise<StreamRestoreResult> {
     await awaitFollowerStep('disconnect', planned, this.ctx);
+    await permits.slot?.acquire();
     return await restoreWithFollowerStarts(this.api, planned, (adjusted) =>
-      this.uploadAndFinish(adjusted, attempts, lock),
+      this.uploadAndFinish(adjusted, attempts, permits),
     );
   }
 
   private async uploadAndFinish(
     planned: UploadedStream,
     attempts: UploadAttempts,
-    lock: ServerLockHandle,
+    permits: UploadPermits,
   ): Promise<StreamRestoreResult> {
     const { name, upload, variants: [variant] = [] } = planned;
     const { config, summary, source } = upload;
@@ -143,7 +148,7 @@ export class StreamRestorer {
     ];
     const temporary = new TemporaryLimits(upload, limits);
     await temporary.record(this.request, this.ctx.emit);
-    const uploadResult = withSourceAddress(await this.uploadOncePlaced(planned, upload, limits, lock), upload);
+    const uploadResult = withSourceAddress(await this.uploadOncePlaced(planned, upload, limits, permits.lock), upload);
     if (
       uploadResult.error === undefined ||
       classifyLeftover(uploadResult, summary.format, this.api.clustered) !== 'nothing'
@@ -156,14 +161,16 @@ export class StreamRestorer {
       return createFailedResult(planned, ownership);
     }
     const reply = await this.awaitSuccess(planned, uploadResult);
-    if ('error' in reply) return await this.handleFailure(planned, reply, temporary, attempts, lock);
-    await lock.release();
+    if ('error' in reply) return await this.handleFailure(planned, reply, temporary, attempts, permits);
+    await permits.lock.release();
+    // A standalone server has no timers to wait for, and the next transfer would only delay the opening of a live stream.
+    if (this.api.clustered || !planned.exists) permits.slot?.release({ hasArrived: true });
     const result = await this.finisher.finish(planned, upload, { ...reply, limits }, temporary);
     const shouldRepeat = !this.ctx.signal.aborted && attempts.shouldRepeat(planned, result);
     if (shouldRepeat && (await removeUpload(this.api, upload, this.cleanupOf(name)).catch(() => false))) {
       const text = `The cluster deleted the consumers of stream ${name} during its upload. Uploading it again.`;
       this.ctx.emit({ kind: 'message', level: 'warning', text });
-      return await this.attempt(planned, attempts, lock);
+      return await this.attempt(planned, attempts, permits);
     }
     const advice = attempts.describeChanges(planned).map((text) => ({ text }));
     return advice.length === 0 ? result : { ...result, advice };
@@ -195,7 +202,7 @@ export class StreamRestorer {
     failure: RestoreTaskFailure,
     temporary: TemporaryLimits,
     attempts: UploadAttempts,
-    lock: ServerLockHandle,
+    permits: UploadPermits,
   ): Promise<StreamRestoreResult> {
     const { name, upload } = planned;
     // A swap has its own ways to deal with a leftover.
@@ -207,12 +214,12 @@ export class StreamRestorer {
     await temporary.abandon({
       keepsRecord: leftBehind !== 'nothing' && !this.request.followsDeletion && !upload.openConfig,
     });
-    await lock.release();
+    await permits.lock.release();
     const retry =
       leftBehind === 'nothing' && !this.ctx.signal.aborted && (await attempts.chooseAfterFailure(planned, failure));
     if (retry) {
       this.ctx.emit({ kind: 'message', level: 'warning', text: `${describeFailure(name, failure)} ${retry.text}` });
-      return await this.attempt(retry.attempt, attempts, lock);
+      return await this.attempt(retry.attempt, attempts, permits);
     }
     const nextSteps = leftBehind === 'nothing' ? [] : temporary.limits.map((each) => describeLimitToReset(name, each));
     const notRestored = { ...createNotRestoredResult(planned), ...(nextSteps.length > 0 && { nextSteps }) };

@@ -12,8 +12,9 @@ import { applyConfiguration } from '../../configuration/apply';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import { findInterruptedUploads } from '../../journal/findOperations';
 import { removeRecord } from '../../journal/recordedOperation';
-import { reportProgress, type OperationContext } from '../../run/operationContext';
+import { reportProgress, reportWait, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
+import type { TransferSlot } from '../../run/transferSlot';
 import { assertSameServer } from '../../server/knownServer';
 import { ServerLock } from '../../server/serverLock';
 import { ServerWatch } from '../../server/serverWatch';
@@ -104,7 +105,8 @@ async function restoreAll(
       emit: onEvent,
     });
     const yielder = new EventLoopYielder();
-    const restoreOne = async (planned: PlannedStream, isTight = false) => {
+    const restoreOne = async (planned: PlannedStream, slot: TransferSlot | undefined, isTight = false) => {
+      await slot?.acquire();
       // Yield to the event loop. After cancellation or loss of the server, thousands of streams can finish in a row
       // without any I/O.
       await yielder.yieldIfDue();
@@ -115,24 +117,24 @@ async function restoreAll(
       const lock = locks.createHandle(`The restore of stream ${stream}`, onWait);
       const restoreStream = async () => {
         const fitted = isTight ? await selectFittingVariant(api, planned) : planned;
-        return await restoreWithSourceStarts(api, fitted, (adjusted) => restorer.restore(adjusted, lock));
+        return await restoreWithSourceStarts(api, fitted, (adjusted) => restorer.restore(adjusted, { lock, slot }));
       };
       const uploaded = await restoreIfReachable(planned, server, ctx.emit, restoreStream).finally(() => lock.release());
-      const result = await deleteStaleConsumers(api, planned, uploaded, ctx.signal);
+      const result = await deleteStaleConsumers(api, planned, uploaded, ctx);
       for (const text of result.nextSteps ?? []) ctx.emit({ kind: 'message', level: 'warning', text });
       const warnings = [...new Set([...planned.warnings.map(textOfWarning), ...(result.warnings ?? [])])];
       const { consumersInUse } = planned;
       const advice = { ...(warnings.length > 0 && { warnings }), ...(consumersInUse && { consumersInUse }) };
       recordResult(result.outcome === 'restored' ? { ...result, ...advice } : result);
       reportProgress(ctx, meter.end(stream));
-      return result.outcome === 'restored';
     };
     await assertSameServer(plan, api);
     // Any server of a cluster may receive the stream, so the oldest server version determines how much data may be in
     // flight.
     const listing = api.clustered ? (ctx.wave?.listing ?? (await orDenial(api.listStreams()))) : undefined;
     if (listing !== undefined && !isBackupError(listing)) await api.detectLeaderVersions(listing.streams);
-    if (await isSpaceTight(api, toRestore)) for (const planned of toRestore) await restoreOne(planned, true);
+    const isTight = await isSpaceTight(api, toRestore);
+    if (isTight || ctx.slot) for (const planned of toRestore) await restoreOne(planned, ctx.slot, isTight);
     else await new RestoreScheduler(request.parallel, api.requiresExclusiveRestore).runAll(toRestore, restoreOne);
   } finally {
     await server.close();
@@ -192,15 +194,21 @@ async function deleteStaleConsumers(
   api: JetStreamApi,
   { name: stream, staleConsumers = [], nextSteps: plannedSteps = [] }: PlannedStream,
   result: StreamRestoreResult,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<StreamRestoreResult> {
   if (result.outcome !== 'restored') return result;
   const explained = [...result.explained];
   const nextSteps = [...plannedSteps, ...(result.nextSteps ?? [])];
+  const wait = { stream, reason: 'consumers' as const, usualSeconds: assignmentCheckDelayMs / 1000 };
   let confirmation: Promise<void> | undefined;
   for (const name of staleConsumers) {
     try {
-      if (api.clustered) await (confirmation ??= delay(assignmentCheckDelayMs, undefined, { signal }));
+      if (api.clustered)
+        await (confirmation ??= reportWait(
+          ctx,
+          wait,
+          delay(assignmentCheckDelayMs, undefined, { signal: ctx.signal }),
+        ));
       await api.deleteConsumer(stream, name);
       const because = 'the restore deleted a sourcing consumer that no stream uses';
       explained.push({

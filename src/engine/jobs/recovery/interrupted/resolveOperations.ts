@@ -1,0 +1,57 @@
+import { Semaphore } from '../../../util/async/semaphore';
+import { groupBy } from '../../../util/groupBy';
+import type { UnfinishedOperation } from '../../journal/findOperations';
+import type { OperationContext } from '../../run/operationContext';
+import { TransferSlot } from '../../run/transferSlot';
+import { withApi, type ServerTarget } from '../../server/withApi';
+import { awaitAbandonedOperation } from './abandonedOperation';
+import type { ResolutionPlan } from './planResolution';
+import { resolveOperation, type ResolutionResult } from './resolveOperation';
+
+type ResolutionOutcome = { stream: string } & ({ result: ResolutionResult } | { error: unknown });
+
+/** Returns a key that is equal for the operations that ran together. */
+export function waveKeyOf({ wave, folder }: UnfinishedOperation): string {
+  return wave ?? folder;
+}
+
+/** Watches the heartbeats of several operations together, so that their plans do not each wait. Leaves their errors to those plans. */
+export async function watchHeartbeats(
+  target: ServerTarget,
+  operations: readonly UnfinishedOperation[],
+  ctx: OperationContext,
+): Promise<void> {
+  if (operations.length < 2) return;
+  await withApi(target, ctx.signal, (api) =>
+    Promise.allSettled(operations.map((each) => awaitAbandonedOperation(api, each, ctx))),
+  );
+}
+
+/**
+ * Resolves operations on different streams in order. Those of one wave are independent and had room together, so the next
+ * starts as soon as the previous one only waits for the server. Never throws.
+ */
+export async function resolveOperations(
+  request: Parameters<typeof resolveOperation>[0],
+  plans: readonly ResolutionPlan[],
+  ctx: OperationContext,
+): Promise<ResolutionOutcome[]> {
+  const transfers = new Semaphore(1);
+  const resolve = async (plan: ResolutionPlan): Promise<ResolutionOutcome> => {
+    const { stream } = plan.operation;
+    const changingStreams = plans.map(({ operation }) => operation.stream).filter((name) => name !== stream);
+    const slot = new TransferSlot((isUrgent) => transfers.acquire(1, isUrgent));
+    await slot.acquire();
+    try {
+      return { stream, result: await resolveOperation({ ...request, changingStreams }, plan, { ...ctx, slot }) };
+    } catch (error) {
+      return { stream, error };
+    } finally {
+      slot.release();
+    }
+  };
+  const outcomes: ResolutionOutcome[] = [];
+  const waves = groupBy(plans, ({ operation }) => (request.parallel > 1 ? waveKeyOf(operation) : operation.folder));
+  for (const wave of waves.values()) outcomes.push(...(await Promise.all(wave.map(resolve))));
+  return outcomes;
+}

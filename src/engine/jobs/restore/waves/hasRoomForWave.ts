@@ -1,0 +1,72 @@
+import { tmpdir } from 'node:os';
+import { readFreeDiskBytes } from '../../../disk/freeSpace';
+import type { StreamConfig, StreamInfo } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { maxSmallStreamBytes } from '../../run/inFlightLimiter';
+import { countFreeStreams } from '../../safety/swapObstacles';
+import { findQuota } from '../checks/checkQuota';
+import { reservedBytesOf } from '../checks/listUploadVariants';
+import { needsSingleReplica } from '../plan/planClosedSwap';
+import type { PlannedStream } from '../plan/restorePlan';
+import { probeKeyOf, SpaceProbe, storageTypeOf } from '../plan/space/spaceProbe';
+import { blockAllowanceBytes } from '../replace/replacementSpace';
+import { configsOf, swapBytesOf, type LiveBytesOf } from './selectWave';
+
+/** Number of streams that one swap can add to its account: the stream itself, its fence and a probe. */
+const streamsPerSwap = 3;
+
+/** Number of temporary archives that one swap can add: a rewritten one and its V1 copy, for its upload and for its rollback. */
+const copiesPerSwap = 4;
+
+/**
+ * Returns whether all swaps fit without the room that their deletions free. Otherwise one swap could take the room that another
+ * needs for its upload or its rollback.
+ *
+ * @param existing The account's streams.
+ */
+export async function hasRoomForWave(
+  api: JetStreamApi,
+  streams: readonly PlannedStream[],
+  existing: readonly StreamInfo[],
+  liveBytesOf: LiveBytesOf,
+): Promise<boolean> {
+  const totals = { file: 0, memory: 0 };
+  const configs = new Map<string, StreamConfig>();
+  let temporaryBytes = 0;
+  for (const planned of streams) {
+    const { upload, variants = [], v1Variants = [], rollbackVariants = [] } = planned;
+    const own = configsOf(planned);
+    if (upload && needsSingleReplica(upload)) own.push({ ...upload.config, num_replicas: 1 });
+    const swapBytes = swapBytesOf(planned, liveBytesOf);
+    const peaks = [...variants, ...v1Variants, ...rollbackVariants].map((each) => each.peakBytes);
+    // The original can grow until its pause, and the probes of a swap reserve storage in a cluster.
+    const margin = 2 * Math.max(maxSmallStreamBytes, liveBytesOf(planned)) + (api.clustered ? blockAllowanceBytes : 0);
+    for (const type of new Set(own.map(storageTypeOf))) totals[type] += Math.max(swapBytes, ...peaks) + margin;
+    for (const config of own) configs.set(probeKeyOf(config), config);
+    temporaryBytes += copiesPerSwap * swapBytes;
+  }
+  if ((await readFreeDiskBytes(tmpdir())) < temporaryBytes) return false;
+  const account = await api.accountInfo();
+  const probe = new SpaceProbe(api);
+  try {
+    for (const config of configs.values()) {
+      const bytes = totals[storageTypeOf(config)];
+      if (countFreeStreams(account, config) < streamsPerSwap * streams.length) return false;
+      // An account and a standalone server compare a probe only with reservations, but an upload also with the stored messages.
+      const quota = findQuota(config, { account, rules: api.rules, plannedBytes: { file: 0, memory: 0 } });
+      if (quota && quota.limit >= 0 && quota.used + bytes * (config.num_replicas || 1) > quota.limit) return false;
+      const storedBytes = api.clustered ? 0 : sumUnreservedBytes(existing, config);
+      if ((await probe.test(config, bytes + storedBytes)).kind !== 'fits') return false;
+    }
+    return true;
+  } finally {
+    await probe.settle();
+  }
+}
+
+/** Returns the size of the streams without `max_bytes` that have the storage type of `like`. */
+function sumUnreservedBytes(streams: readonly StreamInfo[], like: StreamConfig): number {
+  return streams
+    .filter(({ config }) => storageTypeOf(config) === storageTypeOf(like) && reservedBytesOf(config) === 0)
+    .reduce((sum, { state }) => sum + state.bytes, 0);
+}

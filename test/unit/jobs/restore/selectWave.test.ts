@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import type { PlannedStream } from '../../../../src/engine/jobs/restore/plan/restorePlan';
+import { selectWave } from '../../../../src/engine/jobs/restore/waves/selectWave';
+
+describe('the selection of a wave', () => {
+  const replace = (name: string, { megabytes = 1, liveMegabytes = 1, config = {}, live = {} } = {}) => ({
+    name,
+    action: 'replace',
+    exists: true,
+    knownConfig: { name, subjects: [name], ...live },
+    replaces: { state: { bytes: liveMegabytes * 1e6 } },
+    upload: { config: { name, subjects: [name], ...config }, summary: { bytes: megabytes * 1e6, archiveBytes: 1 } },
+  });
+  const select = (...streams: object[]) =>
+    selectWave(streams as PlannedStream[])
+      .map(({ name }) => name)
+      .join('');
+
+  it('closes at most 16 streams', () => {
+    assert.equal(select(...[...'ABCDEFGHIJKLMNOPQ'].map((name) => replace(name))), 'ABCDEFGHIJKLMNOP');
+  });
+
+  it('leaves a large live stream alone, whichever of its two copies is large', () => {
+    assert.equal(select(replace('A', { megabytes: 100 }), replace('B')), 'A');
+    assert.equal(select(replace('A'), replace('B', { liveMegabytes: 100 }), replace('C')), 'AC');
+  });
+
+  it('allows more data if all streams are missing', () => {
+    const missing = { action: 'restore', isClosed: true, exists: false };
+    assert.equal(select(...[...'ABC'].map((name) => ({ ...replace(name, { megabytes: 100 }), ...missing }))), 'AB');
+  });
+
+  it('passes a plain upload, but not with its follower', () => {
+    const plain = { ...replace('B'), action: 'restore', exists: false };
+    assert.equal(select(replace('A'), plain, replace('C', { config: { mirror: { name: 'B' } } }), replace('D')), 'AD');
+  });
+
+  it('separates an origin from a stream that only copies it before the replace', () => {
+    assert.equal(select(replace('A', { live: { sources: [{ name: 'B' }] } }), replace('B')), 'A');
+  });
+
+  it('frees a subject before another stream takes it', () => {
+    assert.equal(select(replace('A', { live: { subjects: ['A', 'B'] } }), replace('B'), replace('C')), 'AC');
+  });
+
+  it('leaves a stream alone that stores advisories', () => {
+    const advisories = replace('B', { live: { subjects: ['$JS.EVENT.ADVISORY.>'] } });
+    assert.deepEqual([select(replace('A'), advisories), select(advisories, replace('C'))], ['A', 'B']);
+  });
+});
