@@ -84,7 +84,7 @@ export interface Scenario {
   seed: number;
   version: string;
   clustered: boolean;
-  operation: 'backup' | 'restore' | 'replace' | 'merge' | 'consumer restore';
+  operation: 'backup' | 'restore' | 'replace' | 'merge' | 'consumer restore' | 'account repair' | 'account replace';
   /** The loss that a merge repairs, its resolution after an interruption, and the application that uses the stream. */
   merge?: {
     loss: 'purge' | 'wipe';

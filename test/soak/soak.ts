@@ -2,6 +2,7 @@ import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { natsCliPath } from '../support/servers/tools';
 import { generateProductionScenario, parseServerKinds } from './productionServers';
+import { generateAccountScenario, runAccountScenario } from './runAccountScenario';
 import { runConsumerScenario } from './runConsumerScenario';
 import { runMergeScenario } from './runMergeScenario';
 import { runScenario } from './runScenario';
@@ -14,10 +15,13 @@ const runners = {
   replace: runScenario,
   merge: runMergeScenario,
   'consumer restore': runConsumerScenario,
+  'account repair': runAccountScenario,
+  'account replace': runAccountScenario,
 };
 
 /** The flags that force an operation. If several are given, the first applies. */
 const operationFlags = [
+  ['account', 'account'],
   ['followers', 'followed merge'],
   ['merge', 'merge'],
   ['consumers', 'consumer restore'],
@@ -40,8 +44,10 @@ export async function soak(args: string[]): Promise<boolean> {
   let nextSeed = seed;
   let stopped = false;
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => (stopped = true));
-  const generate = (each: number) =>
-    servers ? generateProductionScenario(each, servers) : generateScenario(each, hazard, incremental, operation);
+  const generate = (each: number) => {
+    if (operation === 'account') return generateAccountScenario(each);
+    return servers ? generateProductionScenario(each, servers) : generateScenario(each, hazard, incremental, operation);
+  };
   const runLoop = async () => {
     do await runAndReport(generate(nextSeed++), tally, () => stopped);
     while (!only && !stopped && performance.now() < end);
@@ -61,6 +67,7 @@ function readOptions(args: string[]) {
       hazard: { type: 'string' },
       server: { type: 'string' },
       incremental: { type: 'boolean', default: false },
+      account: { type: 'boolean', default: false },
       consumers: { type: 'boolean', default: false },
       merge: { type: 'boolean', default: false },
       followers: { type: 'boolean', default: false },
