@@ -14,6 +14,9 @@ import type { WriteOutput } from './threads/workerPool';
 import { progressIntervalMs, type FromWorkerMessage, type ToWorkerMessage } from './threads/workerProtocol';
 import { transferVerify } from './transferVerify';
 
+/** Size from which a rewrite takes much longer than the restart of a thread. */
+const minLargeRewriteBytes = 64 * 1024 * 1024;
+
 /**
  * Entry point of a transfer thread, which runs the tasks that it receives on `port`.
  *
@@ -57,8 +60,7 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
   }
 
   function run(id: number, task: TransferTask): void {
-    // A merge follows a backup, and needs more memory than any other task.
-    if (task.kind === 'mergeStream') spoolThread.stopIfIdle();
+    if (needsSpoolMemory(task)) spoolThread.stopIfIdle();
     const abort = new AbortController();
     runningTasks.set(id, abort);
     const request = (message: FromWorkerMessage) =>
@@ -79,6 +81,12 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
         waiters.delete(id);
       });
   }
+}
+
+/** Returns whether a task follows a safety backup and needs much memory, so that the backup's idle threads should end first. */
+function needsSpoolMemory(task: TransferTask): boolean {
+  if (task.kind === 'mergeStream') return task.isSmall !== true;
+  return task.kind === 'rewrite' && Number(task.state?.['bytes']) >= minLargeRewriteBytes;
 }
 
 /**

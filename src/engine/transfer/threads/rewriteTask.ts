@@ -51,6 +51,8 @@ export interface RewriteTask {
   omittedConsumers?: string[];
   /** Absolute path of the copy, which must not exist yet. A partial copy is not removed after a failure. */
   path: string;
+  /** Whether the task may share its thread. Default: false. */
+  isSmall?: boolean;
 }
 
 export interface RewriteTaskResult {

@@ -7,7 +7,9 @@ import type { ArchiveSummary, StreamConfig } from '../../../model';
 import type { TransferProgress } from '../../../progress';
 import type { ArchiveChanges, RewriteTaskResult } from '../../../transfer/threads/rewriteTask';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
+import { maxSmallStreamBytes } from '../../run/inFlightLimiter';
 import { buildVerifyTask } from '../../sets/verify/archiveStatistics';
+import { chainBytesOf } from '../../source/fetchArchives';
 import type { OpenedBackup } from '../../source/openBackup';
 import { findStoredBucket } from './renameBucket';
 
@@ -50,12 +52,18 @@ export async function rewriteArchive(
       bucketKind,
       omittedConsumers,
       path: file.path,
+      isSmall: isSmallSource(source),
     };
     return { ...(await pool.run(task, onProgress, signal)), changes, ...file };
   } catch (error) {
     await file.remove();
     throw error;
   }
+}
+
+/** Returns whether a stream and its archives are small. A small archive can hold a large stream that compresses well. */
+export function isSmallSource(source: SourceStream): boolean {
+  return Math.max(chainBytesOf(source), Number(source.state?.['bytes'] ?? Infinity)) <= maxSmallStreamBytes;
 }
 
 /**

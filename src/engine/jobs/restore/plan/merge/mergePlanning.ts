@@ -12,6 +12,7 @@ import { reportProgress, type OperationContext } from '../../../run/operationCon
 import { RunMeter } from '../../../run/runMeter';
 import { chainBytesOf } from '../../../source/fetchArchives';
 import type { OpenedBackup } from '../../../source/openBackup';
+import { isSmallSource } from '../../rewrite/rewriteArchive';
 import type { ReadableSource, RestoreRequest } from '../restorePlan';
 
 /** The plan that a merge is a part of. */
@@ -27,9 +28,9 @@ export interface MergePlanning {
   snapshots?: ReadonlyMap<string, SourceStream>;
 }
 
-/** Returns whether both sides of a merge are small. A small archive can hold a large stream that compresses well. */
+/** Returns whether both sides of a merge are small. */
 export function isSmallMerge(source: SourceStream, liveBytes: number): boolean {
-  return Math.max(chainBytesOf(source), Number(source.state?.['bytes'] ?? Infinity), liveBytes) <= maxSmallStreamBytes;
+  return isSmallSource(source) && liveBytes <= maxSmallStreamBytes;
 }
 
 /** Runs a task for one stream of a backup, and reports its progress. */
