@@ -140,9 +140,38 @@ describe("the plan for a source with a user's consumer on nats-server 2.14.9", (
   });
 });
 
-// Server 2.15.2 sometimes skips the repeats; see `followerWaitSeconds`.
+// Server 2.15.2 sometimes skips the repeats; see `withFollowerWaits`.
 describe("the plan for a source with a user's consumer on nats-server 2.15.4", () => {
   const site = useSourceWithConsumer('2.15.4', 1);
+
+  for (const retention of [RetentionPolicy.Limits, RetentionPolicy.Interest])
+    it(`lets the source of a stream with ${retention} retention stay subscribed if the sequences continue`, async () => {
+      await site.copyPastBackup(retention);
+      const { out } = await site.run(0, ...replaceCommand);
+      await site.assertContinued();
+      assert.match(out, /must wait 8 more seconds/);
+    });
+
+  it('lets the source stay subscribed during a merge', async () => {
+    await site.copyPastBackup();
+    await withClient(site.url(), (_, jsm) => jsm.streams.deleteMessage('ORDERS', 1));
+    const { out } = await site.run(0, ...mergeCommand, '--stream', 'ORDERS');
+    await site.assertContinued();
+    assert.match(out, /must wait 8 more seconds/);
+  });
+
+  it('disconnects a source with a long heartbeat interval before sequences are reused', async () => {
+    await site.copyPastBackup(RetentionPolicy.Limits, { idle_heartbeat: 10e9 });
+    const out = await site.restore('--existing', 'replace');
+    await site.assertContinued();
+    assert.match(out, /must wait 59 more seconds/);
+  });
+
+  it('keeps the whole wait for a follower that it cannot see', async () => {
+    await site.createOrigin();
+    await site.backUp();
+    assert.match((await site.run(0, ...replaceCommand, '--dry-run')).out, /must wait 30 more seconds/);
+  });
 
   it('predicts the repeats of a consumer that was behind in the backup', async () => {
     await site.createOrigin();

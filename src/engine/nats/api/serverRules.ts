@@ -86,6 +86,11 @@ export interface ServerRules {
    */
   scalesDeclaredConsumers: boolean;
   /**
+   * Whether a subscribed follower resets its consumer if a new message has a delivery number that it has seen (2.15.3+). An older
+   * source discards that message (`processInboundSourceMsg`). Server 2.14.11 has the same change, which is untested.
+   */
+  followerDetectsRewoundConsumer: boolean;
+  /**
    * Whether the replicas that a consumer gains continue at its position (2.11+). On older servers, each selects a start from the
    * deliver policy, and keeps a later one when it becomes the leader (`applyState` in `consumer.go`).
    */
@@ -211,6 +216,7 @@ function buildRules(version: string): ServerRules {
     updateReservesExtraByte: !isVersionAtLeast(11, 12) || (isVersionAtLeast(12) && !isVersionAtLeast(12, 4)),
     tierLimitsArePerReplica: isVersionAtLeast(10),
     scalesDeclaredConsumers: isVersionAtLeast(12, 15),
+    followerDetectsRewoundConsumer: isVersionAtLeast(15, 3),
     scaleUpKeepsPositions: isVersionAtLeast(11),
     supportsClosedUpload: isVersionAtLeast(10),
     supportsConsumerActions: isVersionAtLeast(10),

@@ -48,7 +48,7 @@ export async function planClosedSwaps(
       !followsDeletion &&
       !(isRepair && isAtRisk) &&
       !upload.needsOneIdentity &&
-      !planned.reconnectsFollowers
+      !planned.followerWaitSeconds
     )
       return { ...planned, warnings: [...planned.warnings, ...describeAwaitedFollowers(planned, false)] };
     const needs = findSingleReplicaNeeds(planned);

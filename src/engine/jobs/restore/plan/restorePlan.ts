@@ -215,8 +215,8 @@ export interface PlannedStream extends WarningFields {
   resumedFollowers?: string[];
   /** Existing followers for which the restored queue keeps no message until they have connected to it. */
   awaitedFollowers?: string[];
-  /** Set if a follower may still be subscribed to a user's consumer of the stream. See `followerWaitSeconds`. */
-  reconnectsFollowers?: true;
+  /** Present if a follower may still be subscribed to a user's consumer of the stream. See `withFollowerWaits`. */
+  followerWaitSeconds?: Record<'disconnect' | 'reconnect', number>;
   /** Sourcing consumers of the backup that no stream will use again. They are deleted after the restore. */
   staleConsumers?: string[];
   /** Whether the stream's limits remove messages of the backup as soon as they are restored. */

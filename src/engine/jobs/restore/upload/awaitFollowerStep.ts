@@ -4,17 +4,16 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { reportWait, type OperationContext } from '../../run/operationContext';
-import { followerWaitSeconds } from '../plan/effects/planFollowers';
 import type { PlannedStream } from '../plan/restorePlan';
 
 /** Waits for one step of the followers' reconnection, if the stream needs it. Never throws. */
 export async function awaitFollowerStep(
-  step: keyof typeof followerWaitSeconds,
-  { name, upload, exists, reconnectsFollowers }: PlannedStream,
+  step: 'disconnect' | 'reconnect',
+  { name, upload, exists, followerWaitSeconds }: PlannedStream,
   ctx: OperationContext,
 ): Promise<void> {
-  if (!reconnectsFollowers) return;
-  const seconds = followerWaitSeconds[step];
+  const seconds = followerWaitSeconds?.[step];
+  if (!seconds) return;
   const text = `Waiting ${seconds} seconds for the streams that copy ${name} to ${step}`;
   ctx.emit({ kind: 'message', level: 'info', text, brief: text });
   // A closed stream that has been restored is opened even after a cancellation.

@@ -20,7 +20,7 @@ import {
   describeUnknownPosition,
   type OriginDependentPair,
 } from './dependentTexts';
-import { getsNewIdentity, planFollowers, withIdentityNeed, withFollowerWaits } from './planFollowers';
+import { getsNewIdentity, planFollowers, withIdentityNeed } from './planFollowers';
 import {
   buildMirrorAndSourceWarnings,
   buildOwnConsumerWarnings,
@@ -29,6 +29,7 @@ import {
   readResumePosition,
   readsFromOrigin,
 } from './restoredReaders';
+import { withFollowerWaits } from './withFollowerWaits';
 
 /** Maximum number of mirrors and sourcing streams that are reported individually. The rest are only counted. */
 const maxReportedDependents = 5;
@@ -49,7 +50,7 @@ interface PlannedOrigin extends PlannedStream {
 export async function planDependents(
   api: JetStreamApi,
   planned: readonly PlannedStream[],
-  { plannedEarlier = [], isRecreation, isRepair, followsDeletion, isTrial }: RestoreRequest,
+  { plannedEarlier = [], isRecreation, isRepair, followsDeletion, isTrial, nextSequence, existing }: RestoreRequest,
   {
     staying: live,
     replaced,
@@ -72,8 +73,10 @@ export async function planDependents(
     const followers = liveDependents.filter(({ config }) => readsFromOrigin(config, upload));
     const isFollowed = existingDependents.some(({ config }) => readsFromOrigin(config, upload));
     const mayUpdate = original !== undefined || lost.has(each.name) || followsDeletion === true || isRepair === true;
+    // A repair's stream may have been recreated behind its followers.
+    const continues = original && !isRepair && (nextSequence !== undefined || existing === 'merge' || isRecreation);
     const stream = {
-      ...(each.outputs === 'inactive' ? each : withFollowerWaits(api, each)),
+      ...(each.outputs === 'inactive' ? each : withFollowerWaits(api, each, continues ? followers : [])),
       ...(isFollowed && { isFollowed: true as const }),
       ...findMirroredSeq(followers, upload),
       ...(await planFollowers(api, upload, followers, mayUpdate)),

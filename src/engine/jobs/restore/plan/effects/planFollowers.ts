@@ -1,25 +1,10 @@
-import { isUsersFollowerConsumer } from '../../../../config/names/serverOwned';
 import type { StreamConfig, StreamInfo } from '../../../../model';
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { objectOf } from '../../../../nats/api/replies';
 import { canUpdateStream } from '../../../safety/intakeWarnings';
-import { listDurableConsumers, type PlannedStream, type PlannedUpload } from '../restorePlan';
+import type { PlannedStream, PlannedUpload } from '../restorePlan';
 import { findSourcesReadingOrigin } from './restoredReaders';
 import { findSourcingConsumers } from './sourcingConsumers';
-
-/** The waits around the upload of a stream that is copied through a user's consumer. */
-export const followerWaitSeconds = {
-  /**
-   * Before 2.15.3, a source that is still subscribed discards every message whose delivery number it has seen. It checks every
-   * 10 seconds whether its origin has been silent for 10 seconds, and then unsubscribes.
-   */
-  disconnect: 22,
-  /**
-   * On 2.15.2, a follower can skip the messages that are waiting when it reconnects. Its last request expires after 5 seconds,
-   * and it sends another at the consumer's next heartbeat.
-   */
-  reconnect: 8,
-} as const;
 
 /**
  * Decides what a restore does for the existing mirrors and sourcing streams of a stream.
@@ -41,19 +26,6 @@ export async function planFollowers(
     ...(resumed.length > 0 && { resumedFollowers: resumed }),
     ...(awaited.length > 0 && { awaitedFollowers: awaited }),
   };
-}
-
-/** Adds the waits to a stream whose upload has a consumer that needs them. */
-export function withFollowerWaits(api: JetStreamApi, planned: PlannedStream): PlannedStream {
-  const { name, upload, warnings } = planned;
-  if (upload === undefined || !listDurableConsumers(upload).some(({ config }) => isUsersFollowerConsumer(config)))
-    return planned;
-  const seconds = followerWaitSeconds.disconnect + followerWaitSeconds.reconnect;
-  const text = `Publishers of ${name} must wait ${seconds} more seconds, so that the streams that copy it reconnect to their consumers.`;
-  const repeats = getsNewIdentity(api, upload.summary)
-    ? " A sourcing stream then copies any messages after its consumer's ack floor a second time."
-    : '';
-  return { ...planned, reconnectsFollowers: true, warnings: [...warnings, text + repeats] };
 }
 
 /**
