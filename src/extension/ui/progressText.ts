@@ -28,10 +28,13 @@ const phaseTexts: Record<Phase, (streams: string) => string> = {
   replicate: (streams) => t('Waiting for the replicas of {0}', streams),
 };
 
-const waitTexts: Record<Wait['reason'], (...values: [streams: string, elapsed: string, usual: string]) => string> = {
-  consumers: (...values) => t('Waiting for the consumers of {0}: {1}, usually up to {2}', ...values),
-  replicas: (...values) => t('Waiting for the replicas of {0}: {1}, usually up to {2}', ...values),
-  followers: (...values) => t('Waiting for the streams that copy {0}: {1}, usually up to {2}', ...values),
+const waitTexts: Record<Wait['reason'], (streams: string, elapsed: string, usual: string) => string> = {
+  consumers: (streams, elapsed, usual) =>
+    t('Waiting for the consumers of {0}: {1}, usually up to {2}', streams, elapsed, usual),
+  replicas: (streams, elapsed, usual) =>
+    t('Waiting for the replicas of {0}: {1}, usually up to {2}', streams, elapsed, usual),
+  followers: (streams, elapsed, usual) =>
+    t('Waiting for the streams that copy {0}: {1}, usually up to {2}', streams, elapsed, usual),
 };
 
 /**

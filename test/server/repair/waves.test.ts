@@ -56,6 +56,7 @@ function useWaveSite(version: string, replicas: number, config = '') {
     publish,
     dropConnections: () => relay.dropConnections(),
     list: async () => (await tool.run(0, 'list', ...location())).out,
+    status: async () => (await tool.run(3, 'status', ...location())).out,
     async loseAll(settings?: Partial<StreamConfig>) {
       await createAll(saved, settings);
       await tool.run(0, 'backup', '--server', relay.url, ...location());
@@ -65,13 +66,14 @@ function useWaveSite(version: string, replicas: number, config = '') {
       await site.loseAll(settings);
       await createAll(['new'], settings);
     },
-    /** Runs a repair. Returns its output, and the number of fences at the upload of each stream. */
+    /** Runs a repair, or another command. Returns its output, and the number of fences at the upload of each stream. */
     async repair(
       exitCode: number | null,
       onTraffic?: (text: string, child: ChildProcess) => Promise<unknown> | undefined,
+      command = ['repair'],
     ) {
       const confirmations = names.flatMap((name) => ['--confirm', name]);
-      const { child, ended } = tool.start('repair', '--server', relay.url, ...location(), '--yes', ...confirmations);
+      const { child, ended } = tool.start(...command, '--server', relay.url, ...location(), '--yes', ...confirmations);
       const fenceCounts = new Map<string, number>();
       const countFences = async (uploads: string[]) => {
         const { length } = (await jsm.streams.names().next()).filter((name) => name.includes('_FENCE_'));
@@ -114,6 +116,9 @@ function createBarrier(pattern: RegExp): (text: string) => Promise<void> | undef
 }
 
 const pauseRequest = /STREAM\.UPDATE\.S\d [^]*"name":"S\d".*_JETSTREAM_BACKUP_PAUSED_/;
+const replace = ['restore', '--existing', 'replace'];
+const limitAccount = (limit: string) =>
+  `accounts { A { jetstream { ${limit} }, users: [{ user: a, password: a }] } }\nno_auth_user: a`;
 const isUpload = (text: string) => text.search(uploadRequest) >= 0;
 
 for (const { version, replicas } of swapServers.filter((each) => each.replicas === 1 || each.version !== '2.10.29')) {
@@ -235,8 +240,58 @@ describe('the streams of a repair', () => {
   });
 });
 
+describe('the replace of several small streams', () => {
+  const site = useWaveSite('2.15.2', 1);
+
+  it('pauses them together @quick', async () => {
+    await site.recreateAll();
+    await site.repair(0, createBarrier(pauseRequest), replace);
+    await site.assertStreams(() => saved);
+  });
+
+  it('swaps each one alone with --parallel 1', async () => {
+    await site.recreateAll();
+    const { fenceCounts } = await site.repair(0, undefined, [...replace, '--parallel', '1']);
+    assert.deepEqual([...fenceCounts.values()], [1, 1, 1, 1]);
+  });
+
+  for (const resolution of ['finish', 'roll-back'])
+    it(`needs one printed ${resolution} command after a kill`, async () => {
+      await site.recreateAll();
+      const barrier = createBarrier(pauseRequest);
+      await site.repair(
+        null,
+        (text, child) => (isUpload(text) ? new Promise(() => child.kill('SIGKILL')) : barrier(text)),
+        replace,
+      );
+      const commands = (await site.status()).match(new RegExp(`restore --resolve ${resolution}( --stream \\S+)+`, 'g'));
+      assert.equal(commands?.length, 1);
+      await site.repair(0, undefined, commands[0].split(' '));
+      await site.assertStreams(() => (resolution === 'finish' ? saved : ['new']));
+    });
+});
+
 describe('a repair in a cluster', () => {
   const site = useWaveSite('2.15.2', 3);
+  const large = 'x'.repeat(900_000);
+  const scaleUpRequest = /STREAM\.UPDATE\.S\d [^]*"name":"S\d".*_UPLOAD_.*"num_replicas":3/;
+
+  it('lets large queues wait for their replicas together, and says so', async () => {
+    await site.recreateAll({ retention: RetentionPolicy.Workqueue });
+    for (const name of names) await site.publish(name, large);
+    const { log, fenceCounts } = await site.repair(0, createBarrier(scaleUpRequest));
+    assert.deepEqual([...fenceCounts.values()], [1, 2, 3, 4], 'a stream was paused before it could be transferred');
+    assert.match(log, /waiting for the replicas of 4 streams: 0:\d\d, usually up to 0:25/);
+    await site.assertStreams(() => [...saved, 'new', large]);
+  });
+
+  it('lets the streams of a killed run wait for their replicas together', async () => {
+    await site.loseAll();
+    const barrier = createBarrier(scaleUpRequest);
+    await site.repair(null, (text, child) => barrier(text)?.then(() => new Promise(() => child.kill('SIGKILL'))));
+    await site.repair(0, createBarrier(scaleUpRequest));
+    await site.assertStreams(() => saved);
+  });
 
   it('opens a stream whose subjects the meta leader still counts as taken at the first attempt', async () => {
     await site.recreateAll();
@@ -260,13 +315,19 @@ describe('a repair in a cluster of nats-server 2.10.29', () => {
   });
 });
 
+describe('a repair in an account that has room for only some swaps', () => {
+  const site = useWaveSite('2.15.2', 1, limitAccount('max_file: 65MB'));
+
+  it('runs them in smaller waves', async () => {
+    await site.recreateAll({ max_bytes: 10_000_000 });
+    assert.equal(Math.max(...(await site.repair(0)).fenceCounts.values()), 2);
+    await site.assertStreams();
+  });
+});
+
 for (const limit of ['max_streams: 6', 'max_file: 50MB']) {
   describe(`a repair in an account with ${limit}`, () => {
-    const site = useWaveSite(
-      '2.15.2',
-      1,
-      `accounts { A { jetstream { ${limit} }, users: [{ user: a, password: a }] } }\nno_auth_user: a`,
-    );
+    const site = useWaveSite('2.15.2', 1, limitAccount(limit));
 
     it('swaps one stream at a time, each behind a fence', async () => {
       await site.recreateAll({ max_bytes: 10_000_000 });

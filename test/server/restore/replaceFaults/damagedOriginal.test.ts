@@ -119,6 +119,27 @@ describe('replacing a stream that has a damaged record', () => {
     }
   });
 
+  it('prompts only after the other streams of the replace have been opened', async () => {
+    const { url, source } = await startWithDamagedOrders(newestVersion);
+    await withClient(url, (_, jsm) => jsm.streams.add({ name: 'OTHER', subjects: ['other'] }));
+    const folders = { source: await backUpStream(url, 'OTHER', folder('other')), safetyFolder: folder('safe') };
+    await withClient(url, (nc) => nc.jetstream().publish('other', 'x'.repeat(500_000)));
+    const confirmDamaged = async () => {
+      const { state, config } = await withClient(url, (_, jsm) => jsm.streams.info('OTHER'));
+      return state.messages === 0 && config.subjects.includes('other');
+    };
+    const options = { confirmDamaged, confirmedDeletions: ['ORDERS', 'OTHER'], parallel: 2 };
+    const { request, plan } = await planReplace(url, 'ORDERS', { ...folders, source }, options);
+    const other = (await planReplace(url, 'OTHER', folders)).plan;
+    const both = {
+      ...plan,
+      streams: [...plan.streams, ...other.streams],
+      backups: [...plan.backups, ...other.backups],
+    };
+    assert.equal((await runReplace({ request, plan: both })).outcome, 'restored');
+    assert.equal(await countMessages(url), 100);
+  });
+
   it('names the failed safety backup if the stream is to be deleted', async () => {
     const { url } = await startWithDamagedOrders(newestVersion);
     const request = buildDeleteStreamRequest(url, 'ORDERS', folder('safe'));

@@ -15,6 +15,14 @@ describe('describeProgress', () => {
     active: ['ORDERS'],
   });
 
+  it('says what a run is waiting for, and how long that usually takes', () => {
+    const wait = { reason: 'replicas' as const, seconds: 12, usualSeconds: 25 };
+    assert.equal(
+      describeProgress({ ...createProgress('recover'), total: 0, active: ['A', 'B', 'C'], wait }),
+      '99 % · Waiting for the replicas of 3 streams: 12 s, usually up to 25 s',
+    );
+  });
+
   it('shows the rate and remaining time only while data is being transferred', () => {
     const commonPrefix = '99 % · 99 KiB of 100 KiB';
     assert.equal(
