@@ -9,6 +9,7 @@ import {
   reopenStreams,
   resolveOperations,
   watchHeartbeats,
+  isCancelled,
   messageOf,
   collectSteps,
   type ConnectionSettings,
@@ -48,20 +49,14 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
       ? reportNoOperation(request, problems)
       : await dismiss(invocation, request, operations, ctx);
   if (operations.length === 0) return await reopenWithoutRecord(invocation, request, problems, ctx);
-  const plans: ResolutionPlan[] = [];
-  // A resolution changes the stream, which would outdate the plan for an earlier operation on it.
-  const latest = new Map(operations.map((each) => [each.stream, each]));
-  for (const each of operations)
-    if (latest.get(each.stream) !== each) problems.push(`${describeOperation(each)} Resolve or dismiss it next.`);
-  await watchHeartbeats(request, [...latest.values()], ctx);
-  for (const { folder } of latest.values()) {
-    plans.push(await planResolution({ ...request, folder, resolution, nextSequence }, ctx));
-  }
+  const plans = await planAll({ ...request, resolution, nextSequence }, operations, problems, ctx);
   const lines = plans.flatMap((plan) => describeResolution(plan, settings.servers));
   const countText = countOf(plans.length, 'operation');
+  const streamCount = new Set(operations.map(({ stream }) => stream)).size;
   if (invocation.flags['dry-run']) {
     const summary = `Dry run: ${countText} would be resolved. Nothing was changed.`;
-    return { status: 'ok', details: [...lines, ...problems], summary, result: { operations: [] } };
+    const status = plans.length < streamCount ? 'failed' : 'ok';
+    return { status, details: [...lines, ...problems], summary, result: { operations: [] } };
   }
   const destroyed = plans.flatMap(({ deletesStream, limitReset, operation }) =>
     deletesStream || limitReset?.removesMessages ? operation.stream : [],
@@ -83,10 +78,37 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
   return {
     status: ctx.signal.aborted && !isComplete ? 'cancelled' : isComplete ? 'ok' : 'incomplete',
     details: [...reports.flatMap(({ details, summary }) => (summary ? [...details, summary] : details)), ...problems],
-    summary: `${resolution === 'finish' ? 'Finished' : 'Rolled back'} ${resolvedCount} of ${countText}.`,
+    summary: `${resolution === 'finish' ? 'Finished' : 'Rolled back'} ${resolvedCount} of ${countOf(streamCount, 'operation')}.`,
     steps: collectSteps([...reports, ...results]),
     result: { operations: results },
   };
+}
+
+/** Plans the latest operation on each stream. Adds the others to `problems`, and throws only if none can be planned. */
+async function planAll(
+  request: Omit<Parameters<typeof planResolution>[0], 'folder'>,
+  operations: readonly UnfinishedOperation[],
+  problems: string[],
+  ctx: OperationContext,
+): Promise<ResolutionPlan[]> {
+  // A resolution changes the stream, which would outdate the plan for an earlier operation on it.
+  const latest = new Map(operations.map((each) => [each.stream, each]));
+  for (const each of operations)
+    if (latest.get(each.stream) !== each) problems.push(`${describeOperation(each)} Resolve or dismiss it next.`);
+  await watchHeartbeats(request, [...latest.values()], ctx);
+  const plans: ResolutionPlan[] = [];
+  const errors: unknown[] = [];
+  for (const { stream, folder } of latest.values()) {
+    try {
+      plans.push(await planResolution({ ...request, folder }, ctx));
+    } catch (error) {
+      if (isCancelled(error)) throw error;
+      errors.push(error);
+      problems.push(`${stream}: ${messageOf(error)}`);
+    }
+  }
+  if (plans.length === 0) throw errors[0];
+  return plans;
 }
 
 /** Reopens the streams that an operation has closed whose record is on another machine. */

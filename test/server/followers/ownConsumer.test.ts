@@ -167,6 +167,13 @@ describe("the plan for a source with a user's consumer on nats-server 2.15.4", (
     assert.match(out, /must wait 59 more seconds/);
   });
 
+  it('keeps the whole wait for a source that is ahead of a recreated origin', async () => {
+    await site.copyPastBackup();
+    await deleteStream(site.url(), 'ORDERS');
+    await site.declare();
+    assert.match((await site.run(0, ...replaceCommand, '--dry-run')).out, /must wait 30 more seconds/);
+  });
+
   it('keeps the whole wait for a follower that it cannot see', async () => {
     await site.createOrigin();
     await site.backUp();

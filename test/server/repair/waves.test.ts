@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { AckPolicy, RetentionPolicy, type JetStreamManager, type NatsConnection, type StreamConfig } from 'nats';
 import { findOperations } from '../../../src/engine/jobs/journal/findOperations';
@@ -243,6 +245,26 @@ describe('the streams of a repair', () => {
 describe('the replace of several small streams', () => {
   const site = useWaveSite('2.15.2', 1);
 
+  async function killReplace() {
+    await site.recreateAll();
+    const barrier = createBarrier(pauseRequest);
+    await site.repair(
+      null,
+      (text, child) => (isUpload(text) ? new Promise(() => child.kill('SIGKILL')) : barrier(text)),
+      replace,
+    );
+  }
+
+  it('finishes the other streams after a kill if the backup of one is lost', async () => {
+    await killReplace();
+    const [operation] = (await findOperations(site.tool.folder('sets'))).operations;
+    rmSync(join(operation!.replacement!.source, 'data', 'S1'), { recursive: true });
+    const { out } = await site.repair(3, undefined, ['restore', '--resolve', 'finish']);
+    assert.match(out, /Finished 3 of 4 operations/);
+    await site.repair(0, undefined, ['restore', '--resolve', 'roll-back']);
+    await site.assertStreams((name) => (name === 'S1' ? ['new'] : saved));
+  });
+
   it('pauses them together @quick', async () => {
     await site.recreateAll();
     await site.repair(0, createBarrier(pauseRequest), replace);
@@ -257,13 +279,7 @@ describe('the replace of several small streams', () => {
 
   for (const resolution of ['finish', 'roll-back'])
     it(`needs one printed ${resolution} command after a kill`, async () => {
-      await site.recreateAll();
-      const barrier = createBarrier(pauseRequest);
-      await site.repair(
-        null,
-        (text, child) => (isUpload(text) ? new Promise(() => child.kill('SIGKILL')) : barrier(text)),
-        replace,
-      );
+      await killReplace();
       const commands = (await site.status()).match(new RegExp(`restore --resolve ${resolution}( --stream \\S+)+`, 'g'));
       assert.equal(commands?.length, 1);
       await site.repair(0, undefined, commands[0].split(' '));

@@ -150,7 +150,7 @@ class PlanRun {
     for (let [first] = this.pending; first !== undefined && needsOwnOperation(first); [first] = this.pending) {
       if (request.parallel > 1 && !rejected.includes(first)) {
         const wave = selectWave(this.pending);
-        if (wave.length > 1 && (await this.tryWave(request, wave, ctx))) continue;
+        if (wave.length > 1 && (await this.tryWave(request, ctx))) continue;
         rejected = wave;
       }
       const planned = first;
@@ -160,12 +160,12 @@ class PlanRun {
   }
 
   /** Returns false if the server cannot take the first swap together with another. */
-  private async tryWave(request: ReplaceRequest, wave: PlannedStream[], ctx: OperationContext): Promise<boolean> {
+  private async tryWave(request: ReplaceRequest, ctx: OperationContext): Promise<boolean> {
     assertWritable(request.settings);
-    const results = await runWave(request, this.server, wave, (...args) => this.runStream(...args), ctx);
+    const results = await runWave(request, this.server, this.pending, (...args) => this.runStream(...args), ctx);
     this.add(results);
-    const ended = wave.filter(({ name }) => results.some(({ restoredAs }) => restoredAs === name));
-    this.pending = this.pending.filter((planned) => !ended.includes(planned));
+    const ended = new Set(results.map(({ restoredAs }) => restoredAs));
+    this.pending = this.pending.filter((planned) => !(ended.has(planned.name) && needsOwnOperation(planned)));
     return results.length > 0;
   }
 

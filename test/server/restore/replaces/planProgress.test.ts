@@ -67,7 +67,8 @@ describe('the progress of a restore that replaces streams', () => {
         fractions.toSorted((a, b) => a - b),
       );
       const afterFirst = fractions[counts.indexOf('1/3')] ?? NaN;
-      assert.ok(afterFirst > 0.2 && afterFirst < 0.5, `${afterFirst} after the first of three small streams`);
+      // The second replace runs concurrently.
+      assert.ok(afterFirst > 0.2 && afterFirst < 0.7, `${afterFirst} after the first of three small streams`);
     });
   });
 });

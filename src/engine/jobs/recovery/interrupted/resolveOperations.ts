@@ -1,3 +1,4 @@
+import { withWorkers } from '../../../transfer/threads/workerPool';
 import { Semaphore } from '../../../util/async/semaphore';
 import { groupBy } from '../../../util/groupBy';
 import type { UnfinishedOperation } from '../../journal/findOperations';
@@ -37,13 +38,13 @@ export async function resolveOperations(
   ctx: OperationContext,
 ): Promise<ResolutionOutcome[]> {
   const transfers = new Semaphore(1);
-  const resolve = async (plan: ResolutionPlan): Promise<ResolutionOutcome> => {
+  const resolve = async (plan: ResolutionPlan, shared: OperationContext): Promise<ResolutionOutcome> => {
     const { stream } = plan.operation;
     const changingStreams = plans.map(({ operation }) => operation.stream).filter((name) => name !== stream);
     const slot = new TransferSlot((isUrgent) => transfers.acquire(1, isUrgent));
     await slot.acquire();
     try {
-      return { stream, result: await resolveOperation({ ...request, changingStreams }, plan, { ...ctx, slot }) };
+      return { stream, result: await resolveOperation({ ...request, changingStreams }, plan, { ...shared, slot }) };
     } catch (error) {
       return { stream, error };
     } finally {
@@ -52,6 +53,10 @@ export async function resolveOperations(
   };
   const outcomes: ResolutionOutcome[] = [];
   const waves = groupBy(plans, ({ operation }) => (request.parallel > 1 ? waveKeyOf(operation) : operation.folder));
-  for (const wave of waves.values()) outcomes.push(...(await Promise.all(wave.map(resolve))));
+  const resolveAll = async (shared: OperationContext) => {
+    for (const wave of waves.values()) outcomes.push(...(await Promise.all(wave.map((plan) => resolve(plan, shared)))));
+  };
+  // A pool for each stream would keep a thread and a connection during each wait.
+  await withWorkers(ctx, undefined, (pool) => pool.share(ctx, resolveAll));
   return outcomes;
 }

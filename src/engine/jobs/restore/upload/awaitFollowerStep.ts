@@ -4,12 +4,14 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { reportWait, type OperationContext } from '../../run/operationContext';
+import type { TransferSlot } from '../../run/transferSlot';
 import type { PlannedStream } from '../plan/restorePlan';
 
-/** Waits for one step of the followers' reconnection, if the stream needs it. Never throws. */
+/** Waits for one step of the followers' reconnection, if the stream needs it, and releases `slot` for that. Never throws. */
 export async function awaitFollowerStep(
   step: 'disconnect' | 'reconnect',
-  { name, upload, exists, followerWaitSeconds }: PlannedStream,
+  { name, upload, followerWaitSeconds }: PlannedStream,
+  slot: TransferSlot | undefined,
   ctx: OperationContext,
 ): Promise<void> {
   const seconds = followerWaitSeconds?.[step];
@@ -18,8 +20,7 @@ export async function awaitFollowerStep(
   ctx.emit({ kind: 'message', level: 'info', text, brief: text });
   // A closed stream that has been restored is opened even after a cancellation.
   const mustComplete = step === 'reconnect' && upload?.openConfig !== undefined;
-  // The upload of a stream that was deleted for it must not wait for another stream.
-  if (step === 'reconnect' || !exists) ctx.slot?.release();
+  slot?.release();
   const timer = delay(1000 * seconds, undefined, mustComplete ? {} : { signal: ctx.signal }).catch(() => undefined);
   await reportWait(ctx, { stream: name, reason: 'followers', usualSeconds: seconds }, timer);
 }

@@ -81,9 +81,12 @@ async function withdrawStarts(
   for (const original of originals) {
     const withdraw = async () => {
       const { config } = await api.streamInfo(original.name);
-      return await api.updateStream(
-        keepAddedStarts(withoutAddedStarts(withoutServerMetadata(config)), listAddedStarts(original)),
-      );
+      // Another origin of this follower may have been restored in the meantime.
+      const starts = [
+        ...listAddedStarts(config).filter(({ source }) => source['name'] !== origin),
+        ...listAddedStarts(original).filter(({ source }) => source['name'] === origin),
+      ];
+      return await api.updateStream(keepAddedStarts(withoutAddedStarts(withoutServerMetadata(config)), starts));
     };
     // A leftover would be copied from its first message.
     if (leftBehind === 'nothing' && (await updates.run(withdraw).catch(() => undefined))) continue;

@@ -106,7 +106,7 @@ export class StreamRestorer {
     const attempts = new UploadAttempts(this.api, { ...planned, upload }, followsDeletion, () => this.convert(upload));
     try {
       const result = await this.attempt(await attempts.chooseFirst(), attempts, permits);
-      if (result.outcome === 'restored') await awaitFollowerStep('reconnect', planned, this.ctx);
+      if (result.outcome === 'restored') await awaitFollowerStep('reconnect', planned, permits.slot, this.ctx);
       return result;
     } finally {
       await attempts.dispose();
@@ -128,7 +128,8 @@ export class StreamRestorer {
     attempts: UploadAttempts,
     permits: UploadPermits,
   ): Promise<StreamRestoreResult> {
-    await awaitFollowerStep('disconnect', planned, this.ctx);
+    // The upload of a stream that was deleted for it must not wait for another stream.
+    await awaitFollowerStep('disconnect', planned, this.request.followsDeletion ? undefined : permits.slot, this.ctx);
     await permits.slot?.acquire();
     return await restoreWithFollowerStarts(this.api, planned, (adjusted) =>
       this.uploadAndFinish(adjusted, attempts, permits),

@@ -1,6 +1,7 @@
 import type { StreamListing } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { StreamRestoreResult } from '../../../results/runResults';
+import { throwIfAborted } from '../../../util/async/abort';
 import { Semaphore } from '../../../util/async/semaphore';
 import { findInterruptedUploads } from '../../journal/findOperations';
 import { InFlightLimiter, maxSmallStreamBytes } from '../../run/inFlightLimiter';
@@ -9,7 +10,7 @@ import { omitStreamFromIdentity, type KnownServer } from '../../server/knownServ
 import { ServerLock, type ServerLockHandle } from '../../server/serverLock';
 import { withApi } from '../../server/withApi';
 import { withConnectionReserve } from '../../server/withConnectionReserve';
-import { createFailedResult, type PlannedStream } from '../plan/restorePlan';
+import { createFailedResult, isChanged, type PlannedStream } from '../plan/restorePlan';
 import type { ReplaceRequest } from '../replace/replaceStream';
 import { maxInFlightBytes } from '../upload/restoreScheduler';
 import { hasRoomForWave } from './hasRoomForWave';
@@ -35,18 +36,18 @@ interface AdmittedSwaps {
  * Runs swaps concurrently, so that they wait together. Their transfers take turns, unless they are small. Each keeps its own
  * safety backup, record and fence, and is opened as soon as it has been checked.
  *
- * @param candidates The result of `selectWave`.
+ * @param pending The streams that have not started, in order. The first one is a swap.
  * @returns The results of the swaps that ran. Empty, without a change to any stream, if the first one must run alone.
  */
 export async function runWave(
   request: ReplaceRequest,
   server: KnownServer,
-  candidates: readonly PlannedStream[],
+  pending: readonly PlannedStream[],
   swap: Swap,
   ctx: OperationContext,
 ): Promise<StreamRestoreResult[]> {
   const target: WaveTarget = { ...request, server };
-  const first = candidates[0]?.name ?? '';
+  const first = pending[0]?.name ?? '';
   return await withConnectionReserve(request.settings, ctx, async (shared, reserve) => {
     let lock: ServerLockHandle | undefined;
     const prepare = async () => {
@@ -55,20 +56,20 @@ export async function runWave(
       return await withApi(target, ctx.signal, async (api) => {
         lock = new ServerLock(api, ctx).createHandle(`The restore of stream ${first}`, () => undefined);
         await lock.acquire();
-        return await admitSwaps(api, candidates);
+        return await admitSwaps(api, pending);
       });
     };
     try {
       // A swap that runs alone waits for a server, or reports the error for its stream.
       const admitted = await prepare().catch(() => undefined);
-      return admitted === undefined ? [] : await swapTogether(target, admitted, swap, shared);
+      return admitted && lock ? await swapTogether(target, admitted, lock, swap, shared) : [];
     } finally {
       await lock?.release();
     }
   });
 }
 
-async function admitSwaps(api: JetStreamApi, candidates: readonly PlannedStream[]): Promise<AdmittedSwaps | undefined> {
+async function admitSwaps(api: JetStreamApi, pending: readonly PlannedStream[]): Promise<AdmittedSwaps | undefined> {
   const listing = await api.listStreams();
   await api.detectLeaderVersions(listing.streams);
   // An overloaded 2.10.29 cluster rejected updates of fences during a wave, and reported an upload as empty.
@@ -77,15 +78,22 @@ async function admitSwaps(api: JetStreamApi, candidates: readonly PlannedStream[
   const liveBytes = new Map(listing.streams.map(({ config, state }) => [config.name, state.bytes]));
   const liveBytesOf: LiveBytesOf = ({ name }) =>
     listing.missing.includes(name) ? Infinity : (liveBytes.get(name) ?? 0);
-  let streams = selectWave(candidates, liveBytesOf);
-  while (streams.length > 1 && !(await hasRoomForWave(api, streams, listing.streams, liveBytesOf)))
-    streams = streams.slice(0, Math.ceil(streams.length / 2));
-  return streams.length > 1 ? { streams, listing, liveBytesOf } : undefined;
+  for (
+    let streams = selectWave(pending, liveBytesOf);
+    streams.length > 1;
+    streams = streams.slice(0, Math.ceil(streams.length / 2))
+  ) {
+    // The plan has checked the space in its own order, so the streams that the wave passes must still fit afterward.
+    const counted = pending.slice(0, pending.findLastIndex((each) => streams.includes(each)) + 1).filter(isChanged);
+    if (await hasRoomForWave(api, counted, listing.streams, liveBytesOf)) return { streams, listing, liveBytesOf };
+  }
+  return undefined;
 }
 
 async function swapTogether(
   { server, ...request }: WaveTarget,
   { streams, listing, liveBytesOf }: AdmittedSwaps,
+  lock: ServerLockHandle,
   swap: Swap,
   ctx: OperationContext,
 ): Promise<StreamRestoreResult[]> {
@@ -97,13 +105,15 @@ async function swapTogether(
   const run = async (planned: PlannedStream) => {
     const slot = limiter.createSlot(bytesOf(planned));
     let leave = await running.acquire();
-    // A swap that prompts the user continues last and alone, so that no closed stream waits for the answer.
+    // A swap that prompts the user continues last and alone, so that no closed stream of any run waits for the answer.
     const confirmDamaged = async (stream: string, copy: string) => {
       if (request.confirmDamaged === undefined) return false;
       slot.release();
       leave();
       leave = await running.acquire(streams.length);
-      return !ctx.signal.aborted && (await request.confirmDamaged(stream, copy));
+      throwIfAborted(ctx.signal, `Replacing stream ${stream}`);
+      await lock.release();
+      return await request.confirmDamaged(stream, copy).finally(() => lock.acquire());
     };
     // The other streams can get a new creation time at any moment.
     const others = streams.filter((each) => each !== planned).map(({ name }) => name);

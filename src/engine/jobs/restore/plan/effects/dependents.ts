@@ -73,10 +73,9 @@ export async function planDependents(
     const followers = liveDependents.filter(({ config }) => readsFromOrigin(config, upload));
     const isFollowed = existingDependents.some(({ config }) => readsFromOrigin(config, upload));
     const mayUpdate = original !== undefined || lost.has(each.name) || followsDeletion === true || isRepair === true;
-    // A repair's stream may have been recreated behind its followers.
-    const continues = original && !isRepair && (nextSequence !== undefined || existing === 'merge' || isRecreation);
+    const continues = original && (nextSequence !== undefined || existing === 'merge' || isRecreation);
     const stream = {
-      ...(each.outputs === 'inactive' ? each : withFollowerWaits(api, each, continues ? followers : [])),
+      ...(each.outputs === 'inactive' ? each : await withFollowerWaits(api, each, continues ? followers : [])),
       ...(isFollowed && { isFollowed: true as const }),
       ...findMirroredSeq(followers, upload),
       ...(await planFollowers(api, upload, followers, mayUpdate)),

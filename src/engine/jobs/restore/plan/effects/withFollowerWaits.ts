@@ -1,32 +1,28 @@
-import { mirrorAndSourcesOf } from '../../../../config/names/origins';
 import { isUsersFollowerConsumer } from '../../../../config/names/serverOwned';
-import type { ConsumerSnapshot, StreamInfo } from '../../../../model';
+import type { StreamInfo } from '../../../../model';
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
-import { numberOf, objectOf } from '../../../../nats/api/replies';
-import { listDurableConsumers, type PlannedStream } from '../restorePlan';
+import { numberOf, objectOf, textOf } from '../../../../nats/api/replies';
+import { listDurableConsumers, type PlannedStream, type PlannedUpload } from '../restorePlan';
 import { getsNewIdentity } from './planFollowers';
+import { findSourcesReadingOrigin, readResumePosition } from './restoredReaders';
 
 /**
  * Adds the waits around the upload of a stream that is copied through a user's consumer.
  *
- * @param continuing The followers in the account, if the stream exists and its successor reuses none of its sequences.
+ * @param continuing The followers in the account, if the stream exists and its successor continues its sequences.
  */
-export function withFollowerWaits(
+export async function withFollowerWaits(
   api: JetStreamApi,
   planned: PlannedStream,
   continuing: readonly StreamInfo[],
-): PlannedStream {
+): Promise<PlannedStream> {
   const { name, upload, warnings } = planned;
   if (upload === undefined) return planned;
   const consumers = listDurableConsumers(upload).filter(({ config }) => isUsersFollowerConsumer(config));
   if (consumers.length === 0) return planned;
   const heartbeat = Math.ceil(Math.max(1, ...consumers.map(({ config }) => numberOf(config['idle_heartbeat']) / 1e9)));
-  // Only the followers on a standalone server are known to have its version.
-  const canStaySubscribed =
-    api.rules.followerDetectsRewoundConsumer &&
-    api.isHandledLocally &&
-    !api.clustered &&
-    consumers.every((consumer) => continuing.some((follower) => usesConsumer(follower, name, consumer)));
+  const resetting = await listSelfResettingConsumers(api, upload, continuing);
+  const canStaySubscribed = consumers.every((consumer) => resetting.includes(consumer.name));
   const followerWaitSeconds = {
     // A follower that is still subscribed discards every message whose sequence it has seen. It checks every 10 seconds whether
     // its origin has been silent for 10 seconds and three heartbeats, and then unsubscribes.
@@ -43,8 +39,23 @@ export function withFollowerWaits(
   return { ...planned, followerWaitSeconds, warnings: [...warnings, text + repeats] };
 }
 
-function usesConsumer({ config }: StreamInfo, origin: string, { name }: ConsumerSnapshot): boolean {
-  return mirrorAndSourcesOf(config).some(
-    (link) => link['name'] === origin && objectOf(link['consumer'])['name'] === name,
-  );
+/** Returns the names of the consumers whose sourcing streams reset them at the first message after the existing stream's end. */
+async function listSelfResettingConsumers(
+  api: JetStreamApi,
+  upload: PlannedUpload,
+  followers: readonly StreamInfo[],
+): Promise<string[]> {
+  // Only the followers on a standalone server are known to have its version.
+  if (!api.rules.followerDetectsRewoundConsumer || !api.isHandledLocally || api.clustered) return [];
+  const names: string[] = [];
+  for (const follower of followers)
+    for (const source of findSourcesReadingOrigin(follower.config, upload)) {
+      if (source['consumer'] === undefined) continue;
+      const position = await readResumePosition(api, follower, source, upload);
+      // A follower is ahead of an origin that was recreated. Read the origin last, because both may be advancing.
+      const origin = await api.findStream(upload.config.name);
+      if (position !== undefined && origin && position <= origin.state.lastSeq)
+        names.push(textOf(objectOf(source['consumer'])['name']));
+    }
+  return names;
 }
