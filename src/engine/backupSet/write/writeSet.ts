@@ -89,7 +89,7 @@ export interface BackupSetWriter {
   discardStream(stream: string): Promise<void>;
   /**
    * Completes the set and renames it to its UTC start time, with a suffix such as `-2` or `-3` if that name exists.
-   * Removes the folders of streams that were not backed up.
+   * Removes the folders of streams that were not backed up, and the configuration of those that `content` omits.
    *
    * @returns The final path.
    * @throws BackupError `diskFull`, `fileAccess`
@@ -146,10 +146,7 @@ class SetWriter implements BackupSetWriter {
 
   async writeConfiguration(stream: string, config: StreamConfig, consumers: ConsumerConfig[]): Promise<void> {
     const folder = this.folderOf(stream);
-    for (const { path } of this.configFiles.get(stream) ?? []) {
-      const file = join(this.path, path);
-      await withFileErrors('replace the file', file, () => removeWithRetry(file));
-    }
+    await this.removeConfiguration(stream);
     // The manifest lists the streams' files in the order of these calls.
     this.configFiles.set(stream, []);
     await this.createFolder(configFolder);
@@ -194,6 +191,12 @@ class SetWriter implements BackupSetWriter {
     for (const stream of this.dataFiles.keys()) {
       if (!backedUp.has(stream)) await this.discardStream(stream);
     }
+    const listed = new Set(content.streams.map(({ name }) => name));
+    for (const stream of this.configFiles.keys()) {
+      if (listed.has(stream)) continue;
+      await this.removeConfiguration(stream);
+      this.configFiles.delete(stream);
+    }
     for (const stream of this.lockedStreams) await this.removeStream(stream);
     if (this.lockedStreams.size > 0) await this.moveOutOfLockedFolder();
     if (this.dataFiles.size === 0 && this.createdFolders.delete(dataFolder))
@@ -229,6 +232,13 @@ class SetWriter implements BackupSetWriter {
     await this.heartbeat.stop();
     await removeWithEmptyParents(this.path, this.path);
     await this.removeAll();
+  }
+
+  private async removeConfiguration(stream: string): Promise<void> {
+    for (const { path } of this.configFiles.get(stream) ?? []) {
+      const file = join(this.path, path);
+      await withFileErrors('replace the file', file, () => removeWithRetry(file));
+    }
   }
 
   private async removeStream(stream: string): Promise<void> {

@@ -28,6 +28,7 @@ export function assessBackup(result: BackupResult, selection: StreamSelection = 
     ...sets.flatMap((account) => findLosses(account, selection)),
     ...combineRepetitions(streams.flatMap(findStreamProblems), streams.length),
     ...toFindings('note', describeFullBackups(streams)),
+    ...toFindings('note', [describeRolledBackConsumers(streams)], { brief: '' }),
     ...sets.flatMap(({ context, mayLackStreams }) => toFindings('error', [mayLackStreams], { context })),
     ...accounts.flatMap(({ error }) => toFindings('error', [error?.message])),
   ];
@@ -131,17 +132,14 @@ function findStreamProblems(result: StreamBackupResult): Finding[] {
     ...toFindings(compared === 'notCompared' ? 'error' : 'warning', [describeComparison(result)], fields),
     ...toFindings('warning', [result.temporaryLimits], { ...fields, steps: result.steps }),
     ...toFindings('warning', [notChecked, consumers], fields),
-    ...toFindings('note', [describeRolledBackConsumers(result)], { ...fields, brief: '' }),
   ];
 }
 
-/** Returns a note if consumers were saved at their ack floor. */
-function describeRolledBackConsumers({ name, rolledBackConsumers }: StreamBackupResult): string | undefined {
-  if (rolledBackConsumers === undefined) return undefined;
-  return (
-    `Stream ${name}: these consumers had unacknowledged messages and were saved at their ack floor, so a restore ` +
-    `redelivers the messages after it: ${rolledBackConsumers.join(', ')}.`
-  );
+/** Returns one note for all consumers that were saved at their ack floor. The plan of a restore names them. */
+function describeRolledBackConsumers(streams: readonly StreamBackupResult[]): string | undefined {
+  const count = streams.reduce((sum, { rolledBackConsumers = [] }) => sum + rolledBackConsumers.length, 0);
+  if (count === 0) return undefined;
+  return `Saved ${countOf(count, 'consumer')} with unacknowledged messages at the ack floor, so a restore redelivers the messages after it.`;
 }
 
 /** Replaces the steps that repeat the backup for one stream each with a single step, because only that can succeed. */

@@ -2,6 +2,7 @@ import { locationOf } from '../../backupSet/location/locationOf';
 import { assertFilesFitManifest } from '../../backupSet/manifest/manifestLimits';
 import type { BackupSetWriter } from '../../backupSet/write/writeSet';
 import { CatalogReader } from '../../catalog/catalogReader';
+import type { Deployment } from '../../catalog/judgement/deployment';
 import type { RunVerdicts } from '../../catalog/judgement/judgeRun';
 import type { Encryption } from '../../encryption/fileKeys';
 import { readKeys } from '../../encryption/keyRequests';
@@ -15,6 +16,7 @@ import {
   type ErrorCode,
   type PlainError,
 } from '../../errors';
+import type { StreamInfo } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { Emit, RunEvent } from '../../progress';
 import type { AccountBackup, BackupResult, StreamBackupResult } from '../../results/runResults';
@@ -24,6 +26,8 @@ import { abandonIfHungAfterAbort, raceWithAbort, throwIfAborted } from '../../ut
 import { checkStreamNames } from '../../util/existingName';
 import { findTemporaryLimitWarnings } from '../journal/operationWarnings';
 import type { OperationContext } from '../run/operationContext';
+import { identifyDeployment } from '../server/knownServer';
+import { Reconnection } from '../server/reconnection';
 import { ServerWatch } from '../server/serverWatch';
 import { contextFolderOf, type BackupRequest, type StartedBackupRequest } from './backupRequest';
 import { BackupScheduler } from './backupScheduler';
@@ -46,6 +50,7 @@ import {
 import { failOrphanedIncrements } from './increments/failOrphanedIncrements';
 import { findPredecessors } from './increments/findPredecessors';
 import { reportPreflight } from './reportPreflight';
+import { revisitMissedStreams } from './revisitMissedStreams';
 
 /**
  * Backs up streams into a new set. A stream that fails is reported in the result and does not stop the others. The set
@@ -94,6 +99,8 @@ interface BackupRun extends SelectedStreams {
   pool: WorkerPool | undefined;
   startedAt: Date;
   server: ServerWatch;
+  reconnection: Reconnection;
+  deployment: Deployment;
   api: JetStreamApi;
   emit: Emit;
   signal: AbortSignal;
@@ -119,17 +126,20 @@ async function connectAndBackUp(
   try {
     pool?.connect(request.settings);
     const api = await JetStreamApi.open(server.connection);
+    const deployment = identifyDeployment(api);
     const selected = await (request.selection
       ? selectMatchingStreams(api, request.selection, ctx.emit)
       : readSelectedStreams(api, request.streams, request.safety !== undefined));
-    const { streams, unsure } = selected;
+    const { streams, unselected = [], unsure } = selected;
     if (unsure) ctx.emit({ kind: 'message', level: 'warning', text: mayLackStreams });
     for (const text of describeExpectedResets(request.expectResets, streams))
       ctx.emit({ kind: 'message', level: 'warning', text });
     await api.detectLeaderVersions(streams);
     throwIfAborted(ctx.signal, 'The backup');
     if (request.data) await reportPreflight(api, streams, request, ctx.emit);
-    const run = { ...selected, request, pool, startedAt, server, api, emit: ctx.emit, signal: ctx.signal };
+    const witnesses = new Map([...streams, ...unselected].map(({ config, created }) => [config.name, created]));
+    const reconnection = new Reconnection(api, witnesses, ctx.signal, request.serverAwayMs);
+    const run = { ...selected, request, pool, startedAt, server, reconnection, deployment, api, emit: ctx.emit, signal: ctx.signal };
     const { backupFolder, settings, keepPartial } = request;
     const setOptions = { backupFolder, context: settings.context, startedAt, streams: streamNamesOf(run) };
     const pendingSet = locationOf(backupFolder).createSet({ ...setOptions, keepPartial }, ctx.signal);
@@ -157,9 +167,12 @@ async function connectAndBackUp(
 async function backUpAndFinishSet(set: BackupSetWriter, run: BackupRun): Promise<BackupResult> {
   const { request, unreachable, emit } = run;
   try {
-    const backups = await writeStreamsToSet(set, run);
-    reportSnapshotTimes(backups, emit);
-    const all = [...backups, ...unreachable.map((result) => ({ result, missingConsumers: [] }))];
+    const take = (streams: StreamInfo[]) => writeStreamsToSet(set, { ...run, streams });
+    const taken = [...(await take(run.streams)), ...unreachable.map((result) => ({ result, missingConsumers: [] }))];
+    const all = request.safety === undefined ? await revisitMissedStreams(run, taken, take) : taken;
+    for (const { result, consumers } of all)
+      if (consumers && result.error?.code === 'streamNotFound') emit({ kind: 'message', level: 'error', text: result.error.message });
+    reportSnapshotTimes(all, emit);
     const warn = (text: string) => emit({ kind: 'message', level: 'warning', text });
     const { judgement, findings, isFirstBackup } =
       request.safety === undefined ? await compareWithCatalog(run, all, warn) : {};
@@ -215,7 +228,7 @@ function describeUnresponsiveDisk(folder: string): string {
 }
 
 async function writeStreamsToSet(set: BackupSetWriter, run: BackupRun): Promise<StreamBackup[]> {
-  const { request, pool, server, api, streams, emit, signal } = run;
+  const { request, pool, server, reconnection, api, streams, emit, signal } = run;
   const isIncremental = request.incremental === true && request.data;
   const predecessors = isIncremental ? findPredecessors(streamNamesOf(run), request, signal) : undefined;
   const saved = await writeConfigurations(set, api, streams, request, signal);
@@ -224,7 +237,7 @@ async function writeStreamsToSet(set: BackupSetWriter, run: BackupRun): Promise<
   if (pool === undefined) return saved;
   const findPredecessor = await predecessors;
   const backups = await BackupScheduler.backUpAll(
-    { set, server, api, request, pool, emit, signal },
+    { set, server, reconnection, api, request, pool, emit, signal },
     saved,
     findPredecessor,
   );

@@ -9,6 +9,7 @@ import type { SafetyReason } from '../../results/recoveryResults';
 import { resolvePath } from '../../storage/address';
 import type { WorkerPool } from '../../transfer/threads/workerPool';
 import type { RunMeter } from '../run/runMeter';
+import type { Reconnection } from '../server/reconnection';
 import type { ServerWatch } from '../server/serverWatch';
 
 export interface BackupRequest {
@@ -80,6 +81,7 @@ export function contextFolderOf({ backupFolder, settings }: BackupRequest): stri
 export interface DataBackupRun {
   set: BackupSetWriter;
   server: ServerWatch;
+  reconnection: Reconnection;
   api: JetStreamApi;
   /** Whether the JetStream API is imported from another account. */
   isApiImported: boolean;

@@ -19,6 +19,7 @@ import { estimateNewBytes } from './increments/backUpThroughConsumer';
 import type { FindPredecessor } from './increments/findPredecessors';
 import { IncrementTaker } from './increments/incrementTaker';
 import { removeDeadReaders } from './increments/removeDeadReaders';
+import { OutageRetries } from './outageRetries';
 import { runInReplicationOrder } from './runInReplicationOrder';
 import { diagnoseSnapshotError, mayRejectSnapshot } from './snapshot/snapshotErrors';
 import { isSmallStream, SnapshotTaker } from './snapshot/snapshotTaker';
@@ -44,6 +45,7 @@ export class BackupScheduler {
   private readonly yielder = new EventLoopYielder();
   private readonly snapshots: SnapshotTaker;
   private readonly increments: IncrementTaker;
+  private readonly retries: OutageRetries;
 
   private constructor(
     private readonly run: DataBackupRun,
@@ -51,6 +53,7 @@ export class BackupScheduler {
   ) {
     this.snapshots = new SnapshotTaker(run);
     this.increments = new IncrementTaker(run);
+    this.retries = new OutageRetries(run);
     this.largeStreamSemaphore = new Semaphore(run.request.parallel);
   }
 
@@ -116,8 +119,8 @@ export class BackupScheduler {
         ? await this.transfer(backup, estimateNewBytes(plan) <= maxSmallStreamBytes, () => this.increments.take(plan))
         : plan;
     if (typeof increment === 'object') return increment;
-    const full = await this.transfer<never>(backup, isSmallStream(backup.info), () =>
-      this.takeFullBackup(backup, typeof plan === 'object'),
+    const full = await this.transfer<never>(backup, isSmallStream(backup.info), (isRetry) =>
+      this.takeFullBackup(backup, isRetry || typeof plan === 'object'),
     );
     if (increment === undefined || full.result.outcome !== 'backedUp') return full;
     this.run.emit({
@@ -129,7 +132,7 @@ export class BackupScheduler {
     return { ...full, result: { ...full.result, fullBecause: increment } };
   }
 
-  /** @param isRetry Whether an increment was attempted. */
+  /** @param isRetry Whether an increment or a snapshot was attempted. */
   private async takeFullBackup(backup: ListedStream, isRetry: boolean): Promise<StreamBackup> {
     const { api, request } = this.run;
     if (mayRejectSnapshot(api, backup.info) && request.memoryStreams === true) {
@@ -147,14 +150,13 @@ export class BackupScheduler {
   private async transfer<Declined extends string>(
     backup: ListedStream,
     isSmall: boolean,
-    take: () => Promise<StreamBackup | Declined>,
+    take: (isRetry: boolean) => Promise<StreamBackup | Declined>,
   ): Promise<StreamBackup | Declined> {
     const name = backup.info.config.name;
     const release = await (isSmall ? this.smallStreamSemaphore : this.largeStreamSemaphore).acquire();
     try {
       await this.yielder.yieldIfDue();
-      await this.run.server.waitUntilReachable(`The backup of stream ${name}`);
-      const saved = await take();
+      const saved = await this.retries.transfer(backup.info, take);
       // The stream keeps its concurrency slot until it is uploaded, which limits the temporary disk space.
       if (typeof saved === 'object' && saved.result.outcome === 'backedUp') await this.upload(name, isSmall);
       return saved;
@@ -180,7 +182,8 @@ export class BackupScheduler {
   }
 
   private reportFailure(backup: ListedStream, error: BackupError): StreamBackup {
-    if (error.code !== 'cancelled') this.run.emit({ kind: 'message', level: 'error', text: error.message });
+    // Only the end of the run shows whether a deleted stream is a failure.
+    if (error.code !== 'cancelled' && error.code !== 'streamNotFound') this.run.emit({ kind: 'message', level: 'error', text: error.message });
     return { ...backup, result: createFailedStreamResult(backup.info.config.name, error) };
   }
 

@@ -21,7 +21,6 @@ import { raceWithAbort } from '../../util/async/abort';
 import { EventLoopYielder, mapYielding } from '../../util/async/eventLoopYielder';
 import type { StreamSelection } from '../../util/streamSelection';
 import { hasStartedEmpty, listMissingConsumers } from '../repairPlan/findFreshStart';
-import { identifyDeployment } from '../server/knownServer';
 import { readMessageTimes } from '../server/readMessageTimes';
 import { contextFolderOf, type StartedBackupRequest } from './backupRequest';
 import type { SelectedStreams } from './backupStreams';
@@ -35,6 +34,8 @@ type CatalogFindings = Pick<
 interface ComparedRun extends SelectedStreams {
   request: StartedBackupRequest;
   api: JetStreamApi;
+  /** The deployment at the start. The connection may have been lost since. */
+  deployment: Deployment;
   startedAt: Date;
   signal: AbortSignal;
 }
@@ -59,7 +60,7 @@ export async function compareWithCatalog(
     return await raceWithAbort(compare(run, backups, warn), run.signal, 'The backup');
   } catch (error) {
     if (!isCancelled(error)) warn(`Could not compare the backup with earlier ones: ${messageOf(error)}`);
-    const deployment = identifyDeployment(run.api);
+    const { deployment } = run;
     return { judgement: deferJudgement({ deployment, expectResets: run.request.expectResets }), findings: {} };
   }
 }
@@ -79,7 +80,7 @@ async function compare(
   backups: readonly StreamBackup[],
   warn: (text: string) => void,
 ): Promise<Comparison> {
-  const { request, api, startedAt, unsure, unselected = [], signal } = run;
+  const { request, deployment, startedAt, unsure, unselected = [], signal } = run;
   const started = startedAt.getTime();
   const catalog = await request.catalogReader.read([contextFolderOf(request)], request.settings.context, { signal });
   const seen = await readSightings(run, backups, catalog);
@@ -88,7 +89,7 @@ async function compare(
   );
   const judgement = await judgeRun(catalog, {
     started,
-    deployment: identifyDeployment(api),
+    deployment,
     sightings: seen,
     witnesses,
     listed: unsure ? undefined : selectListedStreams(request, backups),

@@ -13,7 +13,7 @@ const heartbeatIntervalMs = 500;
  * How long a server may be unresponsive before the run aborts. This allows for a server restart or a reconnect after a
  * dead connection.
  */
-const defaultUnreachableTimeoutMs = 20_000;
+export const defaultUnreachableTimeoutMs = 20_000;
 
 /**
  * Ping interval. A connection counts as dead after two intervals, so the client reconnects well before the run aborts.

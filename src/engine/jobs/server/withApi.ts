@@ -1,10 +1,10 @@
-import { toBackupError, type ErrorCode } from '../../errors';
+import { toBackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
-import { serverCodes } from '../../nats/api/apiRequest';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { Emit } from '../../progress';
 import { retry } from '../../util/async/retry';
 import { assertSameServer, type KnownServer } from './knownServer';
+import { isOutage } from './reconnection';
 import { ServerWatch } from './serverWatch';
 
 /** The server that an operation works on. */
@@ -40,15 +40,6 @@ export async function withApi<T>(
 const defaultRestartTimeoutMs = 60_000;
 const retryDelayMs = 500;
 
-/** Error codes caused by a server that is unreachable or has just started. */
-const transientCodes = new Set<ErrorCode>([
-  'connectionRefused',
-  'connectionLost',
-  'timeout',
-  'stalled',
-  'jetStreamNotEnabled',
-]);
-
 /**
  * Runs an essential operation, and retries it while the server is temporarily unavailable.
  *
@@ -65,8 +56,7 @@ export async function retryWhileUnavailable<T>(
   const shouldRetry = (thrown: unknown) => {
     const error = toBackupError(thrown);
     const now = performance.now();
-    const isTransient = transientCodes.has(error.code) || error.serverCode === serverCodes.noMetaLeader;
-    if (!isTransient || now - (firstFailureAt ?? now) > serverAwayMs) return false;
+    if (!isOutage(error) || now - (firstFailureAt ?? now) > serverAwayMs) return false;
     if (firstFailureAt === undefined) {
       emit({
         kind: 'message',

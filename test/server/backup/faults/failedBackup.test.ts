@@ -81,7 +81,7 @@ eachServerTiered('a backup that fails', (server, version) => {
 
   itOnNewestServer('reports a lost connection', async () => {
     void relay.waitForBytes(bytesBeforeFault).then(() => relay.cut());
-    const { result } = await runBackup(request());
+    const { result } = await runBackup(request({ serverAwayMs: 4000 }));
     assertFailed(result, 'BIG', 'connectionLost', /connection to .* was lost in the middle/);
     assertNothingKept(result);
   });
@@ -152,7 +152,7 @@ eachServerTiered('a backup that fails', (server, version) => {
       });
       void killedServerRelay.waitForBytes(bytesBeforeFault).then(() => serverToKill.signal('SIGKILL'));
       try {
-        const { result } = await runBackup({ ...request(), settings: plainSettings(killedServerRelay.url) });
+        const { result } = await runBackup({ ...request({ serverAwayMs: 4000 }), settings: plainSettings(killedServerRelay.url) });
         assertFailed(result, 'BIG', 'connectionLost', /was lost in the middle/);
         assertNothingKept(result);
       } finally {

@@ -43,6 +43,8 @@ export interface Relay {
   sendToClients(text: string): void;
   /** Closes all connections immediately. New connections are still accepted. */
   dropConnections(): void;
+  /** Closes all connections, and refuses new ones for a time. */
+  dropFor(milliseconds: number): Promise<void>;
   /** Sends new connections to another `host:port`. */
   redirect(target: string): void;
   /** Closes all connections immediately and refuses new ones. */
@@ -109,6 +111,13 @@ export async function startRelay({ target, ...throttleOptions }: RelayOptions): 
     },
     dropConnections: () => {
       for (const socket of sockets) socket.destroy();
+    },
+    dropFor: async (milliseconds) => {
+      const { port } = server.address() as AddressInfo;
+      server.close();
+      for (const socket of sockets) socket.destroy();
+      await new Promise((resolve) => setTimeout(resolve, milliseconds));
+      await once(server.listen(port, '127.0.0.1'), 'listening');
     },
     redirect: (other) => void (address = other),
     cut: async () => {

@@ -14,6 +14,7 @@ import type { IncrementParent, ReadStreamTask, StreamArchiveWritten } from '../.
 import { countOf, formatBytes } from '../../../util/text/format';
 import { maxSmallStreamBytes } from '../../run/inFlightLimiter';
 import { hasNoConsumers } from '../../server/hasNoConsumers';
+import { isFailedDial, isOutage } from '../../server/reconnection';
 import { buildNotRestorableField } from '../../source/notRestorable';
 import type { DataBackupRun } from '../backupRequest';
 import { createArchiveResult, getDurableConsumerConfigs } from '../backupStreams';
@@ -48,9 +49,15 @@ export async function backUpThroughConsumer(
   read: StreamRead,
   run: DataBackupRun,
 ): Promise<{ saved: StreamBackup; after: number } | string> {
-  const outcome = await readAndAccept(read, run).catch((thrown: unknown) => {
+  const { connectionId } = run.reconnection;
+  const outcome = await readAndAccept(read, run).catch(async (thrown: unknown) => {
     const error = toBackupError(thrown);
     if (endsBackupSet(error.code)) throw error;
+    if (isOutage(error)) {
+      await run.server.waitUntilReachable(`The backup of stream ${read.backup.info.config.name}`);
+      // An outage is no reason for a full backup.
+      if (isFailedDial(error) || run.reconnection.connectionId !== connectionId) throw error;
+    }
     return error.message;
   });
   if (typeof outcome === 'string') await run.set.discardStream(read.backup.info.config.name);

@@ -1,4 +1,4 @@
-import { toBackupError, type BackupError } from '../../../errors';
+import { BackupError, skipUnlessCanceled, toBackupError } from '../../../errors';
 import type { StreamInfo } from '../../../model';
 import { isConsumerGone, isConsumerUnreachable, isSnapshotInProgress } from '../../../nats/api/serverTexts';
 import type { TransferProgress } from '../../../progress';
@@ -7,6 +7,8 @@ import { maxSmallTransfersPerWorker } from '../../../transfer/threads/workerPool
 import { retry } from '../../../util/async/retry';
 import { Semaphore } from '../../../util/async/semaphore';
 import { InFlightLimiter, maxSmallStreamBytes } from '../../run/inFlightLimiter';
+import { unavailableStreamError } from '../../server/findAssignedStream';
+import { isUnreachable, readAvailability } from '../../server/streamAvailability';
 import type { DataBackupRun } from '../backupRequest';
 import type { ListedStream, StreamBackup } from '../buildBackupManifest';
 import { acceptSnapshot, type AcceptSnapshotContext, type EarlierAttempts } from './acceptSnapshot';
@@ -85,6 +87,7 @@ export class SnapshotTaker {
       );
     }
     await this.run.set.discardStream(name);
+    await this.assertHasLeader(name);
     try {
       return await this.attemptSnapshot(backup, consumers, { isRetry: true });
     } catch (thrown) {
@@ -99,6 +102,14 @@ export class SnapshotTaker {
       const consumersPastPending = error.consumer === undefined ? [] : [error.consumer];
       return await this.attemptSnapshot(backup, false, { isRetry: true, consumersPastPending });
     }
+  }
+
+  /** A leader that shuts down aborts its snapshot, and a request before the election would never get a reply. */
+  private async assertHasLeader(stream: string): Promise<void> {
+    const { api, request } = this.run;
+    if (!api.clustered || request.configBeforePause !== undefined) return;
+    const found = await readAvailability(api, stream).catch(skipUnlessCanceled);
+    if (found && isUnreachable(found)) throw new BackupError('stalled', unavailableStreamError(stream).message);
   }
 
   /**

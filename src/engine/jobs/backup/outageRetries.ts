@@ -1,0 +1,87 @@
+import { BackupError, skipUnlessCanceled, toBackupError } from '../../errors';
+import type { StreamInfo } from '../../model';
+import { serverCodes } from '../../nats/api/apiRequest';
+import { isSlowNetworkError } from '../../nats/stream/slowNetwork';
+import { throwIfAborted } from '../../util/async/abort';
+import { unavailableStreamError } from '../server/findAssignedStream';
+import { isFailedDial, isOutage, maxOutageRetries } from '../server/reconnection';
+import { awaitStreamLeader, isUnreachable } from '../server/streamAvailability';
+import type { DataBackupRun } from './backupRequest';
+
+/** Repeats the transfers of a backup that a dropped link or a restarting server has interrupted. */
+export class OutageRetries {
+  /** The streams without a leader, once a stream has waited for its own in vain. They fail without another wait. */
+  private leaderless: { time: number; names: Promise<string[]> } | undefined;
+
+  constructor(private readonly run: DataBackupRun) {}
+
+  /** @throws BackupError of the last attempt; `streamNotFound` if the stream was deleted or recreated */
+  async transfer<T>(info: StreamInfo, take: (isRetry: boolean) => Promise<T>): Promise<T> {
+    const { server, reconnection, request, set, emit, signal } = this.run;
+    const { name } = info.config;
+    const what = `The backup of stream ${name}`;
+    await server.waitUntilReachable(what);
+    // The publishers of a paused stream must not wait.
+    if (request.configBeforePause !== undefined) return await take(false);
+    await reconnection.awaitSameServer(what);
+    if (this.leaderless && (await this.listLeaderless()).includes(name)) throw unavailableStreamError(name);
+    for (let attempt = 1, retries = 0; ; attempt += 1) {
+      const { connectionId } = reconnection;
+      try {
+        const saved = await take(retries > 0);
+        // A worker connects on its own, and may have reached another server.
+        await reconnection.awaitSameServer(what).catch(() => undefined);
+        if (reconnection.mismatch) throw reconnection.mismatch;
+        reconnection.recordSuccess();
+        return saved;
+      } catch (thrown) {
+        const error = toBackupError(thrown);
+        if (retries === maxOutageRetries || !(await this.awaitRecovery(info, error, connectionId))) {
+          if (isOutage(error)) throwIfAborted(signal, what);
+          throw reconnection.mismatch ?? error;
+        }
+        if (!isFailedDial(error)) retries += 1;
+        if (!isFailedDial(error) || attempt === 1)
+          emit({ kind: 'message', level: 'warning', text: `Retrying the backup of stream ${name} after an outage.` });
+        await set.discardStream(name);
+      }
+    }
+  }
+
+  /** Returns true once the stream is available again, and false if another attempt would fail too. */
+  private async awaitRecovery(info: StreamInfo, error: BackupError, connectionId: string | undefined): Promise<boolean> {
+    const { api, server, reconnection, signal } = this.run;
+    const { name } = info.config;
+    // While a stream's server restarts, a cluster reports the stream as offline, and then as not found.
+    const mayBeLoading = api.clustered && (error.code === 'streamNotFound' || error.serverCode === serverCodes.allPeersOffline);
+    if (!mayBeLoading && !(isOutage(error) && (await reconnection.awaitReturn(error)))) return false;
+    const isStandalone = !api.clustered && api.isHandledLocally;
+    const wouldRecur = isSlowNetworkError(error) || (isStandalone && ['stalled', 'timeout'].includes(error.code));
+    if (wouldRecur && reconnection.connectionId === connectionId) return false;
+    // A request that has timed out has already waited for a leader.
+    const deadline = performance.now() + (error.code === 'timeout' ? 0 : reconnection.timeoutMs);
+    const found = await server
+      .requestWithRetry(() => awaitStreamLeader(api, name, signal, deadline))
+      .catch(skipUnlessCanceled);
+    // The user may not read the stream's state, or a leaf node has not reconnected yet.
+    if (found === undefined) return !mayBeLoading && api.connection.isConnected;
+    if (isUnreachable(found)) await this.listLeaderless();
+    if (found.kind === 'deleted' || (found.kind === 'available' && found.info.created !== info.created))
+      throw new BackupError('streamNotFound', `Stream ${name} was deleted during the backup.`, { cause: error });
+    // A server that has lost its disk starts the stream again, without messages.
+    return found.kind === 'available' && (found.info.state.lastSeq > 0n || info.state.lastSeq === 0n);
+  }
+
+  private listLeaderless(): Promise<string[]> {
+    const { api, reconnection } = this.run;
+    const time = performance.now();
+    if (this.leaderless === undefined || time - this.leaderless.time > reconnection.timeoutMs) {
+      const names = api.listStreams().then(
+        ({ missing }) => missing,
+        () => [],
+      );
+      this.leaderless = { time, names };
+    }
+    return this.leaderless.names;
+  }
+}

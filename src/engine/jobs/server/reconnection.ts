@@ -1,0 +1,145 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { ContextError, fromPlainError, isBackupError, type BackupError, type ErrorCode, type PlainError } from '../../errors';
+import { serverCodes } from '../../nats/api/apiRequest';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { orDenial } from '../../nats/api/orDenial';
+import { toNatsError } from '../../nats/connection/requestErrors';
+import type { ServerFacts } from '../../nats/connection/serverConnection';
+import { raceWithAbort } from '../../util/async/abort';
+import { inParallel } from '../../util/async/inParallel';
+import { poll } from '../../util/async/retry';
+import { retryRequest } from './retryRequest';
+import { defaultUnreachableTimeoutMs } from './serverWatch';
+
+/** Maximum number of times that one stream's transfer is repeated after an outage. */
+export const maxOutageRetries = 3;
+/** Pause after a failed transfer, in which the run's own connection notices the outage too. */
+const retryDelayMs = 1000;
+
+const outageCodes = new Set<ErrorCode>(['connectionRefused', 'connectionLost', 'timeout', 'stalled', 'jetStreamNotEnabled']);
+
+/** Returns whether an unreachable or restarting server can cause an error. */
+export function isOutage({ code, serverCode }: Pick<PlainError, 'code' | 'serverCode'>): boolean {
+  return outageCodes.has(code) || serverCode === serverCodes.noMetaLeader;
+}
+
+/** Returns whether a transfer did not start, because its worker could not connect. */
+export function isFailedDial(error: PlainError): boolean {
+  return isOutage(error) && error.context !== undefined;
+}
+
+/**
+ * Decides whether the transfers of a run may continue after an outage. Its limits apply to all streams together. The
+ * connection must belong to a `ServerWatch`, which closes it if the server stays away.
+ */
+export class Reconnection {
+  /** Set once the connection has reached another server. The connection is then closed. */
+  mismatch: BackupError | undefined;
+  /** The check of the server that the connection reached last. */
+  private check: { serverId: string; done: Promise<void> };
+  private readonly createdStreams = new Set<string>();
+  /** Time since which no worker could connect, although the run's connection may have moved to an advertised server. */
+  private refusedSince: number | undefined;
+  private refusal: BackupError | undefined;
+
+  /** @param witnesses The creation time of each stream that identifies the server. */
+  constructor(
+    private readonly api: JetStreamApi,
+    private readonly witnesses: ReadonlyMap<string, string>,
+    private readonly signal: AbortSignal,
+    readonly timeoutMs = defaultUnreachableTimeoutMs,
+  ) {
+    this.check = { serverId: api.server.serverId, done: Promise.resolve() };
+  }
+
+  /** A value that changes with each reconnection. Undefined during an outage. */
+  get connectionId(): string | undefined {
+    const { connection } = this.api;
+    return connection.isConnected ? `${connection.info.serverId} ${connection.info.clientId}` : undefined;
+  }
+
+  /** Whether the server has restarted, or the connection has moved to another server of its cluster. */
+  get hasChangedProcess(): boolean {
+    return this.check.serverId !== this.api.server.serverId;
+  }
+
+  /** @param createdStream The stream that the transfer has created, which the server must have from now on. */
+  recordSuccess(createdStream?: string): void {
+    this.refusedSince = undefined;
+    if (createdStream !== undefined) this.createdStreams.add(createdStream);
+  }
+
+  /**
+   * Waits until the run is connected to its server or cluster. Sends no request unless the server's process has changed.
+   *
+   * @throws BackupError `changedMeanwhile` for another server; `cancelled`; the error of a server that stays away
+   */
+  async awaitSameServer(what: string): Promise<void> {
+    const { connection } = this.api;
+    await poll(() => Promise.resolve(connection.isConnected || connection.lostReason !== undefined), {
+      delayMs: 100,
+      abort: { signal: this.signal, what },
+      isDone: (isSettled) => isSettled,
+    });
+    if (connection.lostReason === undefined) {
+      const { serverId } = connection.info;
+      if (serverId !== this.check.serverId) this.check = { serverId, done: this.closeIfDifferent(what) };
+      await this.check.done;
+    }
+    const reason = connection.lostReason ?? this.refusal;
+    if (reason !== undefined) throw toNatsError(undefined, what, reason);
+  }
+
+  /** Waits for the end of the outage that has failed a transfer. Returns false if the run cannot continue. */
+  async awaitReturn(error: PlainError): Promise<boolean> {
+    const now = performance.now();
+    this.refusedSince = isFailedDial(error) ? (this.refusedSince ?? now) : undefined;
+    if (now - (this.refusedSince ?? now) > this.timeoutMs) this.refusal ??= fromPlainError(error);
+    if (this.refusal ?? this.api.connection.lostReason) return false;
+    try {
+      await raceWithAbort(delay(retryDelayMs), this.signal, 'The operation');
+      await this.awaitSameServer('Reconnecting');
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  private async closeIfDifferent(what: string): Promise<void> {
+    const { connection } = this.api;
+    const difference = await retryRequest(connection, what, this.signal, () => this.findDifference(), Infinity);
+    if (difference === undefined) return;
+    const reason = `after an outage, the connection leads to another server, or to one that has lost its data: ${difference}. Check the server.`;
+    this.mismatch = new ContextError('changedMeanwhile', connection.settings.context, reason);
+    connection.closeWithError(this.mismatch);
+  }
+
+  /** Unlike `assertSameServer`, tolerates the streams that applications recreate during a long run. */
+  private async findDifference(): Promise<string | undefined> {
+    const { api, witnesses } = this;
+    const name = nameOf(api.connection.info);
+    if (api.isHandledLocally && name !== nameOf(api.server)) return `it is ${name} instead of ${nameOf(api.server)}`;
+    const created = [...this.createdStreams];
+    const live = await readCreationTimes(api, [...witnesses.keys(), ...created]);
+    const lost = created.find((stream) => !live.has(stream));
+    if (lost !== undefined) return `stream ${lost}, which this run has restored, does not exist`;
+    const hasWitness = [...witnesses].some(([stream, time]) => live.has(stream) && (live.get(stream) ?? time) === time);
+    return hasWitness || witnesses.size === 0 ? undefined : 'none of the earlier streams exists';
+  }
+}
+
+function nameOf({ clusterName, serverName, serverId }: ServerFacts): string {
+  if (clusterName !== undefined) return `cluster ${clusterName}`;
+  return serverName === serverId ? 'an unnamed server' : `server ${serverName}`;
+}
+
+/** The time is undefined for a stream without a leader. Reads only `names` if the user may not list the streams. */
+async function readCreationTimes(api: JetStreamApi, names: string[]): Promise<Map<string, string | undefined>> {
+  const listing = await orDenial(api.listStreams());
+  const { streams, missing } = isBackupError(listing)
+    ? { streams: await inParallel(names, maxConcurrentApiRequests, (name) => api.findStream(name)), missing: [] }
+    : listing;
+  const times = new Map<string, string | undefined>(missing.map((name) => [name, undefined]));
+  for (const info of streams) if (info !== undefined) times.set(info.config.name, info.created);
+  return times;
+}
