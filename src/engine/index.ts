@@ -201,7 +201,12 @@ export { isOvertaken, listSecondAttempts } from './jobs/repairPlan/isOvertaken';
 export { listRepairOffers } from './jobs/repairPlan/listOffers';
 export { assertCanRollBack } from './jobs/restore/assertCanRollBack';
 export { describeFewerMessages } from './jobs/restore/describeFewerMessages';
-export { assessRestore, describeMissingMessages, findOriginal } from './jobs/restore/assessRestore';
+export {
+  assessRestore,
+  describeMissingMessages,
+  findOriginal,
+  isMissingAfterOutage,
+} from './jobs/restore/assessRestore';
 export {
   adviseStoppingClients,
   isLongRestore,

@@ -3,10 +3,12 @@ import {
   assessRestorePlan,
   collectSteps,
   createRepairStep,
+  isMissingAfterOutage,
   restore,
   textOfWarning,
   undoFolderOf,
   type AnnotatedPlan,
+  type NextStep,
   type OperationContext,
   type PlannedStream,
   type RestorePlan,
@@ -82,7 +84,8 @@ export async function runRestorePlan(
   const hasExistingStreams =
     result.streams.some(({ error }) => error?.code === 'streamExists') && request.existing === 'fail';
   const mayHaveEmptyStreams = plan.streams.some(
-    ({ error, skipWarning }) => skipWarning !== undefined || (hasExistingStreams && error?.code === 'streamExists'),
+    ({ error, skipWarning, shortfall }) =>
+      (skipWarning !== undefined && !shortfall) || (hasExistingStreams && error?.code === 'streamExists'),
   );
   const details = [
     // With `--json`, and if nothing needed approval, the notes have not been printed with the plan.
@@ -107,10 +110,25 @@ export async function runRestorePlan(
       ...plan.streams.filter((stream) => !changed.includes(stream)),
       { steps: repairSteps },
       report,
+      { steps: listRemainderSteps(invocation, request, result) },
       { steps },
     ]),
     result: { plan: summarizedPlan, ...result },
   };
+}
+
+/** Returns the step that continues a plain restore. The same command would fail for the streams that now exist. */
+function listRemainderSteps(
+  { source, flags }: Invocation,
+  { existing }: TargetRequest,
+  result: RestoreResult,
+): NextStep[] {
+  const isPlain = (existing === 'fail' || existing === 'skip') && flags['from-mirror'] === undefined;
+  if (!isPlain || !result.streams.some(isMissingAfterOutage)) return [];
+  const backups = { ...(source && { source }), ...(flags.before && { before: flags.before }) };
+  return [
+    { kind: 'restore', ...backups, existing: 'skip', isAlternative: true, goal: 'restore the remaining streams' },
+  ];
 }
 
 function listMergedNames({ streams }: RestorePlan): string[] {

@@ -199,6 +199,8 @@ export interface Difference {
 
 /** A difference from the backup that has a known cause, such as messages consumed since the restore. */
 export interface Explained extends Difference {
+  /** Name of the stream whose source got an `opt_start_seq`, if the difference is such an added start. */
+  sourcingStream?: string;
   because: string;
 }
 

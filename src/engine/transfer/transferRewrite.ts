@@ -79,7 +79,7 @@ export async function transferRewrite(
   ];
   const content: StreamContent = {
     config,
-    created: isNewStream ? zeroTime : (continues ?? summary.created),
+    created: isNewStream ? zeroTime : (continues ?? task.changes.created ?? summary.created),
     messages: readChangedMessages,
     reusableBlocks: needsAllMessages ? [] : original.reusableBlocks.filter((block) => keepsEntireRange(filter, block)),
     subjectCount: task.changes.filter === undefined ? subjectCountOf(task.state) : undefined,

@@ -139,7 +139,18 @@ async function connectAndBackUp(
     if (request.data) await reportPreflight(api, streams, request, ctx.emit);
     const witnesses = new Map([...streams, ...unselected].map(({ config, created }) => [config.name, created]));
     const reconnection = new Reconnection(api, witnesses, ctx.signal, request.serverAwayMs);
-    const run = { ...selected, request, pool, startedAt, server, reconnection, deployment, api, emit: ctx.emit, signal: ctx.signal };
+    const run = {
+      ...selected,
+      request,
+      pool,
+      startedAt,
+      server,
+      reconnection,
+      deployment,
+      api,
+      emit: ctx.emit,
+      signal: ctx.signal,
+    };
     const { backupFolder, settings, keepPartial } = request;
     const setOptions = { backupFolder, context: settings.context, startedAt, streams: streamNamesOf(run) };
     const pendingSet = locationOf(backupFolder).createSet({ ...setOptions, keepPartial }, ctx.signal);
@@ -168,10 +179,14 @@ async function backUpAndFinishSet(set: BackupSetWriter, run: BackupRun): Promise
   const { request, unreachable, emit } = run;
   try {
     const take = (streams: StreamInfo[]) => writeStreamsToSet(set, { ...run, streams });
-    const taken = [...(await take(run.streams)), ...unreachable.map((result) => ({ result, missingConsumers: [] }))];
+    const taken: StreamBackup[] = [
+      ...(await take(run.streams)),
+      ...unreachable.map((result) => ({ result, missingConsumers: [] })),
+    ];
     const all = request.safety === undefined ? await revisitMissedStreams(run, taken, take) : taken;
     for (const { result, consumers } of all)
-      if (consumers && result.error?.code === 'streamNotFound') emit({ kind: 'message', level: 'error', text: result.error.message });
+      if (consumers && result.error?.code === 'streamNotFound')
+        emit({ kind: 'message', level: 'error', text: result.error.message });
     reportSnapshotTimes(all, emit);
     const warn = (text: string) => emit({ kind: 'message', level: 'warning', text });
     const { judgement, findings, isFirstBackup } =

@@ -183,7 +183,8 @@ export class BackupScheduler {
 
   private reportFailure(backup: ListedStream, error: BackupError): StreamBackup {
     // Only the end of the run shows whether a deleted stream is a failure.
-    if (error.code !== 'cancelled' && error.code !== 'streamNotFound') this.run.emit({ kind: 'message', level: 'error', text: error.message });
+    if (error.code !== 'cancelled' && error.code !== 'streamNotFound')
+      this.run.emit({ kind: 'message', level: 'error', text: error.message });
     return { ...backup, result: createFailedStreamResult(backup.info.config.name, error) };
   }
 

@@ -49,11 +49,16 @@ export class OutageRetries {
   }
 
   /** Returns true once the stream is available again, and false if another attempt would fail too. */
-  private async awaitRecovery(info: StreamInfo, error: BackupError, connectionId: string | undefined): Promise<boolean> {
+  private async awaitRecovery(
+    info: StreamInfo,
+    error: BackupError,
+    connectionId: string | undefined,
+  ): Promise<boolean> {
     const { api, server, reconnection, signal } = this.run;
     const { name } = info.config;
     // While a stream's server restarts, a cluster reports the stream as offline, and then as not found.
-    const mayBeLoading = api.clustered && (error.code === 'streamNotFound' || error.serverCode === serverCodes.allPeersOffline);
+    const mayBeLoading =
+      api.clustered && (error.code === 'streamNotFound' || error.serverCode === serverCodes.allPeersOffline);
     if (!mayBeLoading && !(isOutage(error) && (await reconnection.awaitReturn(error)))) return false;
     const isStandalone = !api.clustered && api.isHandledLocally;
     const wouldRecur = isSlowNetworkError(error) || (isStandalone && ['stalled', 'timeout'].includes(error.code));

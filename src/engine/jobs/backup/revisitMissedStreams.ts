@@ -30,7 +30,11 @@ export async function revisitMissedStreams(
     const present = listing.streams.filter(({ config }) => missed.has(config.name));
     if (present.length > 0 && retakes < maxRetakes) {
       for (const { config } of present)
-        emit({ kind: 'message', level: 'info', text: `Retrying the backup of stream ${config.name}, which is available again.` });
+        emit({
+          kind: 'message',
+          level: 'info',
+          text: `Retrying the backup of stream ${config.name}, which is available again.`,
+        });
       const retaken = new Map((await take(present)).map((each) => [each.result.name, each]));
       backups = backups.map((each) => retaken.get(each.result.name) ?? each);
       continue;
@@ -39,7 +43,11 @@ export async function revisitMissedStreams(
     if (listing.unsure || (!api.clustered && run.reconnection.hasChangedProcess)) return backups;
     for (const name of [...named, ...listing.missing, ...present.map(({ config }) => config.name)]) missed.delete(name);
     for (const name of missed)
-      emit({ kind: 'message', level: 'info', text: `Stream ${name} is left out, because it was deleted during the backup.` });
+      emit({
+        kind: 'message',
+        level: 'info',
+        text: `Stream ${name} is left out, because it was deleted during the backup.`,
+      });
     return backups.filter(({ result }) => !missed.has(result.name));
   }
 }

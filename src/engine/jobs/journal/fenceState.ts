@@ -64,6 +64,11 @@ export function guardsUpload(fence: FoundFence | undefined): boolean {
   return fence !== undefined && isRaised(fence) && fence.state.phase !== 'original';
 }
 
+/** Returns whether a fence belongs to the restore of a missing stream that has no record, so that only repeating it can finish it. */
+export function guardsPlainRestore(fence: FoundFence | undefined): boolean {
+  return fence?.state.operation === '' && fence.state.safetyBackup === undefined;
+}
+
 /** Returns whether the owner of a fence has ended, as far as that is known without watching its heartbeat. */
 export function isKnownAbandoned({ state: { owner } }: FoundFence): boolean {
   return owner === undefined || hasExited(owner);

@@ -52,6 +52,7 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
   const losses = remaining.filter(({ reason }) => reason !== 'mismatch');
   // Once a loss is accepted, prune can delete the backup that another attempt needs.
   const failed = new Set(streams.flatMap(({ name, error }) => (error === undefined ? [] : name)));
+  const lostAgain = new Set(losses.flatMap((each) => (isLostAgain(each, result) ? each.name : [])));
   const followers = adviseOnUsedFollowers(remaining);
   const findings = [
     ...toFindings('note', finished),
@@ -96,7 +97,7 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
     ...listPostponedSteps(result),
     ...offerReplacement(streams),
     ...leftOut.slice(0, maxListedStreams).flatMap(listRepairSteps),
-    ...listAcceptanceSteps(losses.filter(({ name }) => !failed.has(name))),
+    ...listAcceptanceSteps(losses.filter(({ name }) => !failed.has(name) && !lostAgain.has(name))),
   ];
   return {
     ...assessment,
@@ -222,8 +223,18 @@ function findOffers(repair: StreamRepair): Finding[] {
   ];
 }
 
+/** Returns whether a stream has lost what this repair uploaded, as after a restart. A merge can also omit messages on purpose. */
+function isLostAgain({ name, backup, actionIfNamed, loss }: StreamRepair, { plan, streams }: RepairResult): boolean {
+  const attempt = streams.find((each) => each.name === name);
+  const isSameBackup = plan.find((each) => each.name === name)?.backup?.directory === backup?.directory;
+  if (attempt?.actual === undefined || !isSameBackup || actionIfNamed === 'none') return false;
+  if (actionIfNamed === 'restore' || actionIfNamed === 'replaceEmpty') return true;
+  return attempt.error === undefined && loss?.isUnrecorded === true && !attempt.merged?.omitted.filtered;
+}
+
 /** Explains a loss that remains. */
-function findRemainingLoss(repair: StreamRepair, { plan, streams, absences = [] }: RepairResult): Finding {
+function findRemainingLoss(repair: StreamRepair, result: RepairResult): Finding {
+  const { plan, streams, absences = [] } = result;
   const { name: stream, backup, why, actionIfNamed, offers } = repair;
   const report = (text: string, steps: NextStep[]): Finding => ({
     severity: 'error',
@@ -241,6 +252,8 @@ function findRemainingLoss(repair: StreamRepair, { plan, streams, absences = [] 
     return report(`Another data loss is still open. ${contents}`, listRepairSteps(repair));
   }
   const text = 'Its data loss is still open.';
+  if (isLostAgain(repair, result))
+    return report(`${text} It has lost messages again since its upload.`, listRepairSteps(repair));
   if (error === undefined) return report(`${text} Not every message of the backup has returned.`, []);
   // A read-only location cannot record the damage, so the next plan would choose the same backup.
   if (isSameBackup && isDamageCode(error.code)) {

@@ -2,12 +2,13 @@ import { textOfWarning } from '../run/planNotes';
 import { isDamageCode, type ErrorCode, type PlainError } from '../../errors';
 import { collectSteps, createSafetyMergeStep, stepsFieldOf, type NextStep } from '../../nextStep';
 import type { ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
-import { countOf, formatBytes, groupDigits } from '../../util/text/format';
+import { countOf, formatBytes, groupDigits, joinFirstNames } from '../../util/text/format';
 import { describePlannedChanges } from '../configuration/assessConfiguration';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
 import type { RunStatus } from '../run/exitCodes';
 import { clientRestartReminder, describeClientRestart } from '../server/clientRestart';
 import { describeKnownServer } from '../server/knownServer';
+import { isOutage } from '../server/reconnection';
 import { keepExpiredAdvice } from './checks/limitRemovals';
 import { describeFewerMessages } from './describeFewerMessages';
 import { describeMerge, describeMergeOmissions, describeRenumbering } from './plan/merge/describeMerge';
@@ -72,7 +73,8 @@ export function stepsOfRestorePlan({ streams, configuration }: RestorePlan): Nex
 /** Returns the status that a restore would have if every planned change succeeded. */
 export function statusOfRestorePlan({ streams }: RestorePlan): RunStatus {
   const errors = streams.flatMap(({ action, error }) => (action === 'refused' && error !== undefined ? error : []));
-  return statusOfErrors(errors, streams.length > errors.length);
+  const status = statusOfErrors(errors, streams.length > errors.length);
+  return status === 'ok' && streams.some(({ shortfall }) => shortfall?.differences.length) ? 'incomplete' : status;
 }
 
 function statusOfErrors(errors: readonly PlainError[], hasOtherStreams: boolean): RunStatus {
@@ -168,16 +170,32 @@ export function assessRestore(
   return { ...createAssessment(status, summary, remaining), conclusion: undefined, summarized };
 }
 
+/** Returns whether an outage has kept a stream from being restored, and no step of its own completes it. */
+export function isMissingAfterOutage({ error, steps }: StreamRestoreResult): boolean {
+  return error !== undefined && isOutage(error) && steps === undefined;
+}
+
 /** Returns how long publishers were rejected and which clients need a restart, once for all streams. */
 function findClientEffects(streams: readonly StreamRestoreResult[]): Finding[] {
   const hadReaders = streams.some(({ consumersInUse = [] }) => consumersInUse.length > 0);
   return [
     ...findPublisherOutage(streams.flatMap(({ replaced }) => replaced ?? [])),
+    ...toFindings('warning', [describeAddedStarts(streams)]),
     ...toFindings(hadReaders ? 'warning' : 'note', [describeClientRestart(streams, 'result')], {
       kind: 'restart',
       brief: clientRestartReminder,
     }),
   ];
+}
+
+/** The server rejects a creation without the added start, and an update removes that start. */
+function describeAddedStarts(streams: readonly StreamRestoreResult[]): string | undefined {
+  const names = new Set(streams.flatMap(({ explained }) => explained.flatMap((each) => each.sourcingStream ?? [])));
+  if (names.size === 0) return undefined;
+  return (
+    `If an application creates or updates ${names.size > 1 ? 'one of ' : ''}${joinFirstNames([...names], 5)}, have it skip that until each restored source has delivered a new message. ` +
+    "Then update the stream with the application's configuration, which removes the opt_start_seq that now prevents duplicates."
+  );
 }
 
 /** Returns a note with the longest pause of any stream. A pause that has not ended has its own finding. */
@@ -263,7 +281,8 @@ function findExpectedDifferences(result: StreamRestoreResult): Finding[] {
   const isConsumerActivity = (cause: string) => Object.values(consumerActivity).includes(cause);
   // The size and the sequences follow from the number of messages, which matters only if it has fallen.
   const notable = explained.filter(
-    ({ because }) => because !== removal && because !== growth && !isConsumerActivity(because),
+    ({ because, sourcingStream }) =>
+      sourcingStream === undefined && because !== removal && because !== growth && !isConsumerActivity(because),
   );
   const activity = [
     growth !== removal && growth,

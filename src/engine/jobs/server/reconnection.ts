@@ -1,5 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { ContextError, fromPlainError, isBackupError, type BackupError, type ErrorCode, type PlainError } from '../../errors';
+import {
+  ContextError,
+  fromPlainError,
+  isBackupError,
+  type BackupError,
+  type ErrorCode,
+  type PlainError,
+} from '../../errors';
 import { serverCodes } from '../../nats/api/apiRequest';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
@@ -16,7 +23,15 @@ export const maxOutageRetries = 3;
 /** Pause after a failed transfer, in which the run's own connection notices the outage too. */
 const retryDelayMs = 1000;
 
-const outageCodes = new Set<ErrorCode>(['connectionRefused', 'connectionLost', 'timeout', 'stalled', 'jetStreamNotEnabled']);
+const unnamed = 'an unnamed server';
+
+const outageCodes = new Set<ErrorCode>([
+  'connectionRefused',
+  'connectionLost',
+  'timeout',
+  'stalled',
+  'jetStreamNotEnabled',
+]);
 
 /** Returns whether an unreachable or restarting server can cause an error. */
 export function isOutage({ code, serverCode }: Pick<PlainError, 'code' | 'serverCode'>): boolean {
@@ -42,12 +57,16 @@ export class Reconnection {
   private refusedSince: number | undefined;
   private refusal: BackupError | undefined;
 
-  /** @param witnesses The creation time of each stream that identifies the server. */
+  /**
+   * @param witnesses The creation time of each stream that identifies the server.
+   * @param plannedStreams The streams that the run may create.
+   */
   constructor(
     private readonly api: JetStreamApi,
     private readonly witnesses: ReadonlyMap<string, string>,
     private readonly signal: AbortSignal,
     readonly timeoutMs = defaultUnreachableTimeoutMs,
+    private readonly plannedStreams: readonly string[] = [],
   ) {
     this.check = { serverId: api.server.serverId, done: Promise.resolve() };
   }
@@ -123,14 +142,19 @@ export class Reconnection {
     const live = await readCreationTimes(api, [...witnesses.keys(), ...created]);
     const lost = created.find((stream) => !live.has(stream));
     if (lost !== undefined) return `stream ${lost}, which this run has restored, does not exist`;
+    if (witnesses.size === 0) {
+      const isIdentified = created.length > 0 || name !== unnamed;
+      const other = isIdentified ? undefined : [...live.keys()].find((stream) => !this.plannedStreams.includes(stream));
+      return other && `it has stream ${other}, and the earlier server had none`;
+    }
     const hasWitness = [...witnesses].some(([stream, time]) => live.has(stream) && (live.get(stream) ?? time) === time);
-    return hasWitness || witnesses.size === 0 ? undefined : 'none of the earlier streams exists';
+    return hasWitness ? undefined : 'none of the earlier streams exists';
   }
 }
 
 function nameOf({ clusterName, serverName, serverId }: ServerFacts): string {
   if (clusterName !== undefined) return `cluster ${clusterName}`;
-  return serverName === serverId ? 'an unnamed server' : `server ${serverName}`;
+  return serverName === serverId ? unnamed : `server ${serverName}`;
 }
 
 /** The time is undefined for a stream without a leader. Reads only `names` if the user may not list the streams. */

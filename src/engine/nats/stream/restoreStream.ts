@@ -319,7 +319,7 @@ class FailureTracker {
     );
     this.addCleanup(
       connection.onClosed((cause) => {
-        const text = `${operation}: the connection to ${connection.server} was lost. A restore cannot be resumed; start it again.`;
+        const text = `${operation}: the connection to ${connection.server} was lost.`;
         this.fail(new BackupError('connectionLost', text, { cause }));
       }),
     );

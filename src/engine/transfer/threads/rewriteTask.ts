@@ -23,6 +23,8 @@ export interface ArchiveChanges {
   consumers?: ConsumerConfig[];
   /** Creation time of the live stream that the copy continues. It must hold no schedules. Only V1 keeps the time. */
   continues?: string;
+  /** Creation time of a V1 copy that replaces a live stream. Default: that of the original. */
+  created?: string;
   /** Set if a V1 copy has no creation time, so that the server uses the time of the restore, as it does for V2. */
   isNewStream?: true;
   /** Whether a restore uploads the original if there is no room for the copy. Default: false. */

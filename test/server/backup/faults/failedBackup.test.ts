@@ -152,7 +152,10 @@ eachServerTiered('a backup that fails', (server, version) => {
       });
       void killedServerRelay.waitForBytes(bytesBeforeFault).then(() => serverToKill.signal('SIGKILL'));
       try {
-        const { result } = await runBackup({ ...request({ serverAwayMs: 4000 }), settings: plainSettings(killedServerRelay.url) });
+        const { result } = await runBackup({
+          ...request({ serverAwayMs: 4000 }),
+          settings: plainSettings(killedServerRelay.url),
+        });
         assertFailed(result, 'BIG', 'connectionLost', /was lost in the middle/);
         assertNothingKept(result);
       } finally {

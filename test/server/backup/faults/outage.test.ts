@@ -46,7 +46,11 @@ for (const version of natsServerVersions)
       assertRetried(await backUp(relay, () => link.restart(server)));
     });
 
-    for (const [role, replicas] of [['connected server', 3], ['leader', 3], ['only server', 1]] as const)
+    for (const [role, replicas] of [
+      ['connected server', 3],
+      ['leader', 3],
+      ['only server', 1],
+    ] as const)
       it(`takes the stream again after its ${role} in a cluster has restarted`, async () => {
         const { url, servers } = await link.startCluster();
         await createBigStream(url, { name: 'BIG', megabytes: 24, replicas });
@@ -93,7 +97,11 @@ for (const version of natsServerVersions)
 
     it('does not repeat the safety backup of a paused stream', async () => {
       const { relay } = await start();
-      const paused = { safety: 'replace', streams: ['BIG'], configBeforePause: { name: 'BIG' } } satisfies Partial<BackupRequest>;
+      const paused = {
+        safety: 'replace',
+        streams: ['BIG'],
+        configBeforePause: { name: 'BIG' },
+      } satisfies Partial<BackupRequest>;
       const { result } = await backUp(relay, () => relay.dropConnections(), paused);
       assert.equal(result.streams[0]?.error?.code, 'connectionLost');
     });

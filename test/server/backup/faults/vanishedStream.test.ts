@@ -67,5 +67,8 @@ for (const version of natsServerVersions)
       backUp(3, [deletion, ['STREAM.LIST', (jsm) => jsm.streams.add({ name: fenceNameOf('JOB') })]]));
 
     it('fails if no other stream has survived', () =>
-      backUp(3, [deletion, ['STREAM.LIST', (jsm) => jsm.streams.delete('ORDERS').then(() => jsm.streams.add({ name: 'ORDERS' }))]]));
+      backUp(3, [
+        deletion,
+        ['STREAM.LIST', (jsm) => jsm.streams.delete('ORDERS').then(() => jsm.streams.add({ name: 'ORDERS' }))],
+      ]));
   });

@@ -31,14 +31,14 @@ describe('a restore with a brief connection loss', () => {
   });
   afterEach(() => relay.cut());
 
-  it('waits for the server to abort the restore and then fails if the last chunk was in flight', async () => {
+  it('waits for the server to abort the restore and then repeats it if the last chunk was in flight', async () => {
     await withClient(server.url, async (nc) => {
       const request = restoreRequest(plainSettings(relay.url), set);
       const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
       void relay.waitForBytes(relay.sent + relay.received + 100 * 1024).then(() => relay.dropConnections());
       const infoRequests = nc.subscribe('$JS.API.STREAM.INFO.SMALL', { callback: () => undefined });
       const [stream] = (await finishRun((ctx) => uploadStreams(request, plan, ctx))).result.streams;
-      assert.equal(stream?.error?.code, 'connectionLost', stream?.error?.message);
+      assert.equal(stream?.outcome, 'restored', stream?.error?.message);
       // The server is polled twice per second for up to one minute.
       assert.ok(infoRequests.getReceived() > 10, 'the server was polled until it aborted the restore');
       assert.ok(infoRequests.getReceived() < 40, `the server was polled ${infoRequests.getReceived()} times`);

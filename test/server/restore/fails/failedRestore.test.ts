@@ -153,8 +153,8 @@ eachServerTiered(
 
     itOnNewestServer('reports a lost connection and that a partial stream may remain', async () => {
       void relay.waitForBytes(bytesBeforeFault).then(() => relay.cut());
-      const { result, messages } = await runRestore(request());
-      assertFailed(result.streams[0], 'connectionLost', /cannot be resumed; start it again/);
+      const { result, messages } = await runRestore(request({ serverAwayMs: 4000 }));
+      assertFailed(result.streams[0], 'connectionLost', /connection to .* was lost/);
       assert.equal(result.streams[0]?.leftBehind, 'unknown');
       assert.match(messages.join('\n'), /unknown whether this restore left all or part of stream BIG/);
     });
@@ -222,7 +222,7 @@ eachServerTiered(
         const link = await startRelay({ target: new URL(serverToKill.url).host, bytesPerSecond: slowBytesPerSecond });
         void link.waitForBytes(bytesBeforeFault).then(() => serverToKill.signal('SIGKILL'));
         try {
-          const { result } = await runRestore({ ...request(), settings: settings(link.url) });
+          const { result } = await runRestore({ ...request({ serverAwayMs: 4000 }), settings: settings(link.url) });
           assertFailed(result.streams[0], 'connectionLost', /connection to .* was lost/);
           assert.equal(result.streams[0]?.leftBehind, 'unknown', 'the state of an unreachable server is unknown');
         } finally {

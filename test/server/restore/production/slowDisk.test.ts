@@ -102,6 +102,19 @@ describe(`a restore with sync_interval always on a slow disk, on nats-server ${v
     await assertRestored();
   });
 
+  it('starts a sourcing stream as V1 once its origin has stalled', async () => {
+    await start();
+    await restart({});
+    await withClient(url(), (_, jsm) => jsm.streams.add({ name: 'ALL', sources: [{ name: 'ORDERS' }] }));
+    await readFollower(url(), 'ALL', payloads.at(-1)!);
+    await tool.run(0, 'backup');
+    for (const name of ['ALL', 'ORDERS']) await deleteStream(url(), name);
+    await restart();
+    assert.equal((await run(0, 'restore')).match(/Retrying/g)?.length, 1);
+    await withClient(url(), (nc) => nc.jetstream().publish('ORDERS', 'new'));
+    assert.deepEqual(await readFollower(url(), 'ALL', 'new'), [...payloads, 'new']);
+  });
+
   it('deletes the leftover if its mirror already had all messages', async () => {
     await start();
     await restart({});

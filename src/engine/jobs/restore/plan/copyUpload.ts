@@ -7,11 +7,22 @@ import { withWorkers } from '../../../transfer/threads/workerPool';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
 import { statisticsOfArchive } from '../../sets/verify/archiveStatistics';
+import { estimateGapBytes } from '../checks/storedBytes';
 import { rewriteArchive, type RewrittenArchive } from '../rewrite/rewriteArchive';
 import { addedConsumersOf } from './addOmittedConsumers';
+import { describeConversion } from './effects/describeUploadLoss';
 import { archivePathOf, type PlannedStream, type PlannedUpload, type RestorePlan } from './restorePlan';
 
 export type UploadedStream = PlannedStream & { upload: PlannedUpload };
+
+/** Growth on the server's disk that is acceptable for a stream of any size. */
+const minorGapBytes = 16 * 1024 * 1024;
+
+/** Returns whether a V1 copy would fit with the stream's own `max_bytes`, and restore the same stream as its V2 archive. */
+export function hasEquivalentV1({ upload, v1Variants }: UploadedStream): boolean {
+  const isSparse = estimateGapBytes(upload.summary) > Math.max(minorGapBytes, upload.summary.bytes);
+  return !isSparse && v1Variants?.[0]?.limits.length === 0 && describeConversion(upload).length === 0;
+}
 
 /**
  * Writes a changed copy of the archive that a plan would upload. The copy belongs to the plan's backup.

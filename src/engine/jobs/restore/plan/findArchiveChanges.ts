@@ -71,6 +71,7 @@ export function findArchiveChanges(
     ...(consumers && { consumers }),
     ...(isContinued && { lastSeq }),
     ...(needsV1 && { format: 'v1' }),
+    ...(isTooLarge && rules.readsArchiveV2 && !continues && { isNewStream: true }),
   };
 }
 

@@ -4,7 +4,15 @@ import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/j
 import { inParallel } from '../../../util/async/inParallel';
 import { fenceNameOf } from '../../../util/fenceName';
 import { joinNames } from '../../../util/text/format';
-import { describeFence, guardsUpload, isRaised, parseFence, type FoundFence } from '../../journal/fenceState';
+import { listFences } from '../../journal/closedStreams';
+import {
+  describeFence,
+  guardsPlainRestore,
+  guardsUpload,
+  isRaised,
+  parseFence,
+  type FoundFence,
+} from '../../journal/fenceState';
 import {
   findClosingObstacle,
   findFenceObstacle,
@@ -116,6 +124,16 @@ export function withoutClosedUploads(target: RestoreTarget, names: readonly stri
       offline: listing.offline.filter(({ config }) => !silent.includes(config.name)),
     },
   };
+}
+
+/** Returns the streams whose closed upload a plain restore has left, or is still working on. */
+export function listRepeatedRestores({ listing }: RestoreTarget, names: readonly string[]): string[] {
+  const fenced = new Set(
+    listFences(listing)
+      .filter(guardsPlainRestore)
+      .map(({ state }) => state.stream),
+  );
+  return names.filter((name) => fenced.has(name));
 }
 
 function hasFence({ fences }: StreamListing, stream: string): boolean {

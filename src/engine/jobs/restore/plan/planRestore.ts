@@ -47,7 +47,8 @@ import { planRestoreOverMissingStream } from './lostStreams';
 import { prepareMergedUpload } from './merge/planMerges';
 import { scheduleMergePlans } from './merge/scheduleMergePlans';
 import { resolveNewNames } from './newNames';
-import { planClosedSwaps, withoutClosedUploads } from './planClosedSwap';
+import { checkEarlierUpload, checkSkippedStream } from './partialStreams';
+import { listRepeatedRestores, planClosedSwaps, withoutClosedUploads } from './planClosedSwap';
 import { prepareUpload, raiseToOriginLimits, type PreparedStream, type PreparedUpload } from './prepareUpload';
 import { probeReplacements } from './probeReplacements';
 import { readTarget } from './readTarget';
@@ -143,7 +144,8 @@ async function createPlan(
     const origins = chosen.flatMap(({ config }) => (config === undefined ? [] : originStreamNamesOf(config)));
     const restored = chosen.map(restoredNameOf);
     const target = await readTarget(api, { restored, origins }, toReplace, ctx);
-    const found = request.followsDeletion === true ? withoutClosedUploads(target, restored) : target;
+    const repeated = request.isRepair || request.followsDeletion ? [] : listRepeatedRestores(target, restored);
+    const found = withoutClosedUploads(target, request.followsDeletion === true ? restored : repeated);
     const { account, listing } = found;
     await api.detectLeaderVersions(listing.streams);
     if (isEmptyOnly) for (const live of listing.streams) if (!isUnusedStream(live)) toReplace.delete(live.config.name);
@@ -218,7 +220,12 @@ async function createPlan(
       const live = replaced.get(stream.name);
       if (server.unresponsiveStreams.has(stream.name))
         return planRestoreOverMissingStream(stream, request, found, server);
-      if (live === undefined) return stream;
+      const skipped = stream.action === 'skip' && kept.get(stream.name);
+      if (skipped) return await checkSkippedStream(api, stream, skipped, { ...request, backup });
+      if (live === undefined)
+        return repeated.includes(stream.name)
+          ? await checkEarlierUpload(api, { ...stream, discardsUpload: true })
+          : stream;
       const isFilled = isEmptyOnly && isFilledByRun(live, run);
       const annotated = isFilled ? { ...stream, warnings: [filledByRunWarning, ...stream.warnings] } : stream;
       const isEmpty = isEmptyOnly && !isFilled;

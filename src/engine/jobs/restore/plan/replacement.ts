@@ -10,6 +10,7 @@ import { listConsumersInUse } from '../../server/clientRestart';
 import { checkClusterSize } from '../checks/checkClusterSize';
 import { describeStreamPlacement } from '../checks/checkPlacement';
 import { describeReusedSequences, findReusedSequences } from '../rewrite/nextSequence';
+import { hasEquivalentV1, type UploadedStream } from './copyUpload';
 import { describeConsumerChanges } from './effects/consumerChanges';
 import type { MessageLookup } from './effects/createMessageLookup';
 import { countOlderMessages, describeMessagesLost, findNewerMessages } from './effects/messagesLost';
@@ -129,6 +130,7 @@ export async function planReplacement(
   const sequenceWarnings = [...warnOfReusedSequences(live, upload), ...(isEndUnknown ? [describeUnknownEnd()] : [])];
   return {
     ...replacement,
+    upload: canKeepIdentity(api, { ...planned, upload }, live) ? { ...upload, keptCreated: live.created } : upload,
     replaces: {
       state,
       lostMessages,
@@ -143,6 +145,14 @@ export async function planReplacement(
       ...ownWarnings,
     ],
   };
+}
+
+/** Returns whether the position of every sourcing stream stays valid, because the stream's own backup continues its sequences. */
+function canKeepIdentity({ rules, clustered }: JetStreamApi, planned: UploadedStream, live: StreamInfo): boolean {
+  const { config, source } = planned.upload;
+  const isOwnBackup = planned.renamedFrom === undefined && source.manifestEntry?.sample?.['created'] === live.created;
+  const isContinued = planned.nextSequence !== undefined && config.mirror === undefined;
+  return rules.identifiesSourcesByCreationTime && !clustered && isOwnBackup && isContinued && hasEquivalentV1(planned);
 }
 
 /** Warns that a supercluster creates a stream in the client's cluster, unless its placement or a lack of room prevents that. */

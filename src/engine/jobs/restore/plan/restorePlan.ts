@@ -161,6 +161,8 @@ export interface PlannedStream extends WarningFields {
   unanswered?: true;
   /** Set if a missing stream stays closed until it has been checked, as every replacement does. */
   isClosed?: true;
+  /** Set if the restore first deletes the closed upload that an earlier plain restore has left. */
+  discardsUpload?: true;
   /** Set for a stream of a repair that is replaced, merged or restored closed. */
   isRepair?: true;
   /** Evidence that the existing stream is lost. Present if `unanswered` is set. */
@@ -181,8 +183,10 @@ export interface PlannedStream extends WarningFields {
   nextSequence?: NextSequence;
   /** See `StreamRestoreResult.consumersInUse`. */
   consumersInUse?: string[];
-  /** Warning that a skipped stream is empty although its backup has messages. */
+  /** Warning that a skipped stream lacks messages of its backup. */
   skipWarning?: string;
+  /** Present if a skipped stream has only a part of its backup. It has `differences` if an upload did not finish. */
+  shortfall?: Pick<StreamRestoreResult, 'differences' | 'advice' | 'steps'>;
   /** Present if the server cannot still have the stream's files: the backup is from another one, or the user deleted the stream. */
   hasNoStoredFiles?: true;
   /** Exact numbers of the backup's messages that the request's filter keeps and drops. Absent without a filter. */
@@ -326,6 +330,8 @@ export interface PlannedUpload {
    * receives the archive gets a time of its own, so the sourcing stream copies everything again after a leader change.
    */
   needsOneIdentity?: true;
+  /** Creation time of the replaced stream, which a V1 copy keeps so that its sourcing streams need no start. */
+  keptCreated?: string;
   /** The last sequence that each resumed follower has, by the name of its durable consumer. */
   followerPositions?: ReadonlyMap<string, bigint>;
   /** Names of the consumers that the archive lacks and the upload adds. `summary` already contains them. */
@@ -348,7 +354,10 @@ export function archivePathOf({ rewritten, download, source }: PlannedUpload): s
 }
 
 /** Returns the path from which another run can restore an upload. It outlives the temporary copy of a packed backup. */
-export function findBackupPath({ source, backups }: RestorePlan, upload: PlannedUpload): string {
+export function findBackupPath(
+  { source, backups }: Pick<RestorePlan, 'source' | 'backups'>,
+  upload: PlannedUpload,
+): string {
   const { archivePath, folder } = upload.source;
   const packedFile = backups.find((backup) => backup.contains(archivePath))?.packedFile;
   return packedFile ?? (isInsideFolder(source, archivePath) ? source : folder);
@@ -456,7 +465,7 @@ export function createNotRestoredResult(planned: PlannedStream): StreamRestoreRe
     differences: [],
     explained: [],
     leftBehind: 'nothing',
-    ...(planned.skipWarning !== undefined && { warnings: [planned.skipWarning] }),
+    ...(planned.shortfall ?? (planned.skipWarning !== undefined && { warnings: [planned.skipWarning] })),
     ...(planned.error === undefined ? {} : { error: planned.error }),
   };
 }

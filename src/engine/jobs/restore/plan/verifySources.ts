@@ -102,10 +102,10 @@ export async function verifySources(
         };
       }
       // Only the copy shows whether the messages that a filter keeps need another format.
-      const { format = archive.copy.summary.format } = findChanges(source, archive.copy.summary) ?? {};
+      const { format = archive.copy.summary.format, isNewStream } = findChanges(source, archive.copy.summary) ?? {};
       if (format !== archive.copy.summary.format) {
         await archive.remove();
-        archive = await write({ ...changes, format });
+        archive = await write({ ...changes, format, ...(isNewStream && { isNewStream }) });
       }
       await recordGap(source, archive.original, verifications);
       return toRewrittenSource(described, archive, sent);

@@ -12,6 +12,7 @@ import { SafeDeletion } from '../../safety/safeDeletion';
 import type { KnownServer } from '../../server/knownServer';
 import { withApi } from '../../server/withApi';
 import { withConnectionReserve } from '../../server/withConnectionReserve';
+import { hasEquivalentV1 } from '../plan/copyUpload';
 import { mayDropByTtl } from '../plan/effects/describeUploadLoss';
 import { probePlacement } from '../plan/probePlacement';
 import {
@@ -24,7 +25,7 @@ import {
   type RestoreRequest,
 } from '../plan/restorePlan';
 import { findReusedSequences } from '../rewrite/nextSequence';
-import { convertUpload, hasEquivalentV1 } from '../upload/attempts/convertUpload';
+import { convertUpload } from '../upload/attempts/convertUpload';
 import { backUpAndDelete, discardSafetyBackup, type SavedOriginal } from './backUpAndDelete';
 import { continueSequences } from './continueSequences';
 import { createStabilityCheck } from './createStabilityCheck';

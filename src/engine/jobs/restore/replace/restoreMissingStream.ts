@@ -1,4 +1,4 @@
-import { BackupError } from '../../../errors';
+import { BackupError, fromPlainError } from '../../../errors';
 import { assertWritable } from '../../../nats/connection/readOnly';
 import { createSafetyMergeStep, type NextStep } from '../../../nextStep';
 import type { StreamRestoreResult } from '../../../results/runResults';
@@ -6,10 +6,11 @@ import { neverAborted } from '../../../util/async/abort';
 import { isInsideFolder } from '../../../util/paths';
 import type { OperationContext } from '../../run/operationContext';
 import { recordStreamChanges } from '../../safety/createSafetyBackup';
-import { describeFence, type FoundFence } from '../../journal/fenceState';
+import { describeFence, guardsPlainRestore, type FoundFence } from '../../journal/fenceState';
 import { SwapGuard } from '../../safety/swapGuard';
 import { findAssignedStream } from '../../server/findAssignedStream';
 import { withApi } from '../../server/withApi';
+import { checkEarlierUpload } from '../plan/partialStreams';
 import { createFailedResult, type PlannedStream, type RestorePlan } from '../plan/restorePlan';
 import { deleteClosedUpload } from './deleteClosedUpload';
 import { buildReplacement, type ReplaceRequest } from './replaceStream';
@@ -45,6 +46,7 @@ export async function restoreMissingStream(
     await guard.acquireFence(upload?.config ?? { name }, 'missing');
     if (request.followsDeletion === true) await deleteClosedUpload(guard, ctx);
     else if (guard.isFenceInherited && guard.fence?.current?.state.safetyBackup) stranded = guard.fence.current;
+    else if (planned.discardsUpload) await discardEarlierUpload(guard, planned, ctx);
     if (stranded && isRepair) throw new BackupError('notSupported', `${describeFence(stranded)} Resolve it first.`);
     result = await uploadClosed({ request, plan, planned, guard, observe }, ctx);
   } catch (thrown) {
@@ -59,6 +61,20 @@ export async function restoreMissingStream(
     result = { ...result, steps: [...(result.steps ?? []), createSafetyMergeStep(name, savedIn)] };
   }
   return { ...result, ...(nextSteps.length > 0 && { nextSteps }) };
+}
+
+/** Deletes the closed upload of a plain restore whose fence the guard has taken over. The plan may be minutes old. */
+async function discardEarlierUpload(guard: SwapGuard, planned: PlannedStream, ctx: OperationContext): Promise<void> {
+  const { fence, target } = guard;
+  if (fence === undefined || planned.upload === undefined || !guardsPlainRestore(fence.current)) return;
+  const { config } = planned.upload;
+  await withApi(target, ctx.signal, async (api) => {
+    // A client could otherwise open the upload just before its deletion.
+    if (!fence.isRaised) guard.isFenceInherited = await fence.raise(api, config);
+    const { error } = await checkEarlierUpload(api, planned);
+    if (error !== undefined) throw fromPlainError(error);
+  });
+  await deleteClosedUpload(guard, ctx);
 }
 
 async function endFailedRestore(

@@ -37,7 +37,8 @@ export async function restoreWithFollowerStarts(
   restoreStream: (planned: UploadedStream) => Promise<StreamRestoreResult>,
 ): Promise<StreamRestoreResult> {
   const { name, upload, resumedFollowers } = planned;
-  if (resumedFollowers === undefined) return await restoreStream(planned);
+  const keepsIdentity = upload.keptCreated !== undefined && upload.summary.created === upload.keptCreated;
+  if (resumedFollowers === undefined || keepsIdentity) return await restoreStream(planned);
   const followerPositions = new Map<string, bigint>();
   const shortfall: Shortfall = { differences: [], nextSteps: [] };
   const originals: StreamConfig[] = [];
@@ -64,6 +65,7 @@ export async function restoreWithFollowerStarts(
     what: `follower ${each.name}: opt_start_seq`,
     expected: 'unchanged',
     actual: 'set',
+    sourcingStream: each.name,
     because,
   }));
   const others = result.explained.filter(({ what }) => !explained.some((each) => each.what === what));

@@ -1,6 +1,6 @@
 import { withAddedStarts } from '../../../config/fields/addedStarts';
 import { isBackupError } from '../../../errors';
-import type { ArchiveSummary, JsonObject } from '../../../model';
+import type { JsonObject } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import { bigintOf, textOf } from '../../../nats/api/replies';
@@ -46,7 +46,10 @@ export async function restoreWithSourceStarts(
     upload: { ...upload, config: withAddedStarts(upload.config, starts) },
   });
   if (result.outcome !== 'restored') return result;
-  const explained = [...starts].map(([index, start]) => explainSourceStart(originalSources[index] ?? {}, start));
+  const explained = [...starts].map(([index, start]) => ({
+    ...explainSourceStart(originalSources[index] ?? {}, start),
+    sourcingStream: planned.name,
+  }));
   return {
     ...result,
     explained: [...result.explained, ...explained],
@@ -54,13 +57,14 @@ export async function restoreWithSourceStarts(
   };
 }
 
-async function findSourceStarts(api: JetStreamApi, { config, summary }: PlannedUpload): Promise<SourceStarts> {
+async function findSourceStarts(api: JetStreamApi, upload: PlannedUpload): Promise<SourceStarts> {
+  const { config, summary } = upload;
   const starts = new Map<number, bigint>();
   const nextSteps: string[] = [];
   for (const [index, source] of (config.sources ?? []).entries()) {
     // Origins in another account or domain cannot be inspected.
     if (source['external'] !== undefined || !mayRecopySource(api.rules, summary, source)) continue;
-    const start = await orDenial(findSourceStart(api, source, summary));
+    const start = await orDenial(findSourceStart(api, source, upload));
     if (isBackupError(start)) {
       const advice = `Check ${config.name} for duplicates, because it may copy all of ${textOf(source['name'])} again.`;
       nextSteps.push(`${advice} ${start.message}`);
@@ -76,12 +80,12 @@ async function findSourceStarts(api: JetStreamApi, { config, summary }: PlannedU
 async function findSourceStart(
   api: JetStreamApi,
   source: JsonObject,
-  summary: ArchiveSummary,
+  { summary, source: saved }: PlannedUpload,
 ): Promise<bigint | undefined> {
   const origin = await api.findStream(textOf(source['name']));
   if (origin === undefined) return undefined;
   const position = findArchivedSourcePosition(summary, source);
-  const lastTime = textOf(summary.declared?.['last_ts']);
+  const lastTime = textOf((summary.declared ?? saved.state)['last_ts']);
   // Start at the time of the stream's last message, as older servers do automatically.
   if (position === undefined) return await findFirstSequenceSince(api, origin, lastTime);
   const { seq, identity } = position;

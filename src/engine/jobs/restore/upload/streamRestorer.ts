@@ -24,6 +24,7 @@ import type { TransferSlot } from '../../run/transferSlot';
 import { stopCreatorAdvice } from '../../server/emptyStreams';
 import { findLiveStream } from '../../server/findAssignedStream';
 import type { KnownServer } from '../../server/knownServer';
+import { isOutage, Reconnection } from '../../server/reconnection';
 import { retryRequest } from '../../server/retryRequest';
 import type { ServerLockHandle } from '../../server/serverLock';
 import {
@@ -33,6 +34,7 @@ import {
   type RelaxedLimit,
 } from '../checks/findRelaxedLimits';
 import { buildAddedConsumers } from '../plan/addOmittedConsumers';
+import { startsWithArchiveData } from '../plan/archiveData';
 import type { UploadedStream } from '../plan/copyUpload';
 import {
   archivePathOf,
@@ -45,7 +47,7 @@ import {
 } from '../plan/restorePlan';
 import { storageReportDelayMs } from '../plan/space/spaceProbe';
 import type { RewrittenArchive } from '../rewrite/rewriteArchive';
-import { classifyLeftover, isLoadedFromExistingFiles, startsWithArchiveData } from './attempts/classifyLeftover';
+import { classifyLeftover, isLoadedFromExistingFiles } from './attempts/classifyLeftover';
 import { cleanUpFailedRestore, describeLeftBehind, listCompletionSteps } from './attempts/cleanUpFailedRestore';
 import { convertUpload } from './attempts/convertUpload';
 import { FinalStateDetector } from './attempts/finalStateDetector';
@@ -84,6 +86,9 @@ export class StreamRestorer {
   private readonly finisher: RestoreFinisher;
   /** Each conversion needs a thread of its own, and a run can upload dozens of small streams concurrently. */
   private readonly conversions = new Semaphore(1);
+  /** Undefined after a deletion, which is rolled back after an outage, so that the publishers wait no longer. */
+  private readonly reconnection: Reconnection | undefined;
+  private isDiskSlow = false;
 
   constructor(
     private readonly api: JetStreamApi,
@@ -96,6 +101,9 @@ export class StreamRestorer {
     this.querySignal = createDelayedSignal(ctx.signal, queryGraceMs);
     this.cleanupSignal = createDelayedSignal(ctx.signal, cleanupGraceMs);
     this.finisher = new RestoreFinisher(api, pool, ctx, this.querySignal, this.cleanupSignal, request.assertOwner);
+    const names = plan.streams.map(({ name }) => name);
+    if (!request.followsDeletion)
+      this.reconnection = new Reconnection(api, request.server.created, ctx.signal, request.serverAwayMs, names);
   }
 
   /** Restores one stream. Never throws: failures are reported in the result. */
@@ -105,7 +113,7 @@ export class StreamRestorer {
     const followsDeletion = this.request.followsDeletion === true;
     const attempts = new UploadAttempts(this.api, { ...planned, upload }, followsDeletion, () => this.convert(upload));
     try {
-      const result = await this.attempt(await attempts.chooseFirst(), attempts, permits);
+      const result = await this.attempt(await attempts.chooseFirst(this.isDiskSlow), attempts, permits);
       if (result.outcome === 'restored') await awaitFollowerStep('reconnect', planned, permits.slot, this.ctx);
       return result;
     } finally {
@@ -155,6 +163,10 @@ export class StreamRestorer {
       classifyLeftover(uploadResult, summary.format, this.api.clustered) !== 'nothing'
     )
       this.request.onReadable?.(summary.lastSeq);
+    const { error } = uploadResult;
+    this.isDiskSlow ||= error !== undefined && isStalledRestore(error);
+    const hasReturned =
+      error !== undefined && isOutage(error) && (await this.reconnection?.awaitReturn(error)) === true;
     // After a takeover, a stream of this name is not from this upload, and must be neither changed nor deleted.
     const ownership = await this.request.assertOwner?.(this.api).catch((error: unknown) => error);
     if (ownership instanceof TakenOverError) {
@@ -162,7 +174,7 @@ export class StreamRestorer {
       return createFailedResult(planned, ownership);
     }
     const reply = await this.awaitSuccess(planned, uploadResult);
-    if ('error' in reply) return await this.handleFailure(planned, reply, temporary, attempts, permits);
+    if ('error' in reply) return await this.handleFailure(planned, { ...reply, hasReturned }, temporary, attempts, permits);
     await permits.lock.release();
     // A standalone server has no timers to wait for, and the next transfer would only delay the opening of a live stream.
     if (this.api.clustered || !planned.exists) permits.slot?.release({ hasArrived: true });
@@ -173,6 +185,7 @@ export class StreamRestorer {
       this.ctx.emit({ kind: 'message', level: 'warning', text });
       return await this.attempt(planned, attempts, permits);
     }
+    if (result.outcome === 'restored') this.reconnection?.recordSuccess(name);
     const advice = attempts.describeChanges(planned).map((text) => ({ text }));
     return advice.length === 0 ? result : { ...result, advice };
   }
@@ -192,6 +205,8 @@ export class StreamRestorer {
     if (classifyLeftover(result, upload.summary.format, this.api.clustered) !== 'all') return result;
     const state = await this.awaitCompletedRestore(planned, upload, result);
     if (state === undefined) return result;
+    // The server has provably ended the restore without creating the stream.
+    if (state === 'missing') return { ...result, step: this.api.clustered ? 'asked' : 'accepted' };
     const text = `${result.error.message} However, the server had already received all of stream ${name} and restored it.`;
     this.ctx.emit({ kind: 'message', level: 'warning', text });
     return { state, clockAhead: 0, recoveryStartTime: endTime };
@@ -200,7 +215,7 @@ export class StreamRestorer {
   /** Removes the leftover of a failed upload, and makes the next attempt if there is one. */
   private async handleFailure(
     planned: UploadedStream,
-    failure: RestoreTaskFailure,
+    failure: RestoreTaskFailure & { hasReturned: boolean },
     temporary: TemporaryLimits,
     attempts: UploadAttempts,
     permits: UploadPermits,
@@ -217,7 +232,11 @@ export class StreamRestorer {
     });
     await permits.lock.release();
     const retry =
-      leftBehind === 'nothing' && !this.ctx.signal.aborted && (await attempts.chooseAfterFailure(planned, failure));
+      leftBehind === 'nothing' &&
+      !this.ctx.signal.aborted &&
+      (failure.hasReturned
+        ? attempts.chooseAfterOutage(planned, failure)
+        : await attempts.chooseAfterFailure(planned, failure));
     if (retry) {
       this.ctx.emit({ kind: 'message', level: 'warning', text: `${describeFailure(name, failure)} ${retry.text}` });
       return await this.attempt(retry.attempt, attempts, permits);
@@ -229,12 +248,15 @@ export class StreamRestorer {
       this.ctx.emit({ kind: 'message', level: 'error', text: error.message });
       return { ...notRestored, error };
     }
-    const error = this.ctx.signal.aborted ? canceledError(name) : explainTakenName(name, failure.error);
+    const mismatch = this.reconnection?.mismatch;
+    const error = this.ctx.signal.aborted
+      ? canceledError(name)
+      : explainTakenName(name, mismatch ? toPlainError(mismatch) : failure.error);
     const text = `${withFinalPeriod(error.message)} ${describeLeftBehind(name, leftBehind)}`;
     this.ctx.emit({ kind: 'message', level: 'error', text });
     const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
-    const isKept = leftBehind !== 'nothing' && !isSwap;
-    const steps = isKept ? listCompletionSteps(this.api, this.plan, planned, { ...failure, leftBehind }) : [];
+    const isKept = leftBehind !== 'nothing' && !isSwap && mismatch === undefined;
+    const steps = isKept ? await listCompletionSteps(this.api, this.plan, planned, { ...failure, leftBehind }) : [];
     return { ...notRestored, outcome, leftBehind, error, ...stepsFieldOf([{ steps }]) };
   }
 
@@ -293,6 +315,7 @@ export class StreamRestorer {
     const description = `The restore of stream ${stream}`;
     try {
       throwIfAborted(this.ctx.signal, description);
+      await this.reconnection?.awaitSameServer(description);
       // The plan may be minutes old. A stream that was created since then must not be mistaken for the leftover of a
       // failure.
       const existing = await retryRequest(this.api.connection, description, this.ctx.signal, () =>
@@ -335,10 +358,13 @@ export class StreamRestorer {
    * the last chunk, it finishes the restore even if its reply never arrives.
    */
   private async awaitCompletedRestore(
-    { name, expected }: PlannedStream,
+    planned: PlannedStream,
     upload: PlannedUpload,
     failure: RestoreTaskFailure,
-  ): Promise<StreamState | undefined> {
+  ): Promise<StreamState | 'missing' | undefined> {
+    const { name, expected } = planned;
+    // The time in which a server unpacks a large archive is only an estimate.
+    const isSmall = isSmallUpload(planned);
     const isComplete = (state: StreamState) =>
       state.lastSeq >= BigInt(expected.lastSeq) && startsWithArchiveData(state, upload);
     const detector = new FinalStateDetector(upload.summary);
@@ -348,7 +374,7 @@ export class StreamRestorer {
         if (info !== undefined && isLoadedFromExistingFiles(info, upload, failure)) return undefined;
         const state = info?.state;
         if (state !== undefined && isComplete(state)) return state;
-        if (detector.recordAndCheckFinal(state)) return undefined;
+        if (detector.recordAndCheckFinal(state)) return state === undefined && isSmall ? 'missing' : undefined;
         throw new BackupError('timeout', `Stream ${name} is not complete yet.`);
       });
     } catch {
@@ -377,6 +403,7 @@ function createDelayedSignal(signal: AbortSignal, milliseconds: number): AbortSi
 /** Returns why an upload failed, without the advice that a retry makes unnecessary. */
 function describeFailure(stream: string, { error }: RestoreTaskFailure): string {
   if (isStalledRestore(error)) return `The server aborted the upload of stream ${stream}, because its disk is slow.`;
+  if (isOutage(error)) return `An outage interrupted the upload of stream ${stream}.`;
   if (error.serverText === undefined) return withFinalPeriod(error.message);
   return `The server rejected stream ${stream}: ${withFinalPeriod(error.serverText)}`;
 }

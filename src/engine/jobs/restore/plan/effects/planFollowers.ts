@@ -3,7 +3,7 @@ import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { objectOf } from '../../../../nats/api/replies';
 import { canUpdateStream } from '../../../safety/intakeWarnings';
 import type { PlannedStream, PlannedUpload } from '../restorePlan';
-import { findSourcesReadingOrigin } from './restoredReaders';
+import { findSourcesReadingOrigin, hasCreationTime } from './restoredReaders';
 import { findSourcingConsumers } from './sourcingConsumers';
 
 /**
@@ -34,9 +34,9 @@ export async function planFollowers(
  */
 export function getsNewIdentity(
   { rules, clustered }: Pick<JetStreamApi, 'rules' | 'clustered'>,
-  { format }: PlannedUpload['summary'],
+  summary: PlannedUpload['summary'],
 ): boolean {
-  return rules.identifiesSourcesByCreationTime && (clustered || format === 'v2');
+  return rules.identifiesSourcesByCreationTime && (clustered || !hasCreationTime(summary));
 }
 
 /** Adds `needsOneIdentity` to an upload that needs it. For a queue, the meta leader checks the identity instead of a replica. */

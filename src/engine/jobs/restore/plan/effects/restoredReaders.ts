@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { zeroTime } from '../../../../archive/write/streamContent';
 import { listAddedStarts } from '../../../../config/fields/addedStarts';
 import { originStreamNamesOf } from '../../../../config/names/origins';
 import { effectiveSubjects } from '../../../../config/names/subjects';
@@ -126,10 +127,15 @@ export function mayRecopySource(rules: ServerRules, summary: ArchiveSummary, sou
   if (!rules.identifiesSourcesByCreationTime || source['consumer'] !== undefined) return false;
   const position = findArchivedSourcePosition(summary, source);
   // Only a V1 archive that was converted from V2 has an identity.
-  if (summary.format === 'v1') return position?.identity !== undefined;
+  if (hasCreationTime(summary)) return position?.identity !== undefined;
   // If no message was ever removed, the stream never received one from this source.
   if (position === undefined) return BigInt(summary.messages) < summary.lastSeq;
   return position.identity !== undefined || !position.source.includes(' ');
+}
+
+/** Returns false for a V2 archive, and for a V1 copy that stands in for one. See `ArchiveChanges.isNewStream`. */
+export function hasCreationTime({ format, created }: ArchiveSummary): boolean {
+  return format === 'v1' && created !== zeroTime;
 }
 
 /**

@@ -1,9 +1,8 @@
-import type { ArchiveFormat, StreamInfo, StreamState } from '../../../../model';
+import type { ArchiveFormat, StreamInfo } from '../../../../model';
 import { isNameTaken } from '../../../../nats/api/apiRequest';
-import { toStreamState } from '../../../../nats/api/replies';
 import { isRestoreFailureBeforeMessages } from '../../../../nats/api/serverTexts';
 import type { RestoreTaskFailure } from '../../../../transfer/threads/transferTasks';
-import { isUnusedStream } from '../../../server/emptyStreams';
+import { holdsOnlyArchiveData, parseTimeMs } from '../../plan/archiveData';
 import type { PlannedUpload } from '../../plan/restorePlan';
 
 /**
@@ -49,31 +48,6 @@ export function classifyLeftover(
 }
 
 /**
- * Returns whether a stream's first message can be from the archive. Another client's messages would be newer than the
- * backup. Returns true for an empty stream.
- */
-export function startsWithArchiveData({ messages, firstTime }: StreamState, upload: PlannedUpload): boolean {
-  return messages === 0 || parseTimeMs(firstTime) <= newestTimeOf(upload);
-}
-
-/** Returns whether a stream has no message and no sequence beyond those of the archive, so that deleting it loses nothing. */
-export function holdsOnlyArchiveData(state: StreamState, upload: PlannedUpload): boolean {
-  const { summary, source, config } = upload;
-  if (isUnusedStream({ config, state })) return true;
-  if (state.lastSeq > summary.lastSeq && state.lastSeq > toStreamState(source.state).lastSeq) return false;
-  if (state.messages === 0) return true;
-  const hasSameStart =
-    state.firstSeq === summary.firstSeq
-      ? summary.firstTime === undefined || parseTimeMs(state.firstTime) === parseTimeMs(summary.firstTime)
-      : state.firstSeq > summary.firstSeq;
-  return (
-    hasSameStart &&
-    state.messages <= summary.messages + (summary.uncounted ?? 0) &&
-    parseTimeMs(state.lastTime) <= newestTimeOf(upload)
-  );
-}
-
-/**
  * Returns whether the server has loaded a stream from files that it had before the restore, for example because it
  * skipped them at startup. A V2 restore opens the stream's folder as it is, and fails at its first message.
  */
@@ -88,13 +62,4 @@ export function isLoadedFromExistingFiles(
   if (parseTimeMs(state.lastTime) >= parseTimeMs(created)) return false;
   if (isRestoreFailureBeforeMessages(refusal ?? error) && state.lastSeq >= firstSeq) return true;
   return !holdsOnlyArchiveData(state, upload);
-}
-
-function newestTimeOf({ source, summary }: PlannedUpload): number {
-  return Math.max(parseTimeMs(toStreamState(source.state).lastTime), parseTimeMs(summary.lastTime));
-}
-
-function parseTimeMs(text = ''): number {
-  const time = Date.parse(text);
-  return Number.isNaN(time) ? -Infinity : time;
 }

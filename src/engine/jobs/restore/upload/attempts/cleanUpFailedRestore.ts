@@ -5,13 +5,14 @@ import type { NextStep } from '../../../../nextStep';
 import type { LeftBehind } from '../../../../results/runResults';
 import type { RestoreTaskFailure } from '../../../../transfer/threads/transferTasks';
 import { neverAborted } from '../../../../util/async/abort';
-import { findMergeObstacle } from '../../../repairPlan/findMergeObstacle';
 import { isAssignedInCluster } from '../../../server/findAssignedStream';
+import { isOutage } from '../../../server/reconnection';
 import { retryRequest } from '../../../server/retryRequest';
+import { holdsOnlyArchiveData } from '../../plan/archiveData';
 import type { UploadedStream } from '../../plan/copyUpload';
-import { findBucket } from '../../plan/merge/mergePlanning';
+import { createCompletionStep } from '../../plan/partialStreams';
 import { findBackupPath, type PlannedUpload, type RestorePlan } from '../../plan/restorePlan';
-import { classifyLeftover, holdsOnlyArchiveData, isLoadedFromExistingFiles } from './classifyLeftover';
+import { classifyLeftover, isLoadedFromExistingFiles } from './classifyLeftover';
 import { awaitEndOfRestore, removeUpload, type Cleanup } from './removeUpload';
 
 /**
@@ -34,8 +35,9 @@ export async function cleanUpFailedRestore(
   if (leftover === 'nothing') return leftover;
   const stream = upload.config.name;
   const check = async (): Promise<LeftBehind | StreamInfo> => {
-    // After a stall, the server still stores the rest of the block that it was reading.
-    if (isStalledRestore(failure.error)) await awaitEndOfRestore(api, upload);
+    // After a stall, the server still stores the rest of the block that it was reading. After an outage, it waits for more.
+    if (isStalledRestore(failure.error) || (isOutage(failure.error) && leftover === 'part'))
+      await awaitEndOfRestore(api, upload);
     const found = (await api.findStream(stream)) ?? ((await isAssignedInCluster(api, stream)) ? 'name' : undefined);
     if (found === undefined) return leftover === 'all' ? 'unknown' : 'nothing';
     if (found === 'name') return leftover === 'part' ? 'name' : 'unknown';
@@ -58,32 +60,25 @@ export async function cleanUpFailedRestore(
 }
 
 /** Returns the step that completes a stream whose leftover was kept. The step cannot repeat a new name or a filter. */
-export function listCompletionSteps(
-  { clustered }: JetStreamApi,
+export async function listCompletionSteps(
+  api: JetStreamApi,
   plan: RestorePlan,
   { name, upload, renamedFrom, filtered, mirroredSeq }: UploadedStream,
   failure: RestoreTaskFailure & { leftBehind: LeftBehind },
-): NextStep[] {
+): Promise<NextStep[]> {
   if (renamedFrom !== undefined || filtered !== undefined) return [];
   const { config, summary } = upload;
+  const isUnlisted = async () => (await api.listStreams().catch(() => undefined))?.missing.includes(name) === true;
   // A cluster never starts the leftover of a single replica, so it can neither receive a message nor be backed up.
   const isStopped =
-    clustered && (config.num_replicas ?? 1) === 1 && classifyLeftover(failure, summary.format, clustered) === 'part';
+    api.clustered &&
+    (config.num_replicas ?? 1) === 1 &&
+    (classifyLeftover(failure, summary.format, true) === 'part' || (isOutage(failure.error) && (await isUnlisted())));
   // A merge needs a pause. That was impossible for a `partial` leftover, unless it was kept for a mirror.
-  const canPause = failure.leftBehind !== 'partial' || mirroredSeq !== undefined;
-  // A merge in place does not apply the deletion of a key whose earlier value is in the leftover.
-  const hasKeyHistory = findBucket(config)?.kind === 'kv' && config['max_msgs_per_subject'] !== 1;
-  const canMerge = !isStopped && canPause && !hasKeyHistory && findMergeObstacle(config) === undefined;
-  return [
-    {
-      kind: 'restore',
-      source: findBackupPath(plan, upload),
-      streams: [name],
-      existing: canMerge ? 'merge' : 'replace',
-      ...(isStopped && { assumeLost: [name] }),
-      goal: `complete ${name}${failure.leftBehind === 'unknown' ? ' if it came from this restore' : ''}${hasKeyHistory ? ', and set any newer values aside' : ''}`,
-    },
-  ];
+  const canPause = !isStopped && (failure.leftBehind !== 'partial' || mirroredSeq !== undefined);
+  const condition = failure.leftBehind === 'unknown' ? ' if it came from this restore' : '';
+  const step = createCompletionStep(findBackupPath(plan, upload), config, { canPause, condition });
+  return [{ ...step, ...(isStopped && { assumeLost: [name] }) }];
 }
 
 /** Describes a leftover for the user, in sentences that follow an error message. */

@@ -5,24 +5,13 @@
  */
 import { messageOf } from '../../../../errors';
 import type { OperationContext } from '../../../run/operationContext';
-import { estimateGapBytes } from '../../checks/storedBytes';
-import { copyUpload, type UploadedStream } from '../../plan/copyUpload';
-import { describeConversion } from '../../plan/effects/describeUploadLoss';
+import { copyUpload } from '../../plan/copyUpload';
 import type { PlannedUpload, RestorePlan } from '../../plan/restorePlan';
 import { assertRoomForCopy, type RewrittenArchive } from '../../rewrite/rewriteArchive';
 
-/** Growth on the server's disk that is acceptable for a stream of any size. */
-const minorGapBytes = 16 * 1024 * 1024;
-
-/** Returns whether a V1 copy would fit with the stream's own `max_bytes`, and restore the same stream as its V2 archive. */
-export function hasEquivalentV1({ upload, v1Variants }: UploadedStream): boolean {
-  const isSparse = estimateGapBytes(upload.summary) > Math.max(minorGapBytes, upload.summary.bytes);
-  return !isSparse && v1Variants?.[0]?.limits.length === 0 && describeConversion(upload).length === 0;
-}
-
 /**
- * Writes a V1 copy of a V2 upload. The copy gives the stream a new identity, as the plan expects of V2. Returns undefined if that
- * fails, because the archive itself can still be uploaded.
+ * Writes a V1 copy of a V2 upload. Without `keptCreated`, the copy gives the stream a new identity, as V2 does. Returns undefined
+ * if that fails, because the archive itself can still be uploaded.
  */
 export async function convertUpload(
   plan: RestorePlan,
@@ -30,9 +19,10 @@ export async function convertUpload(
   ctx: OperationContext,
 ): Promise<RewrittenArchive | undefined> {
   const { lastSeq } = upload.summary;
+  const identity = upload.keptCreated === undefined ? { isNewStream: true as const } : { created: upload.keptCreated };
   try {
     await assertRoomForCopy(upload.summary);
-    return await copyUpload(plan, upload, { format: 'v1', lastSeq, isNewStream: true }, ctx);
+    return await copyUpload(plan, upload, { format: 'v1', lastSeq, ...identity }, ctx);
   } catch (error) {
     const text = `Stream ${upload.config.name} was not converted to a V1 archive. ${messageOf(error)}`;
     ctx.emit({ kind: 'message', level: 'info', text, brief: '' });

@@ -12,8 +12,8 @@ import { toFingerprint, type StreamFingerprint } from '../../../safety/streamFin
 import { retryRequest } from '../../../server/retryRequest';
 import { awaitStreamLeader, readAvailability } from '../../../server/streamAvailability';
 import type { ServerTarget } from '../../../server/withApi';
+import { holdsOnlyArchiveData } from '../../plan/archiveData';
 import type { PlannedUpload } from '../../plan/restorePlan';
-import { holdsOnlyArchiveData } from './classifyLeftover';
 import { FinalStateDetector, finalStatePollIntervalMs } from './finalStateDetector';
 
 export interface Cleanup {

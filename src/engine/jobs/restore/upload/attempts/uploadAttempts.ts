@@ -1,16 +1,17 @@
+import { mirrorAndSourcesOf } from '../../../../config/names/origins';
 import { isAccountLimit, isOutOfSpace } from '../../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { isStalledRestore, isTooLargeToPlace } from '../../../../nats/api/serverTexts';
 import type { StreamRestoreResult } from '../../../../results/runResults';
 import type { RestoreTaskFailure } from '../../../../transfer/threads/transferTasks';
+import { isFailedDial, maxOutageRetries } from '../../../server/reconnection';
 import { mayIgnoreTtls } from '../../checks/limitRemovals';
 import { reservedBytesOf, type UploadVariant } from '../../checks/listUploadVariants';
-import { raiseEndDuringUpload, withCopy, type UploadedStream } from '../../plan/copyUpload';
+import { hasEquivalentV1, raiseEndDuringUpload, withCopy, type UploadedStream } from '../../plan/copyUpload';
 import { describeConversion, mayDropByTtl } from '../../plan/effects/describeUploadLoss';
 import { listDurableConsumers, type PlannedStream } from '../../plan/restorePlan';
 import { SpaceProbe } from '../../plan/space/spaceProbe';
 import type { RewrittenArchive } from '../../rewrite/rewriteArchive';
-import { hasEquivalentV1 } from './convertUpload';
 
 /** The next upload of a stream, and the sentence that announces it. */
 export interface Retry {
@@ -23,6 +24,7 @@ export class UploadAttempts {
   private copy: RewrittenArchive | undefined;
   private hasStalled = false;
   private hasLostConsumers = false;
+  private outages = 0;
 
   constructor(
     private readonly api: JetStreamApi,
@@ -34,11 +36,16 @@ export class UploadAttempts {
   /**
    * Prefers V1 if V2 would lose messages, or if a failure would be costly. Otherwise, a missing stream on a standalone server starts
    * as V2, which needs no copy, and which keeps the files of a stream that the server skipped at its start.
+   *
+   * @param isDiskSlow Whether another upload of the run has stalled.
    */
-  async chooseFirst(): Promise<UploadedStream> {
+  async chooseFirst(isDiskSlow: boolean): Promise<UploadedStream> {
     const { api, planned } = this;
     const { upload, v1Variants = [] } = planned;
-    if (mayDropByTtl(upload)) return (await this.convertIfFitting(v1Variants)) ?? planned;
+    // The leftover of a follower cannot be paused, so a stall would allow no second attempt.
+    const hasOneAttempt = mirrorAndSourcesOf(upload.config).length > 0 && !this.followsDeletion;
+    if (mayDropByTtl(upload) || (isDiskSlow && hasOneAttempt))
+      return (await this.convertIfFitting(v1Variants)) ?? planned;
     // Only the upload shows whether a cluster has room on top of `max_bytes`, and an open leftover may block the next attempt.
     const canTryInCluster = upload.openConfig !== undefined || reservedBytesOf(upload.config) === 0;
     const isAtRisk =
@@ -66,6 +73,12 @@ export class UploadAttempts {
     return converted ? { attempt: converted, text: 'Retrying as a V1 archive.' } : this.retryAsV2();
   }
 
+  /** Returns the same upload again, unless outages keep interrupting it. */
+  chooseAfterOutage(failed: UploadedStream, { error }: RestoreTaskFailure): Retry | undefined {
+    if (!isFailedDial(error)) this.outages += 1;
+    return this.outages > maxOutageRetries ? undefined : { attempt: failed, text: 'Uploading it again.' };
+  }
+
   /** Returns true for the first upload whose consumers a new cluster may have deleted. A server does that only once. */
   shouldRepeat({ upload }: UploadedStream, { differences }: StreamRestoreResult): boolean {
     if (this.hasLostConsumers || !this.api.clustered || upload.summary.format !== 'v2') return false;
@@ -80,7 +93,7 @@ export class UploadAttempts {
     const cause = mayDropByTtl(this.planned.upload)
       ? 'It was uploaded as a V1 archive, which keeps the messages whose Nats-TTL has passed.'
       : "It was uploaded as a V1 archive, because the server's disk was too slow for V2.";
-    const mayRepeat = (this.hasStalled || this.hasLostConsumers) && restored.expected.consumers > 0;
+    const mayRepeat = (this.hasStalled || this.hasLostConsumers || this.outages > 0) && restored.expected.consumers > 0;
     return [
       ...(changes.length > 0 ? [[cause, ...changes].join(' ')] : []),
       ...(mayRepeat

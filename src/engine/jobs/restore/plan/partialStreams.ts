@@ -1,0 +1,117 @@
+import { createPlaceholderSubjectError, findUploadEnd } from '../../../config/names/pausedSubject';
+import { skipUnlessCanceled } from '../../../errors';
+import type { StreamConfig, StreamInfo } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { stepsFieldOf, type RestoreStep } from '../../../nextStep';
+import { countOf, groupDigits } from '../../../util/text/format';
+import { findClosedStreamError } from '../../journal/closedStreams';
+import { findMergeObstacle } from '../../repairPlan/findMergeObstacle';
+import { findConsumersAhead } from '../../server/consumersAhead';
+import { isUnusedStream } from '../../server/emptyStreams';
+import { unavailableStreamError } from '../../server/findAssignedStream';
+import { readAvailability } from '../../server/streamAvailability';
+import type { OpenedBackup } from '../../source/openBackup';
+import { holdsOnlyArchiveData, startsWithArchiveData } from './archiveData';
+import { findNewerMessages } from './effects/messagesLost';
+import { findBucket } from './merge/mergePlanning';
+import {
+  findBackupPath,
+  rejectPlannedStream,
+  type PlannedStream,
+  type PlannedUpload,
+  type RestoreRequest,
+} from './restorePlan';
+
+/** Reports a skipped stream that ends before its backup. A killed upload leaves one, but so does the restore of an older backup. */
+export async function checkSkippedStream(
+  api: JetStreamApi,
+  planned: PlannedStream,
+  live: StreamInfo,
+  { filter, backup }: Pick<RestoreRequest, 'filter'> & { backup: OpenedBackup },
+): Promise<PlannedStream> {
+  const { upload, renamedFrom } = planned;
+  if (findUploadEnd(live.config) !== undefined) return await rejectClosedStream(api, planned, live);
+  const lacking = upload ? await countLackingMessages(api, live, upload) : 0;
+  if (upload === undefined || lacking === 0) return planned;
+  const isUnfinished = await isUnfinishedUpload(api, live, upload).catch(skipUnlessCanceled);
+  if (isUnusedStream(live) && !isUnfinished) return planned;
+  const { messages, firstSeq, lastSeq } = upload.summary;
+  const isExact = filter === undefined && BigInt(messages) === lastSeq - firstSeq + 1n;
+  const cause = isUnfinished
+    ? 'Its upload did not finish.'
+    : 'An upload may not have finished, or an older backup was restored.';
+  const canRepeat = renamedFrom === undefined && filter === undefined;
+  const text =
+    `The skipped stream lacks ${isExact ? '' : 'up to '}${groupDigits(lacking)} of the ${countOf(messages, 'message')} in its backup. ${cause}` +
+    (canRepeat ? '' : ' To complete it, replace it.');
+  const source = findBackupPath({ source: backup.path, backups: [backup] }, upload);
+  const steps = stepsFieldOf([{ steps: canRepeat ? [createCompletionStep(source, live.config)] : [] }]);
+  const difference = {
+    kind: 'lastSeq' as const,
+    what: 'lastSeq',
+    expected: String(lastSeq),
+    actual: String(live.state.lastSeq),
+  };
+  const shortfall = { differences: isUnfinished ? [difference] : [], advice: [{ text, ...steps }], ...steps };
+  return { ...planned, ...steps, skipWarning: text, shortfall };
+}
+
+/** Rejects a repeated restore unless the closed upload of the earlier one holds only messages of the same archive. */
+export async function checkEarlierUpload(api: JetStreamApi, planned: PlannedStream): Promise<PlannedStream> {
+  const { name, action, upload } = planned;
+  if (action !== 'restore' || upload === undefined) return planned;
+  const found = await readAvailability(api, name);
+  if ('info' in found)
+    return holdsOnlyArchiveData(found.info.state, upload)
+      ? planned
+      : await rejectClosedStream(api, planned, found.info);
+  // Only the reply "not found" shows that the name has no data.
+  const hasNoData = await api.findStream(name).then((info) => info === undefined, skipUnlessCanceled);
+  return hasNoData ? planned : rejectPlannedStream(planned, unavailableStreamError(name));
+}
+
+async function rejectClosedStream(api: JetStreamApi, planned: PlannedStream, live: StreamInfo): Promise<PlannedStream> {
+  const { name } = planned;
+  return rejectPlannedStream(
+    planned,
+    (await findClosedStreamError(api, name, live)) ?? createPlaceholderSubjectError(name),
+  );
+}
+
+/** Returns the step that completes a stream which has only the first part of a backup. */
+export function createCompletionStep(
+  source: string,
+  config: StreamConfig,
+  { canPause = true, condition = '' } = {},
+): RestoreStep & { goal: string } {
+  // A merge in place does not apply the deletion of a key whose earlier value is in the stream.
+  const hasKeyHistory = findBucket(config)?.kind === 'kv' && config['max_msgs_per_subject'] !== 1;
+  const canMerge = canPause && !hasKeyHistory && findMergeObstacle(config) === undefined;
+  return {
+    kind: 'restore',
+    source,
+    streams: [config.name],
+    existing: canMerge ? 'merge' : 'replace',
+    goal: `complete ${config.name}${condition}${hasKeyHistory ? ', and set any newer values aside' : ''}`,
+  };
+}
+
+/** Returns an upper bound for the backup's messages after the part that a stream has received. */
+async function countLackingMessages(api: JetStreamApi, live: StreamInfo, upload: PlannedUpload): Promise<number> {
+  const { state, created } = live;
+  const { lastSeq, messages } = upload.summary;
+  if (!startsWithArchiveData(state, upload)) return 0;
+  // Publishers continue a restored part at the sequences of the missing messages.
+  const isRestored = state.messages > 0 && Date.parse(state.firstTime) < Date.parse(created);
+  const newer = isRestored ? await findNewerMessages(api, live, upload) : undefined;
+  const reusedCount = newer?.hasReusedSequences ? newer.count : 0;
+  return Math.max(0, Math.min(messages, Number(lastSeq - state.lastSeq) + reusedCount));
+}
+
+/** A V2 archive starts with its consumers, so only a part of it leaves them ahead of a restored stream. */
+async function isUnfinishedUpload(api: JetStreamApi, live: StreamInfo, upload: PlannedUpload): Promise<boolean> {
+  const { config, state, created } = live;
+  const isOriginal = created === upload.source.manifestEntry?.sample?.['created'];
+  if (upload.summary.format !== 'v2' || isOriginal || state.consumerCount === 0) return false;
+  return (await findConsumersAhead(api, live, await api.listConsumers(config.name))).length > 0;
+}

@@ -1,0 +1,124 @@
+import assert from 'node:assert/strict';
+import { AckPolicy } from 'nats';
+import { drainConsumer } from '../../../support/application/checkAftermath';
+import { listPrintedCommands, useConfigurationTool } from '../../../support/cli/useConfigurationTool';
+import { eventually } from '../../../support/eventually';
+import type { Relay } from '../../../support/servers/network/relay';
+import { interrupt, useFlakyLink } from '../../../support/servers/network/useFlakyLink';
+import { natsServerVersions } from '../../../support/servers/tools';
+import { createBigStream } from '../../../support/streams/bigStream';
+import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
+
+const names = ['BIG', 'NEXT', 'THIRD'];
+const complete = [512, 32, 32];
+const restore = ['restore', '--yes', '--parallel', '1'];
+
+for (const version of natsServerVersions.slice(-2))
+  describe(`an interrupted restore of missing streams on nats-server ${version}`, () => {
+    const isV2 = version === natsServerVersions.at(-1);
+    const tool = useConfigurationTool();
+    const link = useFlakyLink(version);
+    let url: string;
+    let relay: Relay;
+
+    async function lose<T extends { url: string }>(servers: T, { replicas = 1, hasWorker = false } = {}): Promise<T> {
+      ({ url } = servers);
+      for (const name of names) await createBigStream(url, { name, megabytes: name === 'BIG' ? 16 : 1, replicas });
+      if (hasWorker) {
+        await withClient(url, (_, jsm) =>
+          jsm.consumers.add('BIG', { durable_name: 'worker', ack_policy: AckPolicy.Explicit }),
+        );
+        await drainConsumer(url, 'BIG', 'worker');
+      }
+      relay = await link.connect(url);
+      tool.select(relay.url);
+      await tool.run(0, 'backup');
+      for (const name of names) await deleteStream(url, name);
+      return servers;
+    }
+    const countMessages = () =>
+      withClient(url, (_, jsm) =>
+        Promise.all(names.map(async (name) => (await jsm.streams.info(name)).state.messages)),
+      );
+    const run = (exitCode: number, fault: () => unknown) =>
+      interrupt(relay, fault, () => tool.run(exitCode, ...restore));
+    const followAdvice = async ({ out, log }: { out: string; log: string }) => {
+      for (const line of new Set(listPrintedCommands(out + log))) await tool.runInShell(`${line} --yes --confirm BIG`);
+    };
+
+    // A standalone server does not show who has created the part of a V2 archive, so that part is kept.
+    for (const fault of ['a dropped link', 'a restart'])
+      it(`is completed after ${fault} @versions`, async () => {
+        const server = await lose(await link.startServer());
+        const output = await run(isV2 ? 3 : 0, () =>
+          fault === 'a restart' ? link.restart(server) : relay.dropFor(3000),
+        );
+        if (isV2) await followAdvice(output);
+        assert.deepEqual(await countMessages(), complete);
+      });
+
+    for (const replicas of [1, 3])
+      it(`uploads an R${replicas} stream to a cluster again after a dropped link`, async () => {
+        await lose(await link.startCluster(), { replicas });
+        assert.match((await run(0, () => relay.dropFor(3000))).log, /An outage interrupted the upload of stream BIG/);
+        assert.deepEqual(await countMessages(), complete);
+      });
+
+    it('uploads a stream again after a restart of the server that was receiving it', async () => {
+      const { servers } = await lose(await link.startCluster(), { replicas: 3 });
+      await run(0, () => link.restart(servers.find((each) => /Starting restore .*BIG/.test(each.log()))!));
+      assert.deepEqual(await countMessages(), complete);
+    });
+
+    if (!isV2) return;
+
+    it('fails within a minute if the server stays away, with the commands that complete all streams', async () => {
+      const server = await lose(await link.startServer());
+      const startTime = performance.now();
+      const output = await run(1, () => server.end());
+      assert.ok(performance.now() - startTime < 60_000);
+      await link.restart(server);
+      await followAdvice(output);
+      assert.deepEqual(await countMessages(), complete);
+    });
+
+    it('sends nothing to another server at the same address', async () => {
+      await lose(await link.startServer());
+      const other = await link.startServer();
+      await withClient(other.url, (_, jsm) => jsm.streams.add({ name: 'OTHER' }));
+      const { out, log } = await run(1, () => {
+        relay.redirect(new URL(other.url).host);
+        relay.dropConnections();
+      });
+      assert.match(out + log, /leads to another server/);
+      assert.deepEqual(await withClient(other.url, (_, jsm) => jsm.streams.names().next()), ['OTHER']);
+    });
+
+    for (const [situation, exitCode, hasWorker, newer] of [
+      ['looks like an older backup', 0, false, 0],
+      ['has a consumer that is ahead', 3, true, 0],
+      ['has grown past the backup', 0, false, 600],
+    ] as const)
+      it(`counts the messages that a skipped part lacks if it ${situation}`, async () => {
+        const server = await lose(await link.startServer(), { hasWorker });
+        const { child, ended } = tool.start(...restore);
+        await interrupt(
+          relay,
+          () => child.kill('SIGKILL'),
+          () => ended,
+        );
+        await eventually(() => assert.match(server.log(), /Restore failed .*BIG/));
+        const lacking = await withClient(url, async (nc, jsm) => {
+          const { messages } = (await jsm.streams.info('BIG')).state;
+          for (let index = 0; index < newer; index += 1) await nc.jetstream().publish('big.new');
+          return 512 - messages;
+        });
+
+        const output = await tool.run(exitCode, ...restore, '--existing', 'skip');
+
+        assert.match(output.out, new RegExp(`BIG: The skipped stream lacks ${lacking} of the 512 messages`));
+        await followAdvice(output);
+        assert.deepEqual(await countMessages(), complete.with(0, 512 + newer));
+        assert.doesNotMatch((await tool.run(0, ...restore, '--existing', 'skip')).out, /lacks/);
+      });
+  });
