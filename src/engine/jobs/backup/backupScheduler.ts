@@ -51,9 +51,9 @@ export class BackupScheduler {
     private readonly run: DataBackupRun,
     private readonly findPredecessor: FindPredecessor | undefined,
   ) {
-    this.snapshots = new SnapshotTaker(run);
-    this.increments = new IncrementTaker(run);
     this.retries = new OutageRetries(run);
+    this.snapshots = new SnapshotTaker(run, this.retries);
+    this.increments = new IncrementTaker(run);
     this.largeStreamSemaphore = new Semaphore(run.request.parallel);
   }
 

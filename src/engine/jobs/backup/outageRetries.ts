@@ -5,7 +5,7 @@ import { isSlowNetworkError } from '../../nats/stream/slowNetwork';
 import { throwIfAborted } from '../../util/async/abort';
 import { unavailableStreamError } from '../server/findAssignedStream';
 import { isFailedDial, isOutage, maxOutageRetries } from '../server/reconnection';
-import { awaitStreamLeader, isUnreachable } from '../server/streamAvailability';
+import { awaitStreamLeader, isUnreachable, type StreamAvailability } from '../server/streamAvailability';
 import type { DataBackupRun } from './backupRequest';
 
 /** Repeats the transfers of a backup that a dropped link or a restarting server has interrupted. */
@@ -24,7 +24,7 @@ export class OutageRetries {
     // The publishers of a paused stream must not wait.
     if (request.configBeforePause !== undefined) return await take(false);
     await reconnection.awaitSameServer(what);
-    if (this.leaderless && (await this.listLeaderless()).includes(name)) throw unavailableStreamError(name);
+    if (await this.isKnownLeaderless(name)) throw unavailableStreamError(name);
     for (let attempt = 1, retries = 0; ; attempt += 1) {
       const { connectionId } = reconnection;
       try {
@@ -48,13 +48,26 @@ export class OutageRetries {
     }
   }
 
+  /** Like `ServerWatch.requestWithRetry`, and also waits for a stream whose server is restarting. */
+  async requestWithRetry<T>(send: () => Promise<T>, stream: string): Promise<T> {
+    const { api, server, reconnection, request } = this.run;
+    if (!api.clustered || request.configBeforePause !== undefined) return await server.requestWithRetry(send);
+    return await send().catch(async (thrown: unknown) => {
+      const error = toBackupError(thrown);
+      if (!isOutage(error) && error.serverCode !== serverCodes.allPeersOffline) throw error;
+      const found = await this.awaitLeader(stream, reconnection.timeoutMs);
+      if (found && isUnreachable(found)) throw error;
+      return await server.requestWithRetry(send);
+    });
+  }
+
   /** Returns true once the stream is available again, and false if another attempt would fail too. */
   private async awaitRecovery(
     info: StreamInfo,
     error: BackupError,
     connectionId: string | undefined,
   ): Promise<boolean> {
-    const { api, server, reconnection, signal } = this.run;
+    const { api, reconnection } = this.run;
     const { name } = info.config;
     // While a stream's server restarts, a cluster reports the stream as offline, and then as not found.
     const mayBeLoading =
@@ -64,17 +77,27 @@ export class OutageRetries {
     const wouldRecur = isSlowNetworkError(error) || (isStandalone && ['stalled', 'timeout'].includes(error.code));
     if (wouldRecur && reconnection.connectionId === connectionId) return false;
     // A request that has timed out has already waited for a leader.
-    const deadline = performance.now() + (error.code === 'timeout' ? 0 : reconnection.timeoutMs);
-    const found = await server
-      .requestWithRetry(() => awaitStreamLeader(api, name, signal, deadline))
-      .catch(skipUnlessCanceled);
+    const found = await this.awaitLeader(name, error.code === 'timeout' ? 0 : reconnection.timeoutMs);
     // The user may not read the stream's state, or a leaf node has not reconnected yet.
     if (found === undefined) return !mayBeLoading && api.connection.isConnected;
-    if (isUnreachable(found)) await this.listLeaderless();
     if (found.kind === 'deleted' || (found.kind === 'available' && found.info.created !== info.created))
       throw new BackupError('streamNotFound', `Stream ${name} was deleted during the backup.`, { cause: error });
     // A server that has lost its disk starts the stream again, without messages.
     return found.kind === 'available' && (found.info.state.lastSeq > 0n || info.state.lastSeq === 0n);
+  }
+
+  private async awaitLeader(stream: string, timeoutMs: number): Promise<StreamAvailability | undefined> {
+    const { api, server, signal } = this.run;
+    const deadline = performance.now() + ((await this.isKnownLeaderless(stream)) ? 0 : timeoutMs);
+    const found = await server
+      .requestWithRetry(() => awaitStreamLeader(api, stream, signal, deadline))
+      .catch(skipUnlessCanceled);
+    if (found && isUnreachable(found)) await this.listLeaderless();
+    return found;
+  }
+
+  private async isKnownLeaderless(stream: string): Promise<boolean> {
+    return this.leaderless !== undefined && (await this.listLeaderless()).includes(stream);
   }
 
   private listLeaderless(): Promise<string[]> {

@@ -1,4 +1,4 @@
-import { BackupError } from '../../errors';
+import { BackupError, toBackupError } from '../../errors';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { pathExists } from '../../storage/storedFiles';
@@ -7,7 +7,9 @@ import { groupBy } from '../../util/groupBy';
 import type { OperationContext } from '../run/operationContext';
 import { recordStreamChanges } from '../safety/createSafetyBackup';
 import { omitStreamFromIdentity, type KnownServer } from '../server/knownServer';
+import { isOutage } from '../server/reconnection';
 import { reuseConnections } from '../server/reuseConnections';
+import { retryWhileUnavailable, withApi } from '../server/withApi';
 import type { LocalArchives } from '../source/fetchArchives';
 import type { OpenedBackup } from '../source/openBackup';
 import { addPlannedAdvice } from './addPlannedAdvice';
@@ -50,10 +52,11 @@ export async function restore(
   const repairStarted = request.repairStarted ?? (plan.isRepair && new Date().toISOString());
   const { changingStreams = [] } = request;
   const server = changingStreams.length > 0 ? omitStreamFromIdentity(plan.server, ...changingStreams) : plan.server;
+  const { disk = { hasStalled: false } } = request;
   try {
     // Hold the read locks throughout, because a backup may be the only copy of a stream that this run deletes.
     const run = async () =>
-      await executePlan({ ...request, repairStarted }, await withCurrentCopies({ ...plan, server }, ctx), ctx);
+      await executePlan({ ...request, repairStarted, disk }, await withCurrentCopies({ ...plan, server }, ctx), ctx);
     return await whileReading(plan.backups, run, ctx.signal);
   } finally {
     for (const backup of plan.backups) await backup.close();
@@ -96,6 +99,9 @@ async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: Oper
   return result;
 }
 
+/** Time to wait for the server before the next stream. The stream that has failed may already have waited for 20 seconds. */
+const returnTimeoutMs = 10_000;
+
 /** Runs the stages of a plan, and collects their results. */
 class PlanRun {
   readonly results: StreamRestoreResult[] = [];
@@ -103,6 +109,10 @@ class PlanRun {
   server: KnownServer;
   /** The streams of the current stage that have not started, in the order that the plan has checked. */
   private pending: PlannedStream[] = [];
+  /** Whether an outage has failed a stream since the server last responded. */
+  private mayBeUnreachable = false;
+  /** The error of a server that has stayed away. It fails all remaining streams. */
+  private outage: BackupError | undefined;
 
   constructor(
     private readonly plan: RestorePlan,
@@ -115,7 +125,7 @@ class PlanRun {
   async runStage(request: ReplaceRequest, streams: readonly PlannedStream[], ctx: OperationContext): Promise<void> {
     const start = this.results.length;
     this.pending = [...streams];
-    while (this.pending.length > 0) {
+    while (this.pending.length > 0 && (await this.awaitServer(request, ctx))) {
       const firstSwap = this.pending.findIndex(needsOwnOperation);
       if (firstSwap !== 0)
         await this.upload(request, this.pending.splice(0, firstSwap < 0 ? Infinity : firstSwap), ctx);
@@ -126,6 +136,7 @@ class PlanRun {
           ),
         );
     }
+    this.fail(this.pending, () => this.outage);
     const positions = new Map(streams.map(({ name }, index) => [name, index]));
     const positionOf = ({ restoredAs }: StreamRestoreResult) => positions.get(restoredAs) ?? 0;
     this.results.push(...this.results.splice(start).sort((a, b) => positionOf(a) - positionOf(b)));
@@ -136,11 +147,29 @@ class PlanRun {
     const work = async (tracked: OperationContext) => {
       // Take the time before the restore. These streams do not exist yet, so every backup of the restored streams will be newer.
       const time = Date.now();
-      const { streams: results } = await uploadStreams(request, plan, tracked);
+      const { streams: results } = await uploadStreams(request, plan, tracked).catch(async (error: unknown) => {
+        // Nothing was sent. A server that is down at the start of the run is not awaited.
+        this.mayBeUnreachable = this.results.length > 0 && isOutage(toBackupError(error));
+        if (!this.mayBeUnreachable || !(await this.awaitServer(request, ctx))) throw error;
+        return await uploadStreams(request, plan, tracked);
+      });
       await recordStreamChanges(request, plan, buildRestoreObservations(streams, results, time));
       return results;
     };
     await this.collect(streams, () => this.meter?.track(streams, ctx, work) ?? work(ctx));
+  }
+
+  /** Waits for the end of an outage, so that it neither fails nor delays each remaining stream. Returns false if it lasts. */
+  private async awaitServer(request: ReplaceRequest, { signal, emit }: OperationContext): Promise<boolean> {
+    if (this.mayBeUnreachable && this.outage === undefined) {
+      const { settings, serverAwayMs = returnTimeoutMs } = request;
+      const connect = () => withApi({ settings }, signal, () => Promise.resolve(undefined));
+      this.outage = await retryWhileUnavailable({ serverAwayMs }, 'The restore will continue', emit, connect).catch(
+        toBackupError,
+      );
+      this.mayBeUnreachable = false;
+    }
+    return this.outage === undefined;
   }
 
   /** Runs the pending swaps up to the next plain upload. */
@@ -148,6 +177,7 @@ class PlanRun {
     // Testing a rejected wave again for each of its streams would only slow them down.
     let rejected: PlannedStream[] = [];
     for (let [first] = this.pending; first !== undefined && needsOwnOperation(first); [first] = this.pending) {
+      if (!(await this.awaitServer(request, ctx))) return;
       if (request.parallel > 1 && !rejected.includes(first)) {
         const wave = selectWave(this.pending);
         if (wave.length > 1 && (await this.tryWave(request, ctx))) continue;
@@ -219,6 +249,7 @@ class PlanRun {
 
   private add(results: readonly StreamRestoreResult[]): void {
     this.results.push(...results);
+    this.mayBeUnreachable ||= results.some(({ error }) => error !== undefined && isOutage(error));
     for (const { restoredAs, replaced } of results)
       if (replaced !== undefined && replaced.now !== 'asItWas')
         this.server = omitStreamFromIdentity(this.server, restoredAs);

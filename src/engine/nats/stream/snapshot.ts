@@ -24,6 +24,8 @@ export interface SnapshotRequest {
   windowSize?: number;
   /** Inactivity timeout during the transfer, in milliseconds. */
   idleTimeoutMs: number;
+  /** Timeout for the reply to the request, in milliseconds. Default: 60,000. */
+  replyTimeoutMs?: number | undefined;
   /**
    * Whether the API is imported from another account, in which case the snapshot data needs its own export and import.
    */
@@ -49,7 +51,7 @@ export interface SnapshotSink extends ChunkReceiverState {
 }
 
 /** Timeout in milliseconds for the reply to the snapshot request. It allows for a busy server. */
-const replyTimeoutMs = 60_000;
+const defaultReplyTimeoutMs = 60_000;
 /** Inactivity timeout for an imported API, where missing exports may keep the data from ever arriving. */
 const importedTimeoutMs = 10_000;
 
@@ -306,7 +308,7 @@ class SnapshotReceiver {
   private checkIdle(): void {
     // Data that arrived while this thread was suspended has not been processed yet.
     if (this.suspendDetector.check()) this.lastActivity = performance.now();
-    const { idleTimeoutMs } = this.request;
+    const { idleTimeoutMs, replyTimeoutMs = defaultReplyTimeoutMs } = this.request;
     const lacksExports = this.hasReceivedReply && this.areExportsMissing();
     const allowedIdleMs = lacksExports
       ? Math.min(idleTimeoutMs, importedTimeoutMs)

@@ -63,6 +63,23 @@ for (const version of natsServerVersions)
 
     if (version !== natsServerVersions.at(-1)) return;
 
+    it('compares a snapshot whose server restarts directly after it', async () => {
+      const { url, name, servers } = await link.startCluster();
+      await withClient(url, (_, jsm) => jsm.streams.add({ name: 'SMALL', placement: { cluster: name, tags: ['n2'] } }));
+      let hasSnapshot = false;
+      let restart: Promise<unknown> | undefined;
+      const relay = await link.connect(url, (bytes) => {
+        hasSnapshot ||= bytes.includes('STREAM.SNAPSHOT.');
+        if (!hasSnapshot || restart || !bytes.includes('STREAM.INFO.')) return undefined;
+        const ended = servers[1]!.end();
+        restart = ended.then(() => link.restart(servers[1]!));
+        return ended;
+      });
+      const { result, messages } = await runBackup(backupRequest(plainSettings(relay.url), folder()));
+      assert.ok(await restart);
+      assert.equal(assessBackup(result).status, 'ok', messages.join('\n'));
+    });
+
     it('repeats an increment instead of taking a full backup', async () => {
       const { server, relay } = await start();
       await runBackup(backupRequest(plainSettings(relay.url), folder(), { incremental: true }));

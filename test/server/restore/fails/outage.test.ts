@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
+import type { RestoreResult } from '../../../../src/engine/results/runResults';
 import { drainConsumer } from '../../../support/application/checkAftermath';
 import { listPrintedCommands, useConfigurationTool } from '../../../support/cli/useConfigurationTool';
 import { eventually } from '../../../support/eventually';
@@ -82,6 +83,37 @@ for (const version of natsServerVersions.slice(-2))
       assert.deepEqual(await countMessages(), complete);
     });
 
+    for (const [outage, isShort] of [
+      ['a short outage', true],
+      ['a lasting outage', false],
+    ] as const)
+      it(`waits once for all remaining replaces after ${outage}`, async () => {
+        await lose(await link.startServer());
+        await tool.run(0, ...restore);
+        let fault: Promise<void> | undefined;
+        const flaky: Relay = await link.connect(url, (bytes) =>
+          bytes.includes('STREAM.CREATE._JETSTREAM_BACKUP_FENCE_') && !fault
+            ? (fault = isShort ? flaky.dropFor(3000) : flaky.cut())
+            : undefined,
+        );
+        tool.select(flaky.url);
+        const confirmations = names.flatMap((name) => ['--confirm', name]);
+        const { result } = await tool.runWithJson<RestoreResult>(
+          isShort ? 3 : 1,
+          ...restore,
+          '--existing',
+          'replace',
+          ...confirmations,
+        );
+        await fault;
+        const others = isShort ? 'restored' : 'failed';
+        assert.deepEqual(
+          result.streams.map(({ outcome }) => outcome),
+          ['failed', others, others],
+        );
+        assert.ok(result.seconds < 60, `${result.seconds} s`);
+      });
+
     it('sends nothing to another server at the same address', async () => {
       await lose(await link.startServer());
       const other = await link.startServer();
@@ -100,15 +132,17 @@ for (const version of natsServerVersions.slice(-2))
       ['has grown past the backup', 0, false, 600],
     ] as const)
       it(`counts the messages that a skipped part lacks if it ${situation}`, async () => {
-        const server = await lose(await link.startServer(), { hasWorker });
+        await lose(await link.startServer(), { hasWorker });
         const { child, ended } = tool.start(...restore);
         await interrupt(
           relay,
           () => child.kill('SIGKILL'),
           () => ended,
         );
-        await eventually(() => assert.match(server.log(), /Restore failed .*BIG/));
         const lacking = await withClient(url, async (nc, jsm) => {
+          // The stream replies to publishers once the server has ended the upload.
+          const probe = () => nc.jetstream().publish('big.probe', '', { expect: { streamName: 'OTHER' } });
+          await eventually(() => assert.rejects(probe, /expected stream/));
           const { messages } = (await jsm.streams.info('BIG')).state;
           for (let index = 0; index < newer; index += 1) await nc.jetstream().publish('big.new');
           return 512 - messages;

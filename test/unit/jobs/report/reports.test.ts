@@ -16,6 +16,16 @@ describe('run reports', () => {
     assert.equal(assessBackup({ ...createBackupResult(), mayLackStreams: 'Why.' }).status, 'incomplete');
   });
 
+  it('have one note for the consumers of all streams that were saved at their ack floor', () => {
+    const streams = ['A', 'B'].flatMap((name) => createBackupResult({ name, rolledBackConsumers: ['C', 'D'] }).streams);
+    const { findings, details } = assessBackup({ ...createBackupResult(), streams });
+    assert.deepEqual(
+      findings.map(({ severity }) => severity),
+      ['note'],
+    );
+    assert.match(details.join(), /4 consumers/);
+  });
+
   it('mark a run as failed if it had nothing to process', () => {
     assert.equal(assessBackup({ streams: [], seconds: 1 }).status, 'failed');
     assert.equal(assessDrift({ compared: [], problems: [] }).status, 'failed');

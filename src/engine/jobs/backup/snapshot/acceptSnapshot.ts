@@ -5,7 +5,6 @@ import { formatConfiguration } from '../../../config/text/canonicalJson';
 import type { ArchiveSummary, StreamInfo } from '../../../model';
 import type { ComparedArchive, StreamBackupResult } from '../../../results/runResults';
 import { countOf, formatBytes } from '../../../util/text/format';
-import type { ServerWatch } from '../../server/serverWatch';
 import { buildNotRestorableField } from '../../source/notRestorable';
 import { getDurableConsumerConfigs, createArchiveResult } from '../backupStreams';
 import type { ListedStream, StreamBackup } from '../buildBackupManifest';
@@ -18,14 +17,14 @@ import {
   truncatedBlockError,
 } from '../incompleteBackup';
 import { vanishedMessagesError } from '../vanishedMessages';
-import { compareWithServer, type SnapshotComparison } from './compareWithServer';
+import { compareWithServer, type RequestSender, type SnapshotComparison } from './compareWithServer';
 import { findRolledBackConsumers, explainMissingMessages } from './completeness';
 import { completeSnapshot, removeReadersFromSnapshot, type Snapshot, type TailContext } from './completeSnapshot';
 import { findSkippedBlockError } from './skippedBlock';
 
 export interface AcceptSnapshotContext extends TailContext {
   set: BackupSetWriter;
-  server: ServerWatch;
+  requests: RequestSender;
   withConsumers: boolean;
 }
 
@@ -49,13 +48,13 @@ export async function acceptSnapshot(
   snapshot: Snapshot,
   { isRetry, consumersPastPending: knownPastPending = [] }: EarlierAttempts,
 ): Promise<StreamBackup> {
-  const { set, server, api, withConsumers } = context;
+  const { set, requests, api, withConsumers } = context;
   const { name } = backup.info.config;
   // A V1 archive has its own copy of the configuration, which the server reads after sending the snapshot response.
   // Check both copies for the placeholder subject of a replace or deletion in progress.
   if (hasPlaceholderSubject(snapshot.config) || hasPlaceholderSubject(snapshot.summary.config ?? snapshot.config))
     throw createPlaceholderSubjectError(name);
-  const comparison = await compareWithServer(server, api, backup, withConsumers, snapshot, isRetry);
+  const comparison = await compareWithServer(requests, api, backup, withConsumers, snapshot, isRetry);
   const { compared, live, missingConsumers, offlineConsumers, vanished } = comparison;
   const tail = await completeSnapshot(context, backup.info, snapshot, live?.state);
   const { summary, files } = tail.rewritten ?? (await removeReadersFromSnapshot(context, snapshot)) ?? snapshot;

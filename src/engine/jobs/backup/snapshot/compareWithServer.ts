@@ -16,11 +16,15 @@ import type { ComparedArchive } from '../../../results/runResults';
 import type { BackupTaskResult } from '../../../transfer/threads/transferTasks';
 import { minBigint } from '../../../util/bigintBounds';
 import { countOf } from '../../../util/text/format';
-import type { ServerWatch } from '../../server/serverWatch';
 import { countRemovedMessages, hasLostLastSequence } from '../../source/announcedState';
 import type { ListedStream } from '../buildBackupManifest';
 import { findVanishedMessages, type VanishedMessages } from '../vanishedMessages';
 import { checkCompleteness, explainMissingMessages } from './completeness';
+
+export interface RequestSender {
+  /** Sends a request about a stream, and repeats it after an outage. */
+  requestWithRetry<T>(send: () => Promise<T>, stream: string): Promise<T>;
+}
 
 /** Result of comparing a snapshot with the live stream. */
 export interface SnapshotComparison extends OmittedConsumers {
@@ -38,7 +42,7 @@ export interface SnapshotComparison extends OmittedConsumers {
  * @throws BackupError `archiveMismatch`
  */
 export async function compareWithServer(
-  server: ServerWatch,
+  requests: RequestSender,
   api: JetStreamApi,
   backup: ListedStream,
   withConsumers: boolean,
@@ -49,7 +53,7 @@ export async function compareWithServer(
   const announced = toStreamState(state);
   const requestErrors: string[] = [];
   const query = <T>(sendRequest: () => Promise<T>) =>
-    server.requestWithRetry(sendRequest).catch((error: unknown) => void requestErrors.push(messageOf(error)));
+    requests.requestWithRetry(sendRequest, name).catch((error: unknown) => void requestErrors.push(messageOf(error)));
 
   const after = await query(async () => ({ stream: await api.findStream(name) }));
   const live = after?.stream;

@@ -50,13 +50,16 @@ export class SnapshotTaker {
   private readonly context: AcceptSnapshotContext;
   private readonly window: SnapshotWindow;
 
-  constructor(private readonly run: DataBackupRun) {
-    const { set, server, api, request, pool, emit, signal } = run;
+  constructor(
+    private readonly run: DataBackupRun,
+    requests: AcceptSnapshotContext['requests'],
+  ) {
+    const { set, api, request, pool, emit, signal } = run;
     const { settings, encryption, consumers: withConsumers } = request;
     this.window = new SnapshotWindow(api, request);
     this.context = {
       set,
-      server,
+      requests,
       api,
       pool,
       settings,
@@ -129,7 +132,7 @@ export class SnapshotTaker {
     const getTimeoutMs = () =>
       this.run.request.configBeforePause === undefined ? busyTimeoutMs : isRetry ? abortedSnapshotTimeoutMs : 0;
     const transfer = (attempt: SnapshotAttempt) =>
-      this.retryWhileBusy(name, getTimeoutMs(), () => this.transferSnapshot(backup.info, consumers, attempt));
+      this.retryWhileBusy(name, getTimeoutMs(), () => this.transferSnapshot(backup.info, consumers, attempt, isRetry));
     const discard = () => {
       isRetry = true;
       return this.run.set.discardStream(name);
@@ -163,7 +166,12 @@ export class SnapshotTaker {
     return await retry(transfer, { delayMs: busyPollIntervalMs, abort, shouldRetry });
   }
 
-  private async transferSnapshot(info: StreamInfo, consumers: boolean, attempt: SnapshotAttempt): Promise<Snapshot> {
+  private async transferSnapshot(
+    info: StreamInfo,
+    consumers: boolean,
+    attempt: SnapshotAttempt,
+    isRetry: boolean,
+  ): Promise<Snapshot> {
     const { settings, encryption, idleTimeoutMs, configBeforePause } = this.run.request;
     const stream = info.config.name;
     const folder = await this.run.set.createStreamFolder(stream);
@@ -178,6 +186,8 @@ export class SnapshotTaker {
       expectedBytes: info.state.bytes,
       noConsumers: !consumers,
       idleTimeoutMs: idleTimeoutMs ?? defaultIdleTimeoutMs,
+      // A cluster never replies while a stream has no leader. A busy server gets the full time in the retry.
+      replyTimeoutMs: this.run.api.clustered && !isRetry && !configBeforePause ? defaultIdleTimeoutMs : undefined,
       imported: this.run.isApiImported,
       // A snapshot that outgrows its memory buffer starts again, which would prolong a pause.
       isSmall: isSmallStream(info) && configBeforePause === undefined,

@@ -120,6 +120,8 @@ export interface RestoreRequest {
   assertOwner?: (api: JetStreamApi) => Promise<void>;
   /** Receives the last sequence of each upload that may have become a stream, even a partial one that is then removed. */
   onReadable?: (lastSeq: bigint) => void;
+  /** Whether the server's disk has stalled an upload. All stages of a run share this object. */
+  disk?: { hasStalled: boolean };
   /** Absolute path of a current backup of the only stream to merge. Default: the plan takes a temporary one. */
   liveBackup?: string;
   /** `PlannedMerge.written` from an earlier plan for that stream. */

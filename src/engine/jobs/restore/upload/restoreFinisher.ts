@@ -87,6 +87,8 @@ export class RestoreFinisher {
         description,
         isClosed ? neverAborted : this.ctx.signal.aborted ? this.querySignal : this.ctx.signal,
         sendRequest,
+        // The run closes the connection if the server stays away.
+        planned.exists ? undefined : Infinity,
       );
     const recreating = withRetries(`Creating the consumers of stream ${name}`, () =>
       recreateConsumers(this.api, upload.config, upload.source.missingConsumers),

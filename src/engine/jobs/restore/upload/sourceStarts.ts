@@ -7,6 +7,7 @@ import { bigintOf, textOf } from '../../../nats/api/replies';
 import { findArchivedSourcePosition } from '../../../nats/api/sourcePosition';
 import { computeStreamIdentity, findFirstSequenceSince } from '../../../nats/api/streamIdentity';
 import type { Explained, StreamRestoreResult } from '../../../results/runResults';
+import type { ServerWatch } from '../../server/serverWatch';
 import { mayRecopySource } from '../plan/effects/restoredReaders';
 import type { PlannedStream, PlannedUpload } from '../plan/restorePlan';
 
@@ -32,13 +33,14 @@ interface SourceStarts {
  * @throws BackupError if an origin exists but cannot be read, except for lack of permission. Nothing was sent in that case.
  */
 export async function restoreWithSourceStarts(
+  server: ServerWatch,
   api: JetStreamApi,
   planned: PlannedStream,
   restoreStream: (planned: PlannedStream) => Promise<StreamRestoreResult>,
 ): Promise<StreamRestoreResult> {
   const { upload } = planned;
   if (upload === undefined) return await restoreStream(planned);
-  const { starts, nextSteps } = await findSourceStarts(api, upload);
+  const { starts, nextSteps } = await server.requestWithRetry(() => findSourceStarts(api, upload));
   if (starts.size === 0 && nextSteps.length === 0) return await restoreStream(planned);
   const originalSources = upload.config.sources ?? [];
   const result = await restoreStream({

@@ -88,7 +88,7 @@ export class StreamRestorer {
   private readonly conversions = new Semaphore(1);
   /** Undefined after a deletion, which is rolled back after an outage, so that the publishers wait no longer. */
   private readonly reconnection: Reconnection | undefined;
-  private isDiskSlow = false;
+  private readonly disk: { hasStalled: boolean };
 
   constructor(
     private readonly api: JetStreamApi,
@@ -101,6 +101,7 @@ export class StreamRestorer {
     this.querySignal = createDelayedSignal(ctx.signal, queryGraceMs);
     this.cleanupSignal = createDelayedSignal(ctx.signal, cleanupGraceMs);
     this.finisher = new RestoreFinisher(api, pool, ctx, this.querySignal, this.cleanupSignal, request.assertOwner);
+    this.disk = request.disk ?? { hasStalled: false };
     const names = plan.streams.map(({ name }) => name);
     if (!request.followsDeletion)
       this.reconnection = new Reconnection(api, request.server.created, ctx.signal, request.serverAwayMs, names);
@@ -113,7 +114,7 @@ export class StreamRestorer {
     const followsDeletion = this.request.followsDeletion === true;
     const attempts = new UploadAttempts(this.api, { ...planned, upload }, followsDeletion, () => this.convert(upload));
     try {
-      const result = await this.attempt(await attempts.chooseFirst(this.isDiskSlow), attempts, permits);
+      const result = await this.attempt(await attempts.chooseFirst(this.disk.hasStalled), attempts, permits);
       if (result.outcome === 'restored') await awaitFollowerStep('reconnect', planned, permits.slot, this.ctx);
       return result;
     } finally {
@@ -164,7 +165,7 @@ export class StreamRestorer {
     )
       this.request.onReadable?.(summary.lastSeq);
     const { error } = uploadResult;
-    this.isDiskSlow ||= error !== undefined && isStalledRestore(error);
+    this.disk.hasStalled ||= error !== undefined && isStalledRestore(error);
     const hasReturned =
       error !== undefined && isOutage(error) && (await this.reconnection?.awaitReturn(error)) === true;
     // After a takeover, a stream of this name is not from this upload, and must be neither changed nor deleted.
@@ -174,7 +175,8 @@ export class StreamRestorer {
       return createFailedResult(planned, ownership);
     }
     const reply = await this.awaitSuccess(planned, uploadResult);
-    if ('error' in reply) return await this.handleFailure(planned, { ...reply, hasReturned }, temporary, attempts, permits);
+    if ('error' in reply)
+      return await this.handleFailure(planned, { ...reply, hasReturned }, temporary, attempts, permits);
     await permits.lock.release();
     // A standalone server has no timers to wait for, and the next transfer would only delay the opening of a live stream.
     if (this.api.clustered || !planned.exists) permits.slot?.release({ hasArrived: true });

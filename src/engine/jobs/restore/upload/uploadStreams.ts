@@ -117,7 +117,9 @@ async function restoreAll(
       const lock = locks.createHandle(`The restore of stream ${stream}`, onWait);
       const restoreStream = async () => {
         const fitted = isTight ? await selectFittingVariant(api, planned) : planned;
-        return await restoreWithSourceStarts(api, fitted, (adjusted) => restorer.restore(adjusted, { lock, slot }));
+        return await restoreWithSourceStarts(server, api, fitted, (adjusted) =>
+          restorer.restore(adjusted, { lock, slot }),
+        );
       };
       const uploaded = await restoreIfReachable(planned, server, ctx.emit, restoreStream).finally(() => lock.release());
       const result = await deleteStaleConsumers(api, planned, uploaded, ctx);
