@@ -59,7 +59,7 @@ for (const version of natsServerVersions.slice(-2))
       });
 
     for (const replicas of [1, 3])
-      it(`uploads an R${replicas} stream to a cluster again after a dropped link`, async () => {
+      it(`uploads an R${replicas} stream to a cluster again after a dropped link @versions`, async () => {
         await lose(await link.startCluster(), { replicas });
         assert.match((await run(0, () => relay.dropFor(3000))).log, /An outage interrupted the upload of stream BIG/);
         assert.deepEqual(await countMessages(), complete);
@@ -92,7 +92,7 @@ for (const version of natsServerVersions.slice(-2))
         await tool.run(0, ...restore);
         let fault: Promise<void> | undefined;
         const flaky: Relay = await link.connect(url, (bytes) =>
-          bytes.includes('STREAM.CREATE._JETSTREAM_BACKUP_FENCE_') && !fault
+          bytes.includes('Temporary stream with which') && !fault
             ? (fault = isShort ? flaky.dropFor(3000) : flaky.cut())
             : undefined,
         );

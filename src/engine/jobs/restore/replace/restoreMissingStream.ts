@@ -12,6 +12,7 @@ import { findAssignedStream } from '../../server/findAssignedStream';
 import { withApi } from '../../server/withApi';
 import { checkEarlierUpload } from '../plan/partialStreams';
 import { createFailedResult, type PlannedStream, type RestorePlan } from '../plan/restorePlan';
+import { awaitEndOfRestore } from '../upload/attempts/removeUpload';
 import { deleteClosedUpload } from './deleteClosedUpload';
 import { buildReplacement, type ReplaceRequest } from './replaceStream';
 import { buildRestoreObservations } from './restoreObservations';
@@ -67,12 +68,15 @@ export async function restoreMissingStream(
 async function discardEarlierUpload(guard: SwapGuard, planned: PlannedStream, ctx: OperationContext): Promise<void> {
   const { fence, target } = guard;
   if (fence === undefined || planned.upload === undefined || !guardsPlainRestore(fence.current)) return;
-  const { config } = planned.upload;
+  const { upload } = planned;
   await withApi(target, ctx.signal, async (api) => {
     // A client could otherwise open the upload just before its deletion.
-    if (!fence.isRaised) guard.isFenceInherited = await fence.raise(api, config);
+    if (!fence.isRaised) guard.isFenceInherited = await fence.raise(api, upload.config);
     const { error } = await checkEarlierUpload(api, planned);
     if (error !== undefined) throw fromPlainError(error);
+    // The timeout of the killed upload would make a cluster delete the next one.
+    if (api.clustered && fence.current?.state.phase === 'uploading')
+      await awaitEndOfRestore(api, upload, { mayBeHidden: true });
   });
   await deleteClosedUpload(guard, ctx);
 }

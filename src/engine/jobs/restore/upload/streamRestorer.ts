@@ -24,7 +24,7 @@ import type { TransferSlot } from '../../run/transferSlot';
 import { stopCreatorAdvice } from '../../server/emptyStreams';
 import { findLiveStream } from '../../server/findAssignedStream';
 import type { KnownServer } from '../../server/knownServer';
-import { isOutage, Reconnection } from '../../server/reconnection';
+import { isFailedDial, isOutage, Reconnection } from '../../server/reconnection';
 import { retryRequest } from '../../server/retryRequest';
 import type { ServerLockHandle } from '../../server/serverLock';
 import {
@@ -240,7 +240,12 @@ export class StreamRestorer {
         ? attempts.chooseAfterOutage(planned, failure)
         : await attempts.chooseAfterFailure(planned, failure));
     if (retry) {
-      this.ctx.emit({ kind: 'message', level: 'warning', text: `${describeFailure(name, failure)} ${retry.text}` });
+      const text = `${describeFailure(name, failure)} ${retry.text}`;
+      // A worker dials once a second during an outage.
+      const level = isFailedDial(failure.error)
+        ? ({ level: 'info', brief: '' } as const)
+        : ({ level: 'warning' } as const);
+      this.ctx.emit({ kind: 'message', ...level, text });
       return await this.attempt(retry.attempt, attempts, permits);
     }
     const nextSteps = leftBehind === 'nothing' ? [] : temporary.limits.map((each) => describeLimitToReset(name, each));

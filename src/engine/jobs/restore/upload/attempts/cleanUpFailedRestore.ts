@@ -35,9 +35,11 @@ export async function cleanUpFailedRestore(
   if (leftover === 'nothing') return leftover;
   const stream = upload.config.name;
   const check = async (): Promise<LeftBehind | StreamInfo> => {
-    // After a stall, the server still stores the rest of the block that it was reading. After an outage, it waits for more.
-    if (isStalledRestore(failure.error) || (isOutage(failure.error) && leftover === 'part'))
-      await awaitEndOfRestore(api, upload);
+    // After a stall, the server still stores the rest of the block that it was reading.
+    if (isStalledRestore(failure.error)) await awaitEndOfRestore(api, upload);
+    // A cluster keeps waiting for the next chunk, and then deletes any stream of that name, even the next upload.
+    else if (api.clustered && isOutage(failure.error) && leftover !== 'all')
+      await awaitEndOfRestore(api, upload, { mayBeHidden: true });
     const found = (await api.findStream(stream)) ?? ((await isAssignedInCluster(api, stream)) ? 'name' : undefined);
     if (found === undefined) return leftover === 'all' ? 'unknown' : 'nothing';
     if (found === 'name') return leftover === 'part' ? 'name' : 'unknown';

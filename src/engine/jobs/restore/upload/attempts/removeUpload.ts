@@ -91,16 +91,24 @@ export async function pauseAndDelete(
   return isDeleted;
 }
 
-/** Waits until the server has stopped writing an upload, because deleting a stream during a restore can crash it. */
-export async function awaitEndOfRestore(api: JetStreamApi, { config, summary }: PlannedUpload): Promise<void> {
-  const detector = new FinalStateDetector(summary);
+/**
+ * Waits until the server has stopped writing an upload, because deleting a stream during a restore can crash it.
+ *
+ * @param mayBeHidden Whether the server may still be waiting for the rest of an upload that has created no stream.
+ */
+export async function awaitEndOfRestore(
+  api: JetStreamApi,
+  { config, summary }: PlannedUpload,
+  { mayBeHidden = false } = {},
+): Promise<void> {
+  // A server does not recover an incomplete archive, so its size adds no time.
+  const detector = new FinalStateDetector(mayBeHidden ? { ...summary, uncompressedBytes: 0 } : summary);
   await poll(() => api.findStream(config.name), {
     delayMs: finalStatePollIntervalMs,
     // A message that is newer than the archive shows that the stream is live, and it may never stop changing.
     isDone: (info) =>
-      info === undefined ||
-      Date.parse(info.state.lastTime) > Date.parse(info.created) ||
-      detector.recordAndCheckFinal(info.state),
+      (info === undefined ? !mayBeHidden : Date.parse(info.state.lastTime) > Date.parse(info.created)) ||
+      detector.recordAndCheckFinal(info?.state),
   });
 }
 
