@@ -137,11 +137,11 @@ eachCluster('a restore that fails', (cluster, version) => {
   if (version !== natsServerVersions[0]) {
     it('because it stalled is cleaned up without a confirmation', () => assertCleanedUp(stallUpload, 'stalled', []));
 
-    it('because the connection was lost is cleaned up without a confirmation', () =>
-      assertCleanedUp(disconnectMidUpload, 'connectionLost', []));
-
-    it('because the connection was lost is cleaned up if requested', () =>
-      assertCleanedUp(disconnectMidUpload, 'connectionLost'));
+    for (const confirmed of [[], ['BIG']])
+      it(`because the connection was lost is repeated on another server ${confirmed.length > 0 ? 'with' : 'without'} a confirmation`, async () => {
+        const [stream] = (await disconnectMidUpload(confirmed)).streams;
+        assert.deepEqual([stream?.error, stream?.outcome, stream?.compared], [undefined, 'restored', 'equal']);
+      });
   }
 
   /**

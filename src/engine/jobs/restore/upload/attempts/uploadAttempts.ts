@@ -75,7 +75,9 @@ export class UploadAttempts {
 
   /** Returns the same upload again, unless outages keep interrupting it. */
   chooseAfterOutage(failed: UploadedStream, { error }: RestoreTaskFailure): Retry | undefined {
-    if (!isFailedDial(error)) this.outages += 1;
+    // Silence takes long to detect, and recurs if the link is too slow, so it gets one retry.
+    const isSilence = error.code === 'stalled' || error.code === 'timeout';
+    if (!isFailedDial(error)) this.outages += isSilence ? maxOutageRetries - 1 : 1;
     return this.outages > maxOutageRetries ? undefined : { attempt: failed, text: 'Uploading it again.' };
   }
 
