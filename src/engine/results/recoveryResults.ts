@@ -233,6 +233,10 @@ export interface StreamRepair {
   mismatch?: StreamMismatch;
   /** Present if the configuration of the live stream rules out a merge. */
   isUnmergeable?: true;
+  /** Present if the live stream listens on no subjects, as a mirror does. */
+  withoutSubjects?: true;
+  /** Present if another stream of the name received messages in the same period as the backup. A merge cannot order those. */
+  overlap?: 'certain' | 'possible';
   /** Present if a running server keeps the stream offline. `why` has the server's reason. */
   isKeptOffline?: true;
   /** Present if the stream is repaired as one that was created again since its backup, and started empty. */

@@ -109,6 +109,38 @@ for (const version of natsServerVersions) {
       await assertNoAlarm();
     });
 
+    it('is not presented as a routine purge', async () => {
+      await loseMessages();
+      assert.doesNotMatch((await site.run(0, 'backup')) + (await site.run(7, 'status')), /--expect-resets/);
+    });
+
+    it('is reported by assess before any backup has seen it', async () => {
+      const { expected } = await loseMessages();
+      const output = await site.run(8, 'assess');
+      assert.match(output, /ORDERS +data loss/);
+      await site.runPrinted(0, output, 'repair', '--confirm', '*');
+      assert.deepEqual(await readTimes(), expected);
+      await site.publish('ORDERS', 1);
+      await site.run(0, 'assess');
+    });
+
+    it('gets a working command for the copy of a mirror', async () => {
+      const awaitMirror = (count: number) =>
+        eventually(async () => assert.equal((await site.countMessages())['COPY'], count));
+      await site.create('ORDERS', 4);
+      await site.create('COPY', 0, { mirror: { name: 'ORDERS' } });
+      await awaitMirror(4);
+      const rollBack = await site.snapshotDisk();
+      await site.publish('ORDERS', 6);
+      await awaitMirror(10);
+      await site.backUp();
+      await rollBack();
+      await site.publish('ORDERS', 8);
+      await awaitMirror(12);
+      await site.runPrinted(0, await site.run(3, ...repairAll), '--rename-to COPY_restored');
+      await eventually(async () => assert.equal((await site.countMessages())['COPY_restored'], 18));
+    });
+
     it('is not hidden by a confirmed deletion of a message', async () => {
       await loseMessages();
       const request = { ...buildEngineRequest(), streams: ['ORDERS'], backUpFirst: false };
@@ -354,6 +386,19 @@ for (const version of natsServerVersions) {
       await site.backUp('--js-domain', 'hub');
       for (const name of ['LARGE', 'SMALL']) await site.publish(name, 1);
       assert.deepEqual(await listReads('--js-domain', 'hub'), ['STREAM.MSG.GET.SMALL']);
+    });
+
+    it('uses the message that an increment has read if it may not request one', async () => {
+      const user = '{ user: a, password: a, permissions: { publish: { deny: "$JS.API.STREAM.MSG.GET.*" } } }';
+      const config = `authorization { users: [${user}, { user: b, password: b }] }\nno_auth_user: b`;
+      moveTo(cleanUp(await startNatsServer({ version, config }), (each) => each.stop()));
+      const restricted = ['--incremental', '--context', 'restricted', '--name', 'prod'];
+      writeContextFiles(site.folder, { restricted: { url: site.server.url, user: 'a', password: 'a' } });
+      const { expected } = await loseMessages(...restricted);
+      assert.deepEqual(await findLosses(...restricted), ['ORDERS']);
+      await site.run(0, ...repairAll);
+      assert.deepEqual(await readTimes(), expected);
+      assert.deepEqual(await findLosses(...restricted), []);
     });
 
     it('keeps the earlier backup without an alarm if the message gets no reply', async () => {

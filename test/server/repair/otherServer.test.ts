@@ -141,12 +141,43 @@ describe('a context that leads to another server', () => {
       const output = await own.run(3, ...repairAll);
       await own.run(3, ...repairAll);
       assert.deepEqual(await other.countMessages(), { EVENTS: 35, KV_CONFIG: 1, ORDERS: 30 });
-      await own.runPrinted(0, output, 'repair --stream KV_CONFIG', '--confirm', '*');
+      const repaired = await own.runPrinted(0, output, 'repair --stream KV_CONFIG', '--confirm', '*');
+      assert.match(repaired, /overwrites those that are older on this server/);
       assert.deepEqual(await other.countMessages(), { EVENTS: 35, KV_CONFIG: 4, ORDERS: 30 });
       await own.run(0, ...repairAll);
       await own.backUp();
       await own.run(0, 'status');
     });
+
+  for (const first of ['own', 'other'] as const)
+    it(`gets a working replace if both servers wrote in the same period, the ${first} one first`, async () => {
+      const { own, other, connectTo } = await startSites([], false);
+      for (const site of first === 'own' ? [own, other] : [other, own]) await site.create('ORDERS', 2);
+      for (const site of [own, other, own]) await site.publish('ORDERS', 4);
+      await own.create('COPY', 0, { mirror: { name: 'ORDERS' } });
+      await eventually(async () => assert.equal((await own.countMessages())['COPY'], 10));
+      await own.backUp();
+      await other.publish('ORDERS', 1);
+      connectTo(other);
+      const output = await own.run(3, ...repairAll);
+      assert.equal(output.includes('ORDERS on this server anyway'), first === 'other', output);
+      await own.runPrinted(0, output, '--existing replace', '--confirm', 'ORDERS');
+      assert.deepEqual(await other.countMessages(), { ORDERS: 10 });
+      await own.run(0, ...repairAll);
+      assert.deepEqual(await other.countMessages(), { COPY: 10, ORDERS: 10 });
+    });
+
+  it('gets a working merge if the standby wrote only before and after the backed-up messages', async () => {
+    const { own, other, connectTo } = await startSites([], false);
+    await other.create('ORDERS', 2);
+    await own.create('ORDERS', 10);
+    await own.backUp();
+    await other.publish('ORDERS', 3);
+    connectTo(other);
+    const output = await own.runPrinted(0, await own.run(3, ...repairAll), 'repair', '--confirm', '*');
+    assert.match(output, /A merge keeps its current messages/);
+    assert.deepEqual(await other.countMessages(), { ORDERS: 15 });
+  });
 
   it('holds back the mirror of a contradicted stream on a standby', async () => {
     const { own, other, connectTo } = await startSites([], false);

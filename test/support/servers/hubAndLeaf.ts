@@ -22,6 +22,8 @@ export interface HubAndLeafOptions {
   leafConfig?: string;
   /** JetStream domain of the leaf node. Default: none. */
   leafDomain?: string;
+  /** Port on which the hub accepts the leaf node. Default: a free port, which changes at a restart. */
+  leafPort?: number;
   /** Throttling of the leaf node connection. Default: none. */
   network?: Omit<RelayOptions, 'target'>;
 }
@@ -30,9 +32,9 @@ export interface HubAndLeafOptions {
 export async function startHubAndLeaf(
   hubVersion: string,
   leafVersion: string,
-  { hubConfig = '', leafConfig = '', leafDomain, network }: HubAndLeafOptions = {},
+  { hubConfig = '', leafConfig = '', leafDomain, leafPort = -1, network }: HubAndLeafOptions = {},
 ): Promise<HubAndLeaf> {
-  const listen = `leafnodes { listen: "127.0.0.1:-1"${network ? ', compression: off' : ''} }\n${hubConfig}`;
+  const listen = `leafnodes { listen: "127.0.0.1:${leafPort}"${network ? ', compression: off' : ''} }\n${hubConfig}`;
   const hub = await startNatsServer({ version: hubVersion, domain: 'hub', config: listen, threads: 2 });
   const started = [hub];
   let relay: Relay | undefined;

@@ -1,6 +1,6 @@
 /** Comparisons of two states of one stream. */
 import { numberOf } from '../../nats/api/replies';
-import type { MessageRange } from '../../results/recoveryResults';
+import type { MessageRange, StreamRepair } from '../../results/recoveryResults';
 import { clockSkewMs } from '../../util/serverTime';
 import { countOf } from '../../util/text/format';
 import {
@@ -187,6 +187,16 @@ export function existedSideBySide({ sample: backedUp, time }: TimedState, other:
   // Two message times need no allowance: whatever inverted them, a merge would put the messages in the wrong order.
   const isEarlier = startsBeforeEndOf(backedUp, other) || Date.parse(other.firstTime ?? '') + clockSkewMs < time;
   return isEarlier && (startsOutside(backedUp, other) || hasSeparateStart(backedUp, other));
+}
+
+/** Returns whether another stream of the same name received messages between the first and the last one of a backup. */
+export function findOverlap(backup: TimedState, other: StreamSample): StreamRepair['overlap'] {
+  const { firstTime: start, lastTime: end } = backup.sample;
+  const { firstTime, lastTime } = other;
+  if (!end || !firstTime || !lastTime || !existedSideBySide(backup, other)) return undefined;
+  if (isLater(firstTime, end) || (start && isLater(start, lastTime))) return undefined;
+  // A stream that starts earlier and ends later may have been idle in between.
+  return !start || (isLater(start, firstTime) && isLater(lastTime, end)) ? 'possible' : 'certain';
 }
 
 /**

@@ -8,6 +8,7 @@ import type { PlainError } from '../../errors';
 import type { ArchiveSummary, ConsumerInfo, ConsumerSnapshot, JsonObject, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { StreamBackupResult } from '../../results/runResults';
+import type { ReplacingMessage } from '../../transfer/threads/incrementTasks';
 import type { StartedBackupRequest } from './backupRequest';
 
 /** One stream of a run: its result and the additional data for the manifest. */
@@ -29,6 +30,8 @@ export interface StreamBackup {
   link?: { increment: ManifestIncrement; depth: number };
   /** The stream's state at the start of the snapshot, as the catalog stores it. */
   sample?: JsonObject;
+  /** Evidence of a rewind, which a declined increment sets for the full backup that follows it. */
+  replacing?: ReplacingMessage | undefined;
   missingConsumers: ConsumerSnapshot[];
 }
 

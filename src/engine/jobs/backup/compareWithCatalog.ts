@@ -153,11 +153,13 @@ async function readSightings(
 ): Promise<Map<string, Sighting>> {
   const sightings = new Map<string, Sighting>();
   const verified = await mapYielding(backups, (backup) => {
-    const { result, info } = backup;
+    const { result, info, replacing } = backup;
     const sighting = toSighting(backup, startedAt);
     if (sighting !== undefined) sightings.set(result.name, sighting);
     // A server cuts off a damaged block when a message is read from it.
-    return result.verified && info && sighting?.sample ? { info, sample: sighting.sample, time: sighting.time } : [];
+    return result.verified && info && sighting?.sample
+      ? { info, sample: sighting.sample, time: sighting.time, replacing }
+      : [];
   });
   const states = verified.flat();
   const times = await readMessageTimes(api, catalog, states, signal);

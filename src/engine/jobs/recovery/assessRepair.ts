@@ -117,7 +117,11 @@ function findMismatch(repairs: readonly StreamRepair[]): Finding[] {
   const origins = repairs.flatMap(({ cautions }) => cautions).find(({ kind }) => kind === 'otherServer');
   const advice = mismatch.kind === 'otherServer' && 'Check which server the connection leads to.';
   const rule = `${names} ${repairs.length === 1 ? 'is' : 'are'} repaired only if selected by name.`;
-  return toFindings('error', [[mismatch.text, origins?.text ?? advice, rule].filter(Boolean).join(' ')], {
+  const overlapping = repairs.flatMap(({ name, overlap }) => (overlap === 'certain' ? name : []));
+  const obstacle =
+    overlapping.length > 0 &&
+    `Both servers wrote to ${joinFirstNames(overlapping, maxListedStreams)} in the same period, and a merge cannot order such messages.`;
+  return toFindings('error', [[mismatch.text, origins?.text ?? advice, rule, obstacle].filter(Boolean).join(' ')], {
     steps: listMismatchSteps(repairs),
   });
 }

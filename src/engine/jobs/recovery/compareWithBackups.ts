@@ -2,12 +2,9 @@ import type { Catalog } from '../../catalog/catalog';
 import type { LiveAccount } from '../../catalog/liveState';
 import { describeIgnoredSets } from '../../catalog/queries/explainRestorePoints';
 import type { ContextBackups } from '../../catalog/readLocation';
-import { toLiveSample } from '../../catalog/streamSample';
 import type { ConnectionSettings } from '../../model';
-import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { Advice } from '../../nextStep';
 import type { RepairResult } from '../../results/repairResults';
-import { mapYielding } from '../../util/async/eventLoopYielder';
 import { isStreamSelected } from '../../util/streamSelection';
 import { findOperationWarnings } from '../journal/operationWarnings';
 import type { RepairOptions } from '../repairPlan/decideRepair';
@@ -15,7 +12,7 @@ import { planRepair } from '../repairPlan/planRepair';
 import type { OperationContext } from '../run/operationContext';
 import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import { readLiveAccount } from '../server/knownServer';
-import { readMessageTimes } from '../server/readMessageTimes';
+import { addMessageTimes } from '../server/readMessageTimes';
 import { withApi } from '../server/withApi';
 import { countAbsentMessages, listLostSettings, MissingConsumers } from './absences';
 
@@ -81,19 +78,6 @@ export async function compareWithBackups(request: ComparisonRequest, ctx: Operat
       ...(absences.length > 0 && { absences }),
     };
   });
-}
-
-async function addMessageTimes(
-  api: JetStreamApi,
-  catalog: Catalog,
-  live: LiveAccount,
-  selection: RepairOptions,
-  signal: AbortSignal,
-): Promise<LiveAccount> {
-  const states = await mapYielding(live.streams, ([name, info]) =>
-    info && isStreamSelected(name, selection) ? { info, sample: toLiveSample(info), time: live.time } : [],
-  );
-  return { ...live, messageTimes: await readMessageTimes(api, catalog, states.flat(), signal) };
 }
 
 /** Returns a sentence for each missing stream and each pattern that no backup covers. */

@@ -1,11 +1,12 @@
 import type { Catalog } from '../../catalog/catalog';
-import { hasSurvived } from '../../catalog/judgement/compareStates';
+import { findOverlap, hasSurvived } from '../../catalog/judgement/compareStates';
 import { selectPartialLoss, supersededReason } from '../../catalog/judgement/partialLosses';
 import type { StreamHistory } from '../../catalog/judgement/streamHistory';
 import { expectsResets, liveSampleOf, type LiveAccount } from '../../catalog/liveState';
 import { isSalvaged } from '../../catalog/restorePoint';
 import { hasLimitsRetention, toLiveSample } from '../../catalog/streamSample';
 import type { OpenLoss, StreamMismatch, StreamRepair } from '../../results/recoveryResults';
+import { bucketOf } from '../../util/bucketNames';
 import { dayMs } from '../../util/dayMs';
 import type { StreamSelection } from '../../util/streamSelection';
 import { countOf, joinFirstNames } from '../../util/text/format';
@@ -63,6 +64,7 @@ export interface Decision {
   /** The reason why the stream is left out unless the user names it. */
   restraint?: Restraint | undefined;
   isFresh?: boolean;
+  overlap?: StreamRepair['overlap'];
 }
 
 /** Decides which backup and which action one stream needs. */
@@ -71,7 +73,25 @@ export function decideRepair(name: string, history: StreamHistory, input: Repair
   const mismatch = input.mismatches.get(name);
   if (mismatch === undefined || decision.remedy === intact || decision.presence.kind === 'unresponsive')
     return decision;
-  return { ...decision, restraint: { reason: 'mismatch', why: mismatch.text } };
+  const { remedy, choice } = decision;
+  const sample = input.live && liveSampleOf(input.live, name);
+  const isBucket = bucketOf(name) !== undefined;
+  const needsOrder = remedy.action === 'merge' && !isBucket;
+  return {
+    ...decision,
+    remedy: { ...remedy, why: explainForOtherStream(remedy, isBucket) },
+    restraint: { reason: 'mismatch', why: mismatch.text },
+    overlap: needsOrder ? choice.point && sample && findOverlap(choice.point, sample) : undefined,
+  };
+}
+
+/** Explains a remedy for a stream whose own messages can be older than those of the backup. */
+function explainForOtherStream({ action, why }: Remedy, isBucket: boolean): string {
+  if (action === 'replace') return 'A replace moves all its current messages to a safety backup.';
+  if (action !== 'merge') return why;
+  return isBucket
+    ? 'A merge adds the entries of the backup, and overwrites those that are older on this server.'
+    : 'A merge keeps its current messages, and adds those of the backup.';
 }
 
 function decideByLoss(name: string, history: StreamHistory, input: RepairInput): Decision {

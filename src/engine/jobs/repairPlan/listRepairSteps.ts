@@ -8,7 +8,8 @@ import { isMqttStream, mqttStreams } from './decideMqttRepair';
 const maxPartialLossSteps = 5;
 
 /** Returns the ways to repair one stream, whether or not the plan does so by default. */
-export function listRepairSteps({ name, actionIfNamed, reason, backup, configuration }: StreamRepair): NextStep[] {
+export function listRepairSteps(repair: StreamRepair): NextStep[] {
+  const { name, actionIfNamed, reason, backup, configuration, overlap, withoutSubjects } = repair;
   if (reason === 'mqtt') {
     const goal = 'take all MQTT sessions back to the backup, which moves the newer ones to a safety backup';
     return [{ kind: 'repair', streams: [mqttStreams], existing: 'replace', goal }];
@@ -23,9 +24,9 @@ export function listRepairSteps({ name, actionIfNamed, reason, backup, configura
     const goal = `undo the expected purge of ${name}`;
     return [{ kind: 'restore', source: backup.directory, streams: [name], existing: 'merge', goal }];
   }
-  if (actionIfNamed !== 'none') return [{ kind: 'repair', streams: [name] }];
+  if (actionIfNamed !== 'none' && overlap !== 'certain') return [{ kind: 'repair', streams: [name] }];
   if (reason === 'unresponsive') return [{ kind: 'assess' }];
-  return backup === undefined || reason === 'intact' ? [] : listAlternativesToMerge(name, backup);
+  return backup === undefined || reason === 'intact' ? [] : listAlternativesToMerge(name, backup, !withoutSubjects);
 }
 
 /** Returns the steps that repair lost streams despite a mismatch. Naming a deleted stream would bring that back too. */
@@ -33,26 +34,32 @@ export function listMismatchSteps(repairs: readonly StreamRepair[]): NextStep[] 
   const lost = repairs.filter(
     ({ loss, isRecreated, backup, mismatch }) => (loss ?? isRecreated) && backup && !mismatch?.isOtherDomain,
   );
-  const repairable = lost.filter(({ actionIfNamed }) => actionIfNamed !== 'none');
+  const repairable = lost.filter(({ actionIfNamed, overlap }) => actionIfNamed !== 'none' && overlap !== 'certain');
+  const overlapping = lost.filter(({ overlap }) => overlap === 'certain').flatMap(listRepairSteps);
   const alternatives = lost.filter(({ actionIfNamed }) => actionIfNamed === 'none').flatMap(listRepairSteps);
-  if (repairable.length === 0) return alternatives;
+  if (repairable.length === 0) return [...overlapping, ...alternatives];
   const streams = repairable.map(({ name }) => name);
   const step: NextStep = {
     kind: 'repair',
     streams,
     goal: `repair ${joinFirstNames(streams, 3)} on this server anyway`,
   };
+  const doubtful = repairable.flatMap(({ name, overlap }) => (overlap ? name : []));
+  const goal = `replace ${joinFirstNames(doubtful, 3)} after a safety backup, if the merge cannot order the messages of both servers`;
+  // An origin must be replaced before its followers are restored.
   return [
+    ...overlapping,
     repairable.some(({ actionIfNamed }) => actionIfNamed === 'replace') ? { ...step, existing: 'replace' } : step,
+    ...(doubtful.length > 0 ? [{ ...step, streams: doubtful, existing: 'replace' as const, goal }] : []),
     ...alternatives,
   ];
 }
 
 /** Returns the choices for a stream that cannot be merged. The first removes no message. */
-export function listAlternativesToMerge(stream: string, backup: VerifiedBackup): NextStep[] {
+export function listAlternativesToMerge(stream: string, backup: VerifiedBackup, hasSubjects = true): NextStep[] {
   const goal = `replace ${stream}, which moves its current messages to a safety backup`;
   return [
-    createCopyStep(stream, backup),
+    createCopyStep(stream, backup, hasSubjects),
     { kind: 'restore', source: backup.directory, streams: [stream], existing: 'replace', goal },
   ];
 }
@@ -67,7 +74,7 @@ export function listFollowerSteps(repairs: readonly FollowerRepair[]): NextStep[
   return streams.length === 0 ? copies : [{ kind: 'repair', streams, existing: 'replace', goal }, ...copies];
 }
 
-function createCopyStep(stream: string, { directory }: VerifiedBackup, hasSubjects = true): NextStep {
+function createCopyStep(stream: string, { directory }: VerifiedBackup, hasSubjects: boolean): NextStep {
   return {
     kind: 'restore',
     source: directory,
@@ -79,12 +86,12 @@ function createCopyStep(stream: string, { directory }: VerifiedBackup, hasSubjec
 }
 
 /** Returns a merge, or else a copy, for each offered backup that has further messages. An MQTT stream gets neither. */
-export function listOfferSteps({ name, offers, isUnmergeable, usedFollower }: StreamRepair): NextStep[] {
+export function listOfferSteps({ name, offers, isUnmergeable, withoutSubjects }: StreamRepair): NextStep[] {
   if (isMqttStream(name)) return [];
   return offers
     .filter(({ kind }) => kind !== 'regular')
     .flatMap(({ backup }): NextStep[] => {
-      if (isUnmergeable) return [createCopyStep(name, backup, usedFollower?.hasSubjects)];
+      if (isUnmergeable) return [createCopyStep(name, backup, !withoutSubjects)];
       const goal = `add the messages of ${name} from ${basename(backup.directory)}`;
       return [{ kind: 'restore', source: backup.directory, streams: [name], existing: 'merge', goal }];
     });

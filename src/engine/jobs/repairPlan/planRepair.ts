@@ -85,7 +85,7 @@ function toStreamRepair(
   isNamed: boolean,
   { catalog, live, canConfirm, mismatches }: RepairInput,
 ): StreamRepair {
-  const { name, history, presence, choice, remedy, restraint, loss, isFresh } = decision;
+  const { name, history, presence, choice, remedy, restraint, loss, isFresh, overlap } = decision;
   const info = live?.streams.get(name);
   const mismatch = restraint?.reason === 'mismatch' ? mismatches.get(name) : undefined;
   const foreignSet = describeForeignSet(choice.base?.set, live?.deployment);
@@ -130,6 +130,8 @@ function toStreamRepair(
     ...(mismatch && { mismatch }),
     ...(presence.kind === 'unresponsive' && presence.offlineReason !== undefined && { isKeptOffline: true }),
     ...(info && findMergeObstacle(info.config) !== undefined && { isUnmergeable: true }),
+    ...(info && !info.config.subjects?.length && { withoutSubjects: true }),
+    ...(overlap && { overlap }),
     ...(isFresh && { isRecreated: true }),
     ...(isMerging && kept.length > 0 && { keptBackups: kept.map(toVerifiedBackup) }),
     cautions: isInPlace

@@ -1,8 +1,9 @@
 import type { Catalog } from '../../catalog/catalog';
 import type { TimedState } from '../../catalog/judgement/compareStates';
+import type { LiveAccount } from '../../catalog/liveState';
 import { listSequencesToCheck } from '../../catalog/queries/listSequencesToCheck';
 import { listUncheckedStreams } from '../../catalog/queries/listUncheckedStreams';
-import type { MessageTimes } from '../../catalog/streamSample';
+import { toLiveSample, type KnownMessage, type MessageTimes } from '../../catalog/streamSample';
 import { toBackupError } from '../../errors';
 import type { StreamInfo } from '../../model';
 import { requestMessage } from '../../nats/api/apiRequest';
@@ -10,9 +11,12 @@ import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jets
 import { canReadMessages } from '../../nats/api/leafNodeLimits';
 import { textOf } from '../../nats/api/replies';
 import { throwIfAborted } from '../../util/async/abort';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { inParallel } from '../../util/async/inParallel';
 import { Semaphore } from '../../util/async/semaphore';
+import { isLeaderless } from '../../util/isLeaderless';
 import { isServerTime } from '../../util/serverTime';
+import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 
 /** Maximum number of streams read concurrently. Network latency dominates these requests. */
 const maxConcurrentStreams = 512;
@@ -25,12 +29,13 @@ const maxBlockBytes = 8 * 1024 * 1024;
  * Reads from the leaders the times of the messages that show whether streams were rewound, by stream name. Omits a message
  * that was removed or may not be read, because that is no evidence.
  *
+ * @param streams `replacing` is a message that an increment has already read.
  * @throws BackupError `cancelled`
  */
 export async function readMessageTimes(
   api: JetStreamApi,
   catalog: Catalog,
-  streams: readonly (TimedState & { info: StreamInfo })[],
+  streams: readonly (TimedState & { info: StreamInfo; replacing?: KnownMessage | undefined })[],
   signal: AbortSignal,
 ): Promise<Map<string, MessageTimes>> {
   const inFlight = new Semaphore(maxBytesInFlight);
@@ -43,10 +48,15 @@ export async function readMessageTimes(
     );
   };
   const found = new Map<string, MessageTimes>();
-  await inParallel(streams, maxConcurrentStreams, async ({ info, ...state }) => {
+  await inParallel(streams, maxConcurrentStreams, async ({ info, replacing, ...state }) => {
     const { name } = info.config;
     const { messages, bytes } = state.sample;
     const sequences = listSequencesToCheck(catalog, name, state);
+    // If there are further sequences, their messages may show that a repair from another machine replaced this one.
+    if (replacing && sequences.length === 1 && sequences[0] === replacing.seq) {
+      found.set(name, new Map([[replacing.seq, replacing.time]]));
+      return;
+    }
     if (sequences.length === 0 || !(await canReadMessages(api, { ...info, state: { ...info.state, messages, bytes } })))
       return;
     const blockShare = Math.min(1, bytes / maxBlockBytes) / maxConcurrentApiRequests;
@@ -66,4 +76,20 @@ export async function readMessageTimes(
     found.set(name, new Map([[seq, undefined], ...(found.get(name) ?? [])]));
   }
   return found;
+}
+
+/** Adds the result of {@link readMessageTimes} for the selected streams to the state of an account. */
+export async function addMessageTimes(
+  api: JetStreamApi,
+  catalog: Catalog,
+  live: LiveAccount,
+  selection: StreamSelection,
+  signal: AbortSignal,
+): Promise<LiveAccount> {
+  const states = await mapYielding(live.streams, ([name, info]) =>
+    info && !isLeaderless(info) && isStreamSelected(name, selection)
+      ? { info, sample: toLiveSample(info), time: live.time }
+      : [],
+  );
+  return { ...live, messageTimes: await readMessageTimes(api, catalog, states.flat(), signal) };
 }

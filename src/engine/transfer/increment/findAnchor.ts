@@ -1,10 +1,17 @@
 import type { Checkpoint } from '../../model';
 import type { LiveSequences } from '../../nats/messages/readLiveSequences';
 import { clipRanges, containsAllRanges, containsRange, countSequences } from '../../util/sequenceRanges';
-import type { IncrementParent } from '../threads/incrementTasks';
+import type { IncrementParent, ReplacingMessage } from '../threads/incrementTasks';
 
 /** Thrown with a complete sentence if an archive would not be exact or not worthwhile. */
-export class Declined extends Error {}
+export class Declined extends Error {
+  constructor(
+    message: string,
+    readonly replacing?: ReplacingMessage,
+  ) {
+    super(message);
+  }
+}
 
 export const unlistableGapsReason = 'The server cannot list the deleted messages of the stream.';
 

@@ -7,7 +7,8 @@ import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { readLiveSequences, type LiveSequences } from '../../nats/messages/readLiveSequences';
 import { TemporaryConsumer } from '../../nats/stream/temporaryConsumer';
 import { appendRange, clipRanges, containsAllRanges, countSequences } from '../../util/sequenceRanges';
-import type { ReadStreamTask } from '../threads/incrementTasks';
+import { formatNanosecondTime } from '../../util/serverTime';
+import type { ReadStreamTask, ReplacingMessage } from '../threads/incrementTasks';
 import { assertContinues, Declined, unlistableGapsReason } from './findAnchor';
 import { readsLeader, scanSequences, shouldScan } from './scanSequences';
 
@@ -154,7 +155,9 @@ class MessageSpool {
     this.lastSeq = seq;
     if (this.uncheckedAnchor !== undefined) {
       const [anchorSeq, anchorTime] = this.uncheckedAnchor;
-      if (Number(seq) !== anchorSeq || toCheckpointTime(Number(nanoseconds)) !== anchorTime) throw createAnchorError();
+      if (Number(seq) !== anchorSeq) throw createAnchorError();
+      if (toCheckpointTime(Number(nanoseconds)) !== anchorTime)
+        throw createAnchorError({ seq: String(seq), time: formatNanosecondTime(nanoseconds) });
       this.uncheckedAnchor = undefined;
       return;
     }
@@ -165,6 +168,6 @@ class MessageSpool {
   }
 }
 
-function createAnchorError(): Declined {
-  return new Declined('A message of the previous backup was replaced or has just been removed.');
+function createAnchorError(replacing?: ReplacingMessage): Declined {
+  return new Declined('A message of the previous backup was replaced or has just been removed.', replacing);
 }

@@ -40,7 +40,7 @@ export async function transferReadStream(
 ): Promise<ReadStreamTaskResult> {
   return await connections.use(task.settings, signal, (connection) =>
     readStream(task, connection, emit, signal).catch((error: unknown) => {
-      if (error instanceof Declined) return { declinedBecause: error.message };
+      if (error instanceof Declined) return { declinedBecause: error.message, replacing: error.replacing };
       throw error;
     }),
   );

@@ -57,8 +57,17 @@ export interface StreamArchiveWritten {
   files: WrittenFile[];
 }
 
+/** A message that has taken the sequence of one in the previous backup. */
+export interface ReplacingMessage {
+  seq: string;
+  /** Time of the message (RFC 3339). */
+  time: string;
+}
+
 /** The written files, or a sentence that explains why the result would not be exact or not worthwhile. */
-export type ReadStreamTaskResult = StreamArchiveWritten | { declinedBecause: string };
+export type ReadStreamTaskResult =
+  | StreamArchiveWritten
+  | { declinedBecause: string; replacing?: ReplacingMessage | undefined };
 
 /** A task that verifies the archives of a chain, and writes and verifies a complete archive of its last restore point. */
 export interface CombineTask {

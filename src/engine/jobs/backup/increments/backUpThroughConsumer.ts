@@ -93,7 +93,10 @@ async function readAndAccept(read: StreamRead, run: DataBackupRun): ReturnType<t
     emit({ kind: 'progress', progress: meter.report(progress) });
   };
   const result = await pool.run(task, onProgress, signal);
-  if ('declinedBecause' in result) return result.declinedBecause;
+  if ('declinedBecause' in result) {
+    backup.replacing = result.replacing;
+    return result.declinedBecause;
+  }
   if (result.created !== backup.info.created) return 'The stream was recreated during the backup.';
   if (mayHaveLostMessages(backup.info, toStreamState(result.state))) return 'Messages vanished during the backup.';
   if (hasPlaceholderSubject(result.config)) throw createPlaceholderSubjectError(stream);

@@ -7,7 +7,7 @@ import type { Catalog } from '../../../catalog/catalog';
 import { readCatalog } from '../../../catalog/catalogReader';
 import { readLastFailedRun, type FailedRun } from '../../../catalog/jobs/failedRuns';
 import { readJobs, type JobRecord } from '../../../catalog/jobs/jobLog';
-import { mayBeCleanup } from '../../../catalog/judgement/compareStates';
+import { hasGrownPastLoss, mayBeCleanup } from '../../../catalog/judgement/compareStates';
 import { readDrillRecords } from '../../../catalog/logs/drillLog';
 import { describeQuietLosses } from '../../../catalog/queries/describeQuietLosses';
 import { findMismatches } from '../../../catalog/queries/findMismatches';
@@ -165,7 +165,15 @@ export async function assessLocation(
 /** Returns whether a stream has open losses, and an application's cleanup can explain each of them. */
 function hasOnlyCleanups({ histories }: Catalog, stream: string): boolean {
   const resets = histories.get(stream)?.resets ?? [];
-  return resets.length > 0 && resets.every(({ before, after }) => before && mayBeCleanup(before, after?.sample));
+  return (
+    resets.length > 0 &&
+    resets.every(({ before, after }) => {
+      if (before === undefined || after?.sample === undefined) return false;
+      // The message that revealed a rewind is not stored, so the two states alone show no loss.
+      const isRewound = hasGrownPastLoss(stream, before.sample, [{ sample: after.sample, time: after.time }]);
+      return !isRewound && mayBeCleanup(before, after.sample);
+    })
+  );
 }
 
 /** Returns the time of the latest loss of these streams, and those of its streams that are in use again. */
