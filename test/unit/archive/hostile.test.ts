@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { deletedNodeSize, StreamIndexReader } from '../../../src/engine/archive/v1/streamIndex';
 import { createArchiveVerifier } from '../../../src/engine/archive/open';
 import { loadWasm } from '../../../src/engine/archive/bytes/wasm';
 import { S2Decoder } from '../../../src/engine/archive/s2/s2Stream';
@@ -69,6 +70,15 @@ describe('verifying a malicious archive', () => {
         'archiveDamaged',
       );
     }
+  });
+
+  it('stops reading a set of deleted sequences once it exceeds its declared size', async () => {
+    const headerOfManyNodes = Buffer.from([22, 2, 255, 255, 255, 0, 0, 0, 0, 0]);
+    const fullNode = Buffer.alloc(deletedNodeSize(32)).fill(255, 8);
+    const set = Buffer.concat([headerOfManyNodes, fullNode]);
+    const { content } = await buildSingleBlockIndex(2n ** 40n, 3n, set, Buffer.alloc(8));
+    const reader = new StreamIndexReader(1e9, new Uint8Array(32));
+    assert.throws(() => reader.write(Buffer.from(content)), /does not match its declared size/);
   });
 
   it('allocates less than 1 MiB for an index that lists deletions of messages outside the archive @full', async () => {

@@ -289,7 +289,8 @@ export class StreamIndexReader {
       if (bits !== 0) this.addDeleted(block, base + BigInt(32 * word), bits);
     }
     this.nodesLeft--;
-    if (this.nodesLeft === 0) this.finishDeletedSet();
+    // Reject an oversized set immediately, because a few compressed megabytes can list a billion sequences.
+    if (this.nodesLeft === 0 || this.deletedBits > block.deleted) this.finishDeletedSet();
     return size;
   }
 
