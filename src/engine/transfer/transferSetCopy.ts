@@ -77,7 +77,8 @@ async function copyFile(
     } finally {
       closeSync(file);
     }
-    await utimes(target, atime, mtime);
+    // Some network shares cannot set file times.
+    await utimes(target, atime, mtime).catch(() => undefined);
   });
   return hash.digest('hex');
 }

@@ -1,17 +1,23 @@
+import { randomBytes } from 'node:crypto';
 import { lstat, rename, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { systemErrorCodeOf, withFileErrors } from '../../disk/fileError';
-import { removeHiddenFolder } from '../../disk/gitIgnore';
+import { fileError, systemErrorCodeOf, withFileErrors } from '../../disk/fileError';
+import { hideFromGit, removeHiddenFolder } from '../../disk/gitIgnore';
+import { createPrivateFolder } from '../../disk/privateFile';
 import { ifExists } from '../../disk/readJson';
-import { retryWhileFileBusy } from '../../disk/retryWhileFileBusy';
+import { renameWithRetry, retryWhileFileBusy } from '../../disk/retryWhileFileBusy';
 import { BackupError } from '../../errors';
 import { isInsideFolder } from '../../util/paths';
+import { partialFolderName } from '../layout/layout';
 
 /**
  * Error codes with which a rename fails if its target is a nonempty folder. Windows reports `EPERM`, as for a busy file,
  * so the next attempt finds the target.
  */
 const targetExistsCodes = ['ENOTEMPTY', 'EEXIST'];
+
+/** Error codes of file systems that cannot rename a folder. A rename opens no file, so `EMFILE` is such a driver's limit. */
+const unsupportedRenameCodes = ['ENOSYS', 'ENOTSUP', 'EPERM', 'EXDEV', 'EINVAL', 'EMFILE'];
 
 /**
  * Renames a folder to `path`, or to `path-2`, `path-3` and so on if that exists. Never overwrites anything.
@@ -36,6 +42,34 @@ export async function moveIntoPlace(folder: string, path: string): Promise<strin
  */
 export async function moveUnlessExists(folder: string, path: string): Promise<boolean> {
   return await withFileErrors('rename the backup set', path, () => retryWhileFileBusy(() => tryRename(folder, path)));
+}
+
+/**
+ * Creates the temporary folder of a set, hidden from Git. It is renamed once, so that a file system that cannot rename folders
+ * fails before any transfer. It has a file by then, because some mounted buckets can rename only empty folders.
+ *
+ * @param finalPath The path that the folder is named after.
+ * @returns The folder, and a function that removes it with the parents that were created for it.
+ * @throws BackupError `fileAccess`, `diskFull`
+ */
+export async function createPartialFolder(finalPath: string): Promise<{ path: string; remove: () => Promise<void> }> {
+  const createPath = () => partialFolderName(finalPath, randomBytes(4).toString('hex'));
+  const probe = createPath();
+  const path = createPath();
+  const topmostCreated = (await createPrivateFolder(probe)) ?? probe;
+  try {
+    await hideFromGit(probe);
+    await renameWithRetry(probe, path);
+  } catch (error) {
+    await removeWithEmptyParents(probe, topmostCreated);
+    const code = systemErrorCodeOf(error) ?? '';
+    if (!unsupportedRenameCodes.includes(code)) throw fileError(error, 'rename the backup set', probe);
+    const text =
+      `Cannot write backups to ${dirname(path)}, because a folder cannot be renamed there (${code}). ` +
+      'If it is a mounted bucket, use its s3:// address instead. Otherwise, choose another folder.';
+    throw new BackupError('fileAccess', text, { cause: error });
+  }
+  return { path, remove: () => removeWithEmptyParents(path, topmostCreated) };
 }
 
 /** Removes a folder recursively, then its empty parents up to and including `topmost`. Never throws. */

@@ -24,7 +24,7 @@ import {
 import { assignStreamFileNameParts, contextFolderName } from '../layout/names';
 import type { Manifest, ManifestFileEntry, ManifestStream } from '../manifest/manifest';
 import { writeManifest } from '../manifest/manifestFile';
-import { moveIntoPlace, removeWithEmptyParents } from './moveIntoPlace';
+import { createPartialFolder, moveIntoPlace, removeWithEmptyParents } from './moveIntoPlace';
 
 export interface CreateSetOptions {
   /** Absolute path of the backup location, which is created if necessary. */
@@ -109,11 +109,8 @@ export interface BackupSetWriter {
 export async function createSet(options: CreateSetOptions): Promise<BackupSetWriter> {
   const parent = join(options.backupFolder, contextFolderName(options.context));
   const finalPath = join(parent, formatSetFolderName(options.startedAt));
-  const path = partialFolderName(finalPath, randomBytes(4).toString('hex'));
-  const topmostCreated = (await createPrivateFolder(path)) ?? path;
-  const removeAll = () => removeWithEmptyParents(path, topmostCreated);
+  const { path, remove: removeAll } = await createPartialFolder(finalPath);
   try {
-    await hideFromGit(path);
     const heartbeat = await claimFolder(path);
     return new SetWriter(path, finalPath, assignStreamFileNameParts(options.streams), heartbeat, removeAll);
   } catch (error) {

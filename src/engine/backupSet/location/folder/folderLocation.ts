@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { hashFile } from '../../../disk/archiveFile';
 import { ignoreDiskFull, systemErrorCodeOf, withFileErrors } from '../../../disk/fileError';
 import { readFreeDiskBytes } from '../../../disk/freeSpace';
-import { gitIgnoreName, hideFromGit, ignoreAllText, removeHiddenFolder } from '../../../disk/gitIgnore';
+import { gitIgnoreName, ignoreAllText, removeHiddenFolder } from '../../../disk/gitIgnore';
 import { acquireLock, tryAcquireLock } from '../../../disk/lock';
 import { claimFolder, isAbandoned, mayOwnerBeSuspended, ownerFile } from '../../../disk/owner';
 import { createPrivateFolder, flush } from '../../../disk/privateFile';
@@ -18,17 +18,11 @@ import { joinPath } from '../../../storage/address';
 import { pathExists } from '../../../storage/storedFiles';
 import { isDriveRoot } from '../../../util/paths';
 import { formatBytes } from '../../../util/text/format';
-import {
-  catalogFolderName,
-  formatSetFolderName,
-  isPartialFolderName,
-  manifestName,
-  partialFolderName,
-} from '../../layout/layout';
+import { catalogFolderName, formatSetFolderName, isPartialFolderName, manifestName } from '../../layout/layout';
 import { hashMismatchError, sizeMismatchError } from '../../layout/mismatchErrors';
 import type { ManifestFileEntry } from '../../manifest/manifest';
 import { deleteSetFolder } from '../../write/deleteSetFolder';
-import { alreadyExistsError, moveUnlessExists, removeWithEmptyParents } from '../../write/moveIntoPlace';
+import { alreadyExistsError, createPartialFolder, moveUnlessExists } from '../../write/moveIntoPlace';
 import { createSet } from '../../write/writeSet';
 import type { CheckFileOptions, Leftover, Location, SetCopy } from '../location';
 import { readFileStates, scanSets, surveySets } from './fileStates';
@@ -159,14 +153,9 @@ async function copyIntoFolder(copy: SetCopy): Promise<void> {
   const { sourceLocation, directory, started, bytes } = copy;
   await assertFreeSpace(dirname(dirname(directory)), bytes);
   // Use the timestamp name even for a renamed set, so that the folder is recognized as a partial set.
-  const partial = partialFolderName(
-    join(dirname(directory), formatSetFolderName(started)),
-    randomBytes(4).toString('hex'),
-  );
-  const topmostCreated = (await createPrivateFolder(partial)) ?? partial;
+  const { path: partial, remove } = await createPartialFolder(join(dirname(directory), formatSetFolderName(started)));
   try {
     // The copy gets its own `.gitignore`, because that of the source may have been edited or deleted.
-    await hideFromGit(partial);
     await flush(join(partial, gitIgnoreName), 'file');
     const files = copy.files.filter(({ path }) => path !== gitIgnoreName);
     const heartbeat = await claimFolder(partial);
@@ -180,7 +169,7 @@ async function copyIntoFolder(copy: SetCopy): Promise<void> {
     if (!(await moveUnlessExists(partial, directory))) throw alreadyExistsError(directory);
     await flush(dirname(directory), 'folder').catch(() => undefined);
   } catch (error) {
-    await removeWithEmptyParents(partial, topmostCreated);
+    await remove();
     throw error;
   }
 }
