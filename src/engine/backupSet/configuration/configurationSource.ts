@@ -8,11 +8,11 @@ export type SourceConfiguration = {
   /** Absolute path of the source file. Empty for a change that does not come from a file. */
   file: string;
   /**
-   * Format of the source. `plain` means that the file contains only the configuration and can be edited. Otherwise the
-   * configuration is embedded in a legacy envelope, a `backup.json` or other server response, an archive, or a backup
-   * set's manifest, or it is the live configuration with a change applied.
+   * Format of the source. `plain` means that the file contains only the configuration and can be edited, and `wrapped`
+   * that such a file has it in `config`. Otherwise the configuration is embedded in a legacy envelope, a `backup.json` or other
+   * server response, an archive, or a backup set's manifest, or it is the live configuration with a change applied.
    */
-  form: 'plain' | 'envelope' | 'backupJson' | 'archive' | 'manifest' | 'change';
+  form: 'plain' | 'wrapped' | 'envelope' | 'backupJson' | 'archive' | 'manifest' | 'change';
   stream: string;
   /** Lowercase hex SHA-256 of the file's text when it was read, from `sha256OfText`. Set only for files that users edit. */
   sha256?: string;
@@ -40,7 +40,7 @@ export interface ConfigurationProblem {
   /** The stream or consumer that the file appears to define. A consumer's stream is absent if it is unknown. */
   defines?: { stream?: string; consumer?: string };
   /** Contents of a consumer file whose only problem is that its stream is unknown. */
-  unassigned?: { config: ConsumerConfig; sha256: string };
+  unassigned?: { config: ConsumerConfig; sha256: string; form: SourceConfiguration['form'] };
   /** Possible streams of the `unassigned` consumer, likeliest first. */
   candidates?: string[];
   error: BackupError;

@@ -45,7 +45,7 @@ export async function deduplicateConfigurations(
 
 /** Returns whether this form is a standalone configuration file. */
 export function isStandaloneFile(form: SourceConfiguration['form']): boolean {
-  return form === 'plain' || form === 'envelope';
+  return form === 'plain' || form === 'wrapped' || form === 'envelope';
 }
 
 /** Warns if saved stream or consumer info disagrees with the file that takes precedence. */

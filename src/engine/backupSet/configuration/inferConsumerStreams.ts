@@ -6,6 +6,7 @@ import { formatFirstNames } from '../../util/text/format';
 import { consumerStreamOptionName } from '../../util/userTerms';
 import type { CollectedFiles, ConfigurationProblem, StreamInference } from './configurationSource';
 import { KnownStreams } from './knownStreams';
+import { preferJsonFiles } from './preferJsonFiles';
 import { findNamedPrefix, unknownStreamError } from './resolveConsumerStreams';
 
 /** The user's choices for consumer files that do not name their stream. */
@@ -50,7 +51,7 @@ const maxNamedCandidates = 10;
 
 /**
  * Assigns a stream to each consumer file that `resolveConsumerStreams` could not resolve, if the evidence is
- * unambiguous. Any other such file remains a problem, which lists the candidates.
+ * unambiguous. Any other such file remains a problem, which lists the candidates. Then applies {@link preferJsonFiles}.
  *
  * @param readSurroundings Returns the files whose streams are considered. Default: the collected files.
  */
@@ -59,7 +60,7 @@ export async function inferConsumerStreams<Collected extends CollectedFiles>(
   hints: StreamHints,
   readSurroundings?: () => Promise<CollectedFiles>,
 ): Promise<Collected> {
-  if (!collected.problems.some(toConsumerFile)) return collected;
+  if (!collected.problems.some(toConsumerFile)) return preferJsonFiles(collected);
   const surroundings = (await readSurroundings?.()) ?? collected;
   const known = await KnownStreams.index(surroundings, (await hints.listServerStreams?.()) ?? []);
   const onServer = await hints.listServerConsumers?.();
@@ -75,7 +76,6 @@ export async function inferConsumerStreams<Collected extends CollectedFiles>(
     if (unassigned === undefined) return [{ ...problem, defines: { ...problem.defines, stream } }];
     found.push({
       kind: 'consumer',
-      form: 'plain',
       stream,
       inference,
       ...consumerFile,
@@ -85,7 +85,7 @@ export async function inferConsumerStreams<Collected extends CollectedFiles>(
     });
     return [];
   });
-  return { ...collected, found, problems: problems.flat() };
+  return preferJsonFiles({ ...collected, found, problems: problems.flat() });
 }
 
 /** Returns the consumer of a problem if its stream is unknown. The configuration of an invalid file is empty. */

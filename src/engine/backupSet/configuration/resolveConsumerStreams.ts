@@ -88,7 +88,7 @@ function resolveStream(read: ParsedFile, streams: StreamFiles): FoundConfigurati
     return { ...base, ...toWarnings(checkStreamFileName(read)), kind: 'stream', stream, config };
   }
   const { name: consumer, config } = parsed;
-  const prefix = form === 'plain' ? findStreamPrefix(file, consumer, streams) : undefined;
+  const prefix = form === 'plain' || form === 'wrapped' ? findStreamPrefix(file, consumer, streams) : undefined;
   const streamFile = prefix === undefined ? undefined : streams.get(prefix);
   const stream = parsed.stream ?? (streamFile ? streamFile.stream : inferStreamOfUndoFile(file, consumer));
   if (stream === undefined || (parsed.stream === undefined && streamFile?.isUsable === false)) {
@@ -97,7 +97,7 @@ function resolveStream(read: ParsedFile, streams: StreamFiles): FoundConfigurati
       file,
       ...lineField,
       defines: { consumer },
-      ...(!streamFile && { unassigned: { config, sha256 } }),
+      ...(!streamFile && { unassigned: { config, sha256, form } }),
       error,
     };
     return { problem: withLikelyStream(problem, streams) };
@@ -195,5 +195,5 @@ function toWarnings(warning: string | undefined): { warnings?: string[] } {
 }
 
 export function fileStemOf(file: string): string {
-  return basename(file).replace(/\.json$/i, '');
+  return basename(file).replace(/\.(json|conf|config|cfg)$/i, '');
 }

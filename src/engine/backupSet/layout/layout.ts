@@ -142,6 +142,10 @@ export function isConfigurationFileName(file: string): boolean {
   return /^stream_.*\.json$/i.test(file);
 }
 
+export function isJsonFileName(name: string): boolean {
+  return /\.json$/i.test(name);
+}
+
 /**
  * Extracts the stream name from the file name of a standalone archive, as written by the legacy `nats backup` or by an
  * export. Returns undefined for any other file. The archive's content may name a different stream.

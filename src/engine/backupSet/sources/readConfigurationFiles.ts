@@ -15,7 +15,7 @@ import {
   toConfigurationProblem,
   type ConfigurationReadResult,
 } from '../configuration/readConfigurationFile';
-import { backupJsonName, isConfigurationFileName } from '../layout/layout';
+import { backupJsonName, isConfigurationFileName, isJsonFileName } from '../layout/layout';
 import type { FolderListing } from '../layout/listFolder';
 
 const maxConcurrentReads = 16;
@@ -27,6 +27,9 @@ const terraformNamePattern = /\.(tf|tofu)$/i;
 
 /** Names that imply no format. Such a file counts only if it starts like JSON, which excludes a server's configuration. */
 const genericNamePattern = /^[^.]+$|\.(conf|config|cfg)$/i;
+
+/** Matches the start of JSON. That includes an object after comments or a code fence, which must be reported and not ignored. */
+const jsonStartPattern = /^\s*([{[]|((#|\/\/|```).*[\r\n]\s*)+\{\s*")/;
 
 export type CandidateReadResult = ConfigurationReadResult & {
   /** Set for an empty JSON file that is not named like a configuration. */
@@ -73,7 +76,7 @@ export async function readIfConfiguration(file: string, rootFolder?: string): Pr
     const bytes = await readStoredStart(file, maxConfigurationBytes);
     if (bytes.length === 0) return read && { ...read, isEmpty: true };
     const contents = decodeTextLeniently(bytes);
-    if (genericNamePattern.test(name) && !/^\s*[{[]/.test(contents)) return undefined;
+    if (genericNamePattern.test(name) && !jsonStartPattern.test(contents)) return undefined;
     const foreignFormat = findForeignFormat(contents, file);
     if (foreignFormat !== undefined) return { file, problem: { file, error: foreignFormat } };
     if (terraformNamePattern.test(name) || !looksLikeConfiguration(contents)) {
@@ -86,14 +89,14 @@ export async function readIfConfiguration(file: string, rootFolder?: string): Pr
   }
   if (read !== undefined) return read;
   const jsonName = toJsonFileName(name);
+  if (genericNamePattern.test(name)) {
+    const generic = await readConfigurationFile(file, rootFolder);
+    return 'parsed' in generic ? generic : { ...generic, jsonName };
+  }
   const text =
-    `looks like a stream or consumer configuration, but only .json files are read. ` +
+    `looks like a stream or consumer configuration, but only JSON in .json, .conf and .cfg files is read. ` +
     `Save it as JSON in ${jsonName}, or move it out of this folder.`;
   return { file, jsonName, problem: toConfigurationProblem(file, new ConfigurationError('notABackup', file, text)) };
-}
-
-function isJsonFileName(name: string): boolean {
-  return /\.json$/i.test(name);
 }
 
 function toJsonFileName(name: string): string {

@@ -134,18 +134,22 @@ export function isAwaitingFollower(config: ConsumerConfig): boolean {
  * @returns The new values, or undefined if the consumer needs no change.
  */
 export function adaptConsumer(consumer: JsonObject, stream: JsonObject, version: string): ConsumerConfig | undefined {
-  const replicas = Number(consumer['num_replicas']);
-  const streamReplicas = Number(stream['num_replicas']) || 1;
-  const mustMatchStream = stream['retention'] === 'interest' || stream['retention'] === 'workqueue';
-  const hasWrongReplicas = replicas > streamReplicas || (mustMatchStream && replicas > 0 && replicas < streamReplicas);
   // Server 2.11 stores and ignores the other priority fields of a consumer without a policy. Later servers reject them.
   const { priority_policy: policy, priority_groups: groups, priority_timeout: timeout } = consumer;
   const rejectsPriorityFields = (policy ?? 'none') === 'none' && isServerVersionAtLeast(version, 12);
   const changes = {
     ...(isSourcingConsumer(consumer) && { deliver_subject: unusedSubjectPrefix + crypto.randomUUID() }),
-    ...(hasWrongReplicas && { num_replicas: 0 }),
+    ...(hasWrongReplicas(consumer, stream) && { num_replicas: 0 }),
     ...(rejectsPriorityFields && Array.isArray(groups) && groups.length > 0 && { priority_groups: [] }),
     ...(rejectsPriorityFields && Number(timeout) > 0 && { priority_timeout: 0 }),
   };
   return Object.keys(changes).length === 0 ? undefined : changes;
+}
+
+/** Returns whether a server rejects the replica count of a consumer on a stream. */
+export function hasWrongReplicas(consumer: JsonObject, stream: JsonObject): boolean {
+  const replicas = Number(consumer['num_replicas']);
+  const streamReplicas = Number(stream['num_replicas']) || 1;
+  const mustMatchStream = stream['retention'] === 'interest' || stream['retention'] === 'workqueue';
+  return replicas > streamReplicas || (mustMatchStream && replicas > 0 && replicas < streamReplicas);
 }

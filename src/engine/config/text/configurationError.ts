@@ -16,3 +16,12 @@ export class ConfigurationError extends BackupError {
     this.line = line;
   }
 }
+
+/**
+ * Returns the error for a file that lists several configurations. Such files belong to deployment scripts, most of which
+ * have their own units, so splitting one would change its values.
+ */
+export function createListError(file: string, problem: string, line?: number): ConfigurationError {
+  const text = `${problem}, which is not read. Deploy it as usual, then export the server's configuration to a separate folder.`;
+  return new ConfigurationError('notABackup', file, text, line, { steps: [{ kind: 'saveConfiguration' }] });
+}

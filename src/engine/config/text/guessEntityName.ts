@@ -4,9 +4,9 @@ import { consumerConfigOrder, streamConfigOrder, streamFields } from '../fields/
 /** Returns the name of the stream or consumer that an invalid configuration was meant to define, if it has one. */
 export function guessEntityName(text: string): { stream: string } | { stream?: string; consumer: string } | undefined {
   const outer = scanTopLevelFields(text);
-  // Saved stream info has the configuration in `config`.
-  const isInfo = outer.has('config') && outer.has('state');
-  const fields = isInfo ? scanTopLevelFields(text.replace(/^[^]*?"config"\s*:/, ''), true) : outer;
+  // Saved info and wrapped files have the configuration in `config`.
+  const isWrapped = outer.has('config') && !outer.has('subjects') && !outer.has('durable_name');
+  const fields = isWrapped ? scanTopLevelFields(text.replace(/^[^]*?"config"\s*:/, ''), true) : outer;
   const name = fields.get('durable_name') ?? fields.get('name');
   if (name === undefined) return undefined;
   const hasFieldOnlyIn = (order: object, other: object) =>
@@ -15,7 +15,7 @@ export function guessEntityName(text: string): { stream: string } | { stream?: s
   const isConsumer = hasFieldOnlyIn(consumerConfigOrder, streamConfigOrder);
   if (isStream === isConsumer) return undefined;
   if (isStream) return { stream: name };
-  const [stream] = streamFields.flatMap((field) => fields.get(field) ?? []);
+  const [stream] = streamFields.flatMap((field) => outer.get(field) ?? fields.get(field) ?? []);
   return { ...(stream !== undefined && { stream }), consumer: name };
 }
 

@@ -3,7 +3,7 @@ import type { JsonObject, JsonValue } from '../../model';
 import { parseJsonTree } from '../../util/json/jsonc';
 import { parseJson } from '../../util/json/losslessJson';
 import { RepeatedNameError } from '../../util/json/repeatedName';
-import { ConfigurationError } from './configurationError';
+import { ConfigurationError, createListError } from './configurationError';
 import { explainSyntaxError } from '../../util/json/explainSyntaxError';
 import { isObject } from '../../util/isObject';
 
@@ -53,13 +53,12 @@ export function parseJsonText(text: string, file: string): ParsedJsonText {
   }
   checkNumbers(root, text, file, lineAt);
   const value = parseRejectingDuplicates(text, file);
+  if (Array.isArray(value)) throw createListError(file, 'does not contain a JSON object, but a list', 1);
   if (!isObject(value)) {
     throw new ConfigurationError(
       'notABackup',
       file,
-      Array.isArray(value)
-        ? 'does not contain a JSON object, but a list. Save each configuration in its own file.'
-        : 'is not a configuration because it does not contain a JSON object.',
+      'is not a configuration because it does not contain a JSON object.',
       1,
     );
   }

@@ -1,8 +1,7 @@
 import type { JSONPath } from 'jsonc-parser';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
-import { foldName } from '../../util/json/repeatedName';
 import { withoutAnnotations } from '../fields/annotations';
-import { ConfigurationError } from './configurationError';
+import { ConfigurationError, createListError } from './configurationError';
 import { findEntityNameProblem } from '../names/entityName';
 import { isEnvelope, openEnvelope } from './envelope';
 import { findMisspelling } from '../fields/fieldSpelling';
@@ -10,17 +9,18 @@ import { consumerConfigOrder, streamConfigOrder, streamFields, withoutStreamFiel
 import { parseJsonText, type ParsedJsonText } from './jsonText';
 import { findInvalidValue } from '../fields/findInvalidValue';
 import { commonFields } from './looksLikeConfiguration';
+import { toServerSpelling } from './toServerSpelling';
 import { withoutNullFields } from '../fields/withoutNullFields';
 import { isObject } from '../../util/isObject';
 
 /** A parsed configuration file. The kind is determined from its contents. */
 export type ParsedConfiguration = {
   /**
-   * Format of the file. `plain` means that it contains only the configuration. Otherwise the configuration is embedded
-   * in a legacy `nats backup` envelope or in stream or consumer info, which `nats stream backup` writes next to an
-   * archive and which `nats stream info -j` and `nats consumer info -j` print.
+   * Format of the file. `plain` means that it contains only the configuration, and `wrapped` that it has it in `config`.
+   * Otherwise the configuration is embedded in a legacy `nats backup` envelope or in stream or consumer info, which
+   * `nats stream backup` writes next to an archive and which `nats stream info -j` and `nats consumer info -j` print.
    */
-  form: 'plain' | 'envelope' | 'backupJson';
+  form: 'plain' | 'wrapped' | 'envelope' | 'backupJson';
   /** 1-based line number of the stream or consumer name in the file. */
   line?: number;
 } &
@@ -35,7 +35,7 @@ export type ParsedConfiguration = {
   );
 
 /**
- * Parses a configuration file: a plain `StreamConfig` or `ConsumerConfig`, a legacy envelope, or a `backup.json`.
+ * Parses a configuration file: a plain or wrapped `StreamConfig` or `ConsumerConfig`, a legacy envelope, or a `backup.json`.
  *
  * @param text File contents without a byte order mark.
  * @param file Absolute path, used in error messages.
@@ -43,7 +43,9 @@ export type ParsedConfiguration = {
  * known.
  */
 export function parseConfiguration(text: string, file: string): ParsedConfiguration {
-  const json = parseJsonText(text, file);
+  const written = parseJsonText(text, file);
+  const respelled = toServerSpelling(text);
+  const json = respelled === text ? written : parseJsonText(respelled, file);
   const { value, lineOf } = json;
   if (isEnvelope(value)) {
     const opened = openEnvelope(json, file);
@@ -52,31 +54,38 @@ export function parseConfiguration(text: string, file: string): ParsedConfigurat
     return { ...validateConsumer(opened.config, file), stream: opened.stream, form: 'envelope' };
   }
   const { config, state, stream_name: stream } = value;
+  const lineInConfig: LineLookup = (path) => lineOf(['config', ...path]);
   if (isObject(config)) {
-    const lineInConfig: LineLookup = (path) => lineOf(['config', ...path]);
     if (isObject(state)) return { ...validateStream(config, file, lineInConfig), form: 'backupJson' };
-    if (typeof stream === 'string') {
+    if (typeof stream === 'string' && stream !== '') {
       assertValidName('stream', stream, file, lineOf(['stream_name']));
       return { ...validateConsumer(withConsumerName(config, value), file, lineInConfig), stream, form: 'backupJson' };
     }
     assertNoFieldsOutsideConfig(json, file);
   }
-  if (Array.isArray(value['streams']) || Array.isArray(value['consumers'])) {
-    const errorText = 'contains a list of streams or consumers. Save each configuration in its own file.';
-    throw new ConfigurationError('notABackup', file, errorText, lineOf(['streams']) ?? lineOf(['consumers']));
-  }
-  switch (inferConfigKind(value)) {
+  if (Array.isArray(value['streams']) || Array.isArray(value['consumers']))
+    throw createListError(
+      file,
+      'contains a list of streams or consumers',
+      lineOf(['streams']) ?? lineOf(['consumers']),
+    );
+  const isWrapped = isObject(config) && inferConfigKind(value) === undefined;
+  const form = isWrapped ? 'wrapped' : 'plain';
+  const fields = isWrapped ? config : value;
+  const lineOfField = isWrapped ? lineInConfig : lineOf;
+  switch (inferConfigKind(fields)) {
     case 'stream':
       return {
-        ...validateStream(value, file, lineOf),
-        form: 'plain',
-        ...(hasOnlyCommonFields(value) ? { uncertain: true } : {}),
+        ...validateStream(fields, file, lineOfField),
+        form,
+        ...(hasOnlyCommonFields(fields) ? { uncertain: true } : {}),
       };
     case 'consumer':
       return {
-        ...validateConsumer(withoutStreamFields(value), file, lineOf),
+        ...validateConsumer(withoutStreamFields(withConsumerName(fields, value)), file, lineOfField),
+        ...readStreamField({ value: fields, lineOf: lineOfField }, file),
         ...readStreamField(json, file),
-        form: 'plain',
+        form,
       };
     case undefined: {
       const errorText =
@@ -103,8 +112,7 @@ type LineLookup = (path: JSONPath) => number | undefined;
  * distinguishing field is a stream, because the server accepts it as one, unless it has fields that belong to neither.
  */
 function inferConfigKind(config: JsonObject): 'stream' | 'consumer' | undefined {
-  // Ignore case here. A name in the wrong case is rejected after the kind is known.
-  const fields = Object.keys(config).map(foldName);
+  const fields = Object.keys(config);
   const known = (order: object) => fields.filter((field) => Object.hasOwn(order, field) && !commonFields.has(field));
   const knownStreamFields = known(streamConfigOrder);
   const knownConsumerFields = known(consumerConfigOrder);
@@ -137,7 +145,7 @@ function readStreamField({ value, lineOf }: ParsedJsonText, file: string): { str
 }
 
 function hasOnlyCommonFields(config: JsonObject): boolean {
-  return Object.keys(withoutAnnotations(config)).every((field) => commonFields.has(foldName(field)));
+  return Object.keys(withoutAnnotations(config)).every((field) => commonFields.has(field));
 }
 
 /**

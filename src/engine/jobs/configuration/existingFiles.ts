@@ -17,6 +17,7 @@ import { ifExists } from '../../disk/readJson';
 import { foldCase } from '../../util/text/foldCase';
 import type { ConfigurationProblem, SourceConfiguration } from '../../backupSet/configuration/configurationSource';
 import { inferConsumerStreams, type StreamHints } from '../../backupSet/configuration/inferConsumerStreams';
+import { fileStemOf } from '../../backupSet/configuration/resolveConsumerStreams';
 
 const maxFileNameBytes = 255;
 
@@ -58,13 +59,15 @@ export class ExistingFiles {
     const updatable = found
       .filter(
         ({ form, file }) =>
-          form === 'plain' || (form === 'backupJson' && !existing.archiveFiles.has(existing.nameOf(file))),
+          form === 'plain' ||
+          form === 'wrapped' ||
+          (form === 'backupJson' && !existing.archiveFiles.has(existing.nameOf(file))),
       )
       .filter(isOutsideBackups);
-    const withPlainFile = new Set(updatable.filter(({ form }) => form === 'plain').map(entityKey));
+    const withPlainFile = new Set(updatable.filter(({ form }) => form !== 'backupJson').map(entityKey));
     for (const each of updatable) {
       // A plain file takes precedence, as it does in a plan.
-      if (each.form === 'plain' || !withPlainFile.has(entityKey(each))) existing.add(each.file, each);
+      if (each.form !== 'backupJson' || !withPlainFile.has(entityKey(each))) existing.add(each.file, each);
       if (each.inference) existing.inferred.set(existing.nameOf(each.file), each);
     }
     for (const problem of problems.filter(isOutsideBackups)) {
@@ -190,6 +193,6 @@ function isInBackup(file: string, folder: string, backups: ReadonlySet<string>):
 
 /** Moves the name of a consumer's file next to the stream's file, and names it after that file unless it would be too long. */
 function placeNextTo(streamFile: string, consumerFile: string): string {
-  const name = basename(streamFile).replace(/\.json$/i, '') + consumerFile.slice(consumerFile.indexOf('_consumer_'));
+  const name = fileStemOf(streamFile) + consumerFile.slice(consumerFile.indexOf('_consumer_'));
   return posix.join(posix.dirname(streamFile), Buffer.byteLength(name) <= maxFileNameBytes ? name : consumerFile);
 }

@@ -3,7 +3,9 @@ import type { ConfigurationFile } from '../../backupSet/configuration/configurat
 import { matchesCanonicalText } from '../../config/text/canonicalJson';
 import { endOffsetOf, nodeTextOf } from '../../config/text/jsonStyle';
 import { parseJsonText } from '../../config/text/jsonText';
+import { parseConfiguration } from '../../config/text/parseConfiguration';
 import { keepStreamFields } from '../../config/text/streamFieldEdits';
+import { toServerSpelling } from '../../config/text/toServerSpelling';
 import { formatToMatch, type ServerDefaults } from '../../config/verdict/formatToMatch';
 import { parseJsonTree } from '../../util/json/jsonc';
 
@@ -20,9 +22,13 @@ export function reviseFileText(
 ): string {
   if (matchesCanonicalText(text, generated.text)) return text;
   const kind = generated.consumer === undefined ? 'stream' : 'consumer';
-  const format = (original: string) => formatToMatch(kind, generated.config, original, server);
+  const format = (original: string) => {
+    const respelled = toServerSpelling(original);
+    const formatted = formatToMatch(kind, generated.config, respelled, server);
+    return formatted === respelled ? original : formatted;
+  };
   const { value } = parseJsonText(text, name);
-  const root = value[kind === 'stream' ? 'state' : 'stream_name'] === undefined ? undefined : parseJsonTree(text);
+  const root = parseConfiguration(text, name).form === 'plain' ? undefined : parseJsonTree(text);
   const wrapped = root && findNodeAtLocation(root, ['config']);
   if (wrapped?.type === 'object')
     return (

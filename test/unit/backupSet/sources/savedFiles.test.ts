@@ -112,19 +112,20 @@ describe('configuration files as users save them', () => {
     ['quotes.json', "{'name': 'A', 'subjects': ['a']}", /straight double quotes/],
     ['brace.json', '  "name": "A",\n  "subjects": ["a"]\n}', /not valid JSON/],
     ['latin.json', Buffer.from('{"name": "Ä", "subjects": ["a"]}', 'latin1'), /not valid UTF-8/],
-    ['case.json', { Name: 'A', Subjects: ['a'] }, /server reads as "name"/],
+    ['case.json', { name: 'A', Name: 'B', Subjects: ['a'] }, /both "name" and "Name"/],
     ['camel.json', { durableName: 'A', ackPolicy: 'none' }, /field names of the JetStream API/],
     ['nameless.json', { subjects: ['a'] }, /does not specify a stream name/],
-    ['list.json', [stream('A'), stream('B')], /each configuration in its own file/],
-    ['wrapped.json', { streams: [stream('A')] }, /each configuration in its own file/],
+    ['list.json', [stream('A'), stream('B')], /Deploy it as usual, then export/],
+    ['wrapped.json', { streams: [stream('A')] }, /Deploy it as usual, then export/],
     ['large.json', { ...stream('A'), description: 'x'.repeat(1024 * 1024) }, /exceeds the 1\.0 MiB limit/],
-    ['stream_A.json.txt', stream('A'), /only \.json files are read\. Save it as JSON in stream_A\.json/],
-    ['stream_PAY', stream('PAY'), /Save it as JSON in stream_PAY\.json/],
-    ['pay.conf', stream('PAY'), /Save it as JSON in pay\.json/],
+    ['stream_A.json.txt', stream('A'), /only JSON in .* files is read\. Save it as JSON in stream_A\.json/],
+    ['pay.conf', { ...stream('PAY'), max_age: '24h' }, /Write 86400000000000/],
+    ['noted.cfg', `// Payments\n${JSON.stringify(stream('PAY'))}`, /Write the comment as a field/],
+    ['inner.json', { config: { ...stream('PAY'), max_age: '24h' } }, /Write 86400000000000/],
     ['versioned.json', { name: 'A', storage: 'file', max_age: '24h', version: 1 }, /Write 86400000000000/],
     ['source.json', { name: 'A', sources: [{ name: 1 }] }, /sources/],
-    ['sourced.yaml', 'name: A\nsources:\n  - name: B\n', /only \.json files are read/],
-    ['a.yaml', 'name: A\nsubjects:\n  - a\n', /only \.json files are read/],
+    ['sourced.yaml', 'name: A\nsources:\n  - name: B\n', /only JSON in .* files is read/],
+    ['a.yaml', 'name: A\nsubjects:\n  - a\n', /only JSON in .* files is read/],
     ['ok-new.json', consumer, /Candidates: FIRST, OK\. Add "stream_name" to the file/],
     ['number.json', { ...consumer, stream_name: 5 }, /"stream_name" that is not a string/],
     ['dotted.json', { ...consumer, stream: 'a.b' }, /invalid stream name "a\.b"/],
@@ -141,6 +142,18 @@ describe('configuration files as users save them', () => {
     });
   }
 
+  it('reads JSON in a file whose name implies no format', async () => {
+    for (const name of ['A.conf', 'B.CFG', 'C.config', 'D']) write(`f/${name}`, stream(name.charAt(0)));
+    assert.deepEqual(await read(), { names: ['A', 'B', 'C', 'D'], problems: new Map() });
+  });
+
+  it('does not fall back to a .conf file if the .json file of its stream is invalid', async () => {
+    write('f/old.conf', stream('A'));
+    write('f/a.json', { config: { ...stream('A'), max_age: '24h' } });
+    const { names, problems } = await read();
+    assert.deepEqual([names, [...problems.keys()]], [[], ['a.json']]);
+  });
+
   it('ignores unrelated files and those that other software adds', async () => {
     write('f/stream_A.json', stream('A'));
     write('f/package.json', { name: 'app', version: '1.0.0', description: 'An app', sources: ['src'], private: true });
@@ -153,6 +166,8 @@ describe('configuration files as users save them', () => {
     write('f/web.json', { name: 'web', sources: ['src'] });
     write('f/site.yaml', 'name: site\nsources:\n  - src\n');
     write('f/server.conf', 'jetstream {\n  limits { duplicate_window: 600s }\n}\n');
+    write('f/json-server.conf', { port: 4222, jetstream: { limits: { duplicate_window: '600s' } } });
+    write('f/app/package.json', { name: 'app', config: { name: 'web' } });
     write('f/Makefile', 'max_msgs:\n\techo\n');
     write('f/undo/pay.json', stream('B'));
     write('f/dist/empty.json', '');

@@ -171,25 +171,27 @@ describe('parseConfiguration', () => {
     assertParseError('{"name":"A",\n"metadata":{"a":"1",\n"a":"1"}}', 'notABackup', 3, /a duplicate property "a"/);
   });
 
-  it('rejects a field name in the wrong case at any depth, because the server would apply it', () => {
-    const rejected: [members: string, why: RegExp][] = [
-      ['"max_msgs":-1,\n"MAX_MSGS":1', /both "max_msgs" and "MAX_MSGS"/],
-      ['"max_age":0,\n"MAX_MSGS":1', /"MAX_MSGS", which the server reads as "max_msgs"/],
-      ['"mirror":{\n"Name":"B"}', /"Name", which the server reads as "name"/],
-      ['"sources":[{"name":"B"},{"name":"C","external":{\n"API":"$JS"}}]', /reads as "api"/],
-      ['"consumer_limits":{\n"max_ac\u212a_pending":1}', /reads as "max_ack_pending"/],
-    ];
-    for (const [members, expectedMessage] of rejected)
-      assertParseError(`{"name":"A",${members}}`, 'notABackup', 2, expectedMessage);
-    assertParseError('{\n"NAME":"A"}', 'notABackup', 2, /reads as "name"/);
-    assertParseError('{"durable_name":"A",\n"Ack_Wait":1}', 'notABackup', 2, /reads as "ack_wait"/);
+  it('reads a field name in any letter case at any depth, as the NATS CLI does', () => {
+    for (const text of [
+      '{"NAME":"a","MAX_MSGS":1,"Mirror":{"Name":"b"}}',
+      '{"name":"a","sources":[{"name":"b"},{"name":"c","external":{"API":"js"}}]}',
+      '{"name":"a","consumer_limits":{"max_ac\u212a_pending":1}}',
+      '{"durable_name":"a","Ack_Wait":1}',
+      '{"state":{},"config":{"name":"a","MAX_MSGS":1}}',
+    ])
+      assert.deepEqual(parseConfiguration(text, file), parseConfiguration(text.toLowerCase(), file));
+    const metadata = { Name: 'x', compression: '' };
+    assert.deepEqual(parseConfiguration(JSON.stringify({ name: 'A', metadata }), file).config['metadata'], metadata);
+  });
+
+  it('rejects a field name in the wrong case if it is a duplicate or is in an envelope', () => {
+    assertParseError('{"name":"A","max_msgs":-1,\n"MAX_MSGS":1}', 'notABackup', 2, /both "max_msgs" and "MAX_MSGS"/);
     assertParseError(
       buildEnvelope('stream', '{"name":"A","MAX_MSGS":1}'),
       'notABackup',
       undefined,
       /reads as "max_msgs"/,
     );
-    assertParseError('{"state":{},"config":{"name":"A",\n"MAX_MSGS":1}}', 'notABackup', 2, /reads as "max_msgs"/);
   });
 
   it('rejects integers that exceed 64 bits', () => {

@@ -7,6 +7,7 @@ import type {
 } from '../../../backupSet/configuration/configurationSource';
 import { deduplicateConfigurations } from '../../../backupSet/configuration/deduplicateConfigurations';
 import { inferConsumerStreams, type StreamHints } from '../../../backupSet/configuration/inferConsumerStreams';
+import { hasWrongReplicas } from '../../../config/fields/consumerSettings';
 import { assertFieldSpelling, withOverrides, type RestoreOverrides } from '../../../config/fields/overrides';
 import {
   checkConsumerExclusion,
@@ -77,12 +78,24 @@ export async function readConfigurationSource(
   checkConsumerExclusion(request);
   const source = withoutExcludedConsumers(await readAllSources(request, ctx), request);
   const isOwned = ({ kind, config }: SourceConfiguration) => kind === 'consumer' && isServerOwnedConsumer(config);
-  const configurations = source.configurations
-    .filter((each) => !isOwned(each))
-    .map((each) =>
-      overrides && each.kind === 'stream' ? { ...each, config: withOverrides(each.config, overrides) } : each,
-    );
-  return { ...source, configurations, serverOwned: source.configurations.filter(isOwned) };
+  const configurations = source.configurations.filter((each) => !isOwned(each));
+  return {
+    ...source,
+    configurations: overrides ? applyOverrides(configurations, overrides) : configurations,
+    serverOwned: source.configurations.filter(isOwned),
+  };
+}
+
+/** Overrides the fields of the streams. A consumer whose replicas no longer fit gets those of its stream, as in a restore. */
+function applyOverrides(all: readonly SourceConfiguration[], overrides: RestoreOverrides): SourceConfiguration[] {
+  const streams = new Map(all.flatMap((each) => (each.kind === 'stream' ? [[each.stream, each.config]] : [])));
+  const setsReplicas = (overrides.replicas ?? overrides.config?.['num_replicas']) !== undefined;
+  return all.map((each) => {
+    if (each.kind === 'stream') return { ...each, config: withOverrides(each.config, overrides) };
+    const stream = streams.get(each.stream) ?? { name: each.stream };
+    const isAdapted = setsReplicas && hasWrongReplicas(each.config, withOverrides(stream, overrides));
+    return isAdapted ? { ...each, config: { ...each.config, num_replicas: 0 } } : each;
+  });
 }
 
 /** @throws BackupError `invalidOption` if the user has named only files of excluded consumers. */
