@@ -96,8 +96,9 @@ export function createNatsCliImplementation(program, canVerify) {
  * @param {string[]} args
  * @param {NodeJS.ProcessEnv} [env] Default: the environment of this process.
  * @returns {Promise<Cost>}
+ * @param {import('node:stream').Writable} [reader] Receives standard output.
  */
-export async function measureProcess(program, args, env) {
+export async function measureProcess(program, args, env, reader) {
   const startTime = performance.now();
   const cpuSecondsBefore = readCpuSeconds([process.pid]);
   const ownCpuUsage = process.cpuUsage();
@@ -105,7 +106,9 @@ export async function measureProcess(program, args, env) {
   const stopWatchingMemory = watchPeakMemory(child.pid);
   /** @type {Buffer[]} */
   const output = [];
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => output.push(chunk));
+  if (reader) child.stdout.pipe(reader);
+  for (const stream of reader ? [child.stderr] : [child.stdout, child.stderr])
+    stream.on('data', (chunk) => output.push(chunk));
   const [code] = await once(child, 'close');
   const seconds = (performance.now() - startTime) / 1000;
   const memory = stopWatchingMemory();

@@ -13,6 +13,7 @@ import { createNatsCliImplementation, createToolImplementation } from './impleme
 import { benchInVscode } from './inVscode.mjs';
 import { startRelay } from './link.mjs';
 import { benchLongHistory } from './longHistory.mjs';
+import { measureMessageExport } from './messages.mjs';
 import { parseBenchOptions } from './options.mjs';
 import { compareOutages } from './outages.mjs';
 import { readCpuSeconds } from './processor.mjs';
@@ -101,6 +102,7 @@ async function benchWorkload(workload, version, { runs, parallel }) {
     };
     if (workload.existing !== undefined) await compareOutages(comparison, workload.existing);
     else if (workload.operations) await compareAccountRestores(comparison, workload.operations);
+    else if (workload.exportsMessages) await measureMessageExport(comparison);
     else if (workload.repairs === 'streams') await compareRepairs(comparison);
     else if (workload.repairs === 'keys') await measureKeyWrites(comparison);
     else await (workload.growth === undefined ? compareFullBackups(comparison) : compareIncrements(comparison));

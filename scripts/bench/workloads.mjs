@@ -23,6 +23,7 @@
  * @property {'streams' | 'keys'} [repairs] If set, time the repair of recreated streams, or of a bucket's lost keys.
  * @property {boolean} [uploads] Whether to time only an encrypted backup to object storage.
  * @property {'folder' | 'bucket'} [history] If set, time the commands on a location of this kind with 1,000 sets.
+ * @property {boolean} [exportsMessages] Whether to time only the `messages` command, and a verification.
  * @property {boolean} [salvages] Whether to time only a salvage of the store, and a verification.
  * @property {boolean} [filters] Whether to also time a restore that drops the last tenth of the messages.
  */
@@ -159,6 +160,18 @@ export const workloads = [
     cluster: false,
     inQuick: false,
     history: 'bucket',
+    onlyByName: true,
+  },
+  {
+    id: 'messages',
+    title: 'the messages of one stream of 1.1 GB',
+    streams: 1,
+    messages: 1_000_000,
+    messageSize: 1024,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+    exportsMessages: true,
     onlyByName: true,
   },
   {

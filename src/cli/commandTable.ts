@@ -219,6 +219,21 @@ export const commandTable = {
       'get /mnt/backups/prod/2026-03-01T02-30-00Z FILES logo.png --output logo.png',
     ],
   },
+  messages: {
+    arguments: ['<source>', '<stream>'],
+    summary: 'Print the messages of a backup as JSON Lines',
+    description:
+      "Verifies the stream's backup, then writes one JSON object for each message, with seq, time, subject, headers, and data or dataBase64. Needs no server. The source is any backup that restore accepts.",
+    flags: ['output', 'subject', 'until', 'identity', 'as-of'],
+    flagHelp: {
+      output: 'Write to this file instead of standard output',
+      until: 'Last sequence or time to write, such as "2h ago"',
+    },
+    examples: [
+      "messages /mnt/backups/prod/2026-03-01T02-30-00Z ORDERS --subject 'orders.eu.>'",
+      'messages /mnt/backups/prod/2026-03-01T02-30-00Z ORDERS --output orders.jsonl',
+    ],
+  },
   prune: {
     arguments: [],
     summary: 'Delete the sets that a retention rule does not need',

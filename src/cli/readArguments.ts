@@ -119,7 +119,9 @@ function checkPaths(command: CommandName, paths: readonly string[]): void {
     throw usageError(`The ${command} command ${requiredCount > 0 ? 'needs' : 'accepts only'} ${expected}.`);
   }
   if (paths.includes(''))
-    throw usageError(`The ${command === 'get' ? 'arguments' : 'paths'} of the ${command} command must not be empty.`);
+    throw usageError(
+      `The ${command === 'get' || command === 'messages' ? 'arguments' : 'paths'} of the ${command} command must not be empty.`,
+    );
 }
 
 /** Expands `~`, which a shell leaves alone in `--directory=~/backups` and in quotes. */

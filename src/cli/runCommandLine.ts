@@ -22,6 +22,7 @@ import { runCopy } from './commands/copy';
 import { runDrill } from './commands/drill';
 import { runGet } from './commands/get';
 import { runList } from './commands/list';
+import { runMessages } from './commands/messages';
 import { runPrune } from './commands/prune';
 import { runRepair } from './commands/repair';
 import { runRestore } from './commands/restore';
@@ -51,6 +52,7 @@ const runners: Record<CommandName, CommandRunner> = {
   verify: runVerify,
   drill: runDrill,
   get: runGet,
+  messages: runMessages,
   prune: runPrune,
   status: runStatus,
   copy: runCopy,

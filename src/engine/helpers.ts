@@ -59,3 +59,4 @@ export {
 export { escapeInvisible, escapeMarkdown } from './util/text/escape';
 export { isLoopbackAddress } from './util/isLoopbackAddress';
 export { setRemoteMachineName, withOptionNames } from './util/userTerms';
+export { ignoreClosedPipe, writeToStream } from './util/async/writeToStream';

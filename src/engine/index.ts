@@ -159,6 +159,7 @@ export { createFinishedWork, listStillReserved, type FinishedWork } from './jobs
 export { mayHaveLeftStreamClosed, resolutionsOf, type Resolution } from './jobs/journal/resolutionsOf';
 export { describeOperation } from './jobs/journal/operationWarnings';
 export { BackupMessageReader, type BackedUpStream } from './jobs/messages/backupMessageReader';
+export type { MessageExportRequest } from './jobs/messages/exportMessages';
 export { readLiveMessages } from './jobs/messages/liveMessages';
 export { assessCleanUp, assessReplicas, assessResolution, assessStepDown } from './jobs/recovery/assessChanges';
 export { assessRisks, listStreamsNeedingAction, riskOf } from './jobs/recovery/risks/assessRisks';

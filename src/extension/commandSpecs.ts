@@ -132,6 +132,7 @@ const specs = {
   chooseConfigurationFolder: { group: 'other', effect: 'local' },
   connectContext: { group: 'other', effect: 'reads', selection: 'required' },
   excludeConsumer: { group: 'other', effect: 'local', selection: 'required' },
+  exportMessages: { group: 'other', effect: 'local', selection: 'required' },
   planChange: { group: 'other', effect: 'destroys', selection: 'required' },
   resolveOperation: { group: 'other', effect: 'destroys' },
   restoreLostStreams: { group: 'other', effect: 'destroys' },

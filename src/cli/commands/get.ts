@@ -3,12 +3,11 @@ import {
   BucketClient,
   findBucketByName,
   reportReadError,
-  toBackupError,
   type BackedUpBucket,
   type EntrySelector,
   type OperationContext,
 } from '../../engine';
-import { countOf, escapeInvisible, formatBytes } from '../../engine/helpers';
+import { countOf, escapeInvisible, formatBytes, ignoreClosedPipe } from '../../engine/helpers';
 import { clearProgress, formatTable, type Outcome } from '../output';
 import { resolveLocalPath, usageError, type Invocation } from '../readArguments';
 
@@ -24,10 +23,7 @@ export async function runGet(invocation: Invocation, ctx: OperationContext): Pro
   const { source = '', positionals, flags } = invocation;
   const [, bucketName = '', name = ''] = positionals;
   const selector = { name, ...(flags.revision !== undefined && { revision: readRevision(flags.revision) }) };
-  const path =
-    flags.output === undefined || flags.output === '-'
-      ? undefined
-      : resolveLocalPath(flags.output, 'write', '--output');
+  const path = readOutputPath(flags.output);
   if (flags.history && (flags.output ?? flags.revision) !== undefined)
     throw usageError('--history cannot be combined with --output or --revision.');
   if (flags.json && !flags.history && path === undefined)
@@ -45,6 +41,11 @@ export async function runGet(invocation: Invocation, ctx: OperationContext): Pro
   } finally {
     await client.dispose();
   }
+}
+
+/** Returns the absolute path of `--output`, or undefined for standard output. */
+export function readOutputPath(output: string | undefined): string | undefined {
+  return output === undefined || output === '-' ? undefined : resolveLocalPath(output, 'write', '--output');
 }
 
 /** Parses the value of `--revision`. */
@@ -73,13 +74,7 @@ async function saveValue({ client, location, selector, ctx }: Lookup, path: stri
 }
 
 async function pipeValue({ client, location, selector, ctx }: Lookup): Promise<void> {
-  try {
-    await client.pipe(location, selector, process.stdout, ctx);
-  } catch (error) {
-    // A reader such as `head` may stop early.
-    const { cause } = toBackupError(error);
-    if (!(cause instanceof Error && 'code' in cause && cause.code === 'EPIPE')) throw error;
-  }
+  await client.pipe(location, selector, process.stdout, ctx).catch(ignoreClosedPipe);
 }
 
 /** Prints a value on a terminal, which its control characters must not affect. */

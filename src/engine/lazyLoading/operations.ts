@@ -21,6 +21,7 @@ export const backupAccounts = lazy(loadReading, 'backupAccounts');
 export const backupConfiguration = lazy(loadReading, 'backupConfiguration');
 export const compareBackups = lazy(loadReading, 'compareBackups');
 export const compareConfiguration = lazy(loadReading, 'compareConfiguration');
+export const exportMessages = lazy(loadReading, 'exportMessages');
 export const planServerRemoval = lazy(loadReading, 'planServerRemoval');
 export const previewBackup = lazy(loadReading, 'previewBackup');
 export const runBackupJob = lazy(loadReading, 'runBackupJob');

@@ -56,3 +56,13 @@ export interface MessagePage {
    */
   mayHaveRemoved?: boolean;
 }
+
+/** The result of writing the messages of a backup as JSON Lines. */
+export interface MessageExport {
+  stream: string;
+  messages: number;
+  /** Size of the output. */
+  bytes: number;
+  /** Whether the output may include messages that the server had deleted. */
+  mayHaveRemoved: boolean;
+}

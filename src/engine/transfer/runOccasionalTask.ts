@@ -21,6 +21,7 @@ import { transferHash } from './transferHash';
 import { transferMerge } from './transferMerge';
 import { transferRewrite } from './transferRewrite';
 import { transferSetCopy } from './transferSetCopy';
+import { writeMessageLines } from './writeMessageLines';
 
 type OccasionalTask = Exclude<TransferTask, { kind: 'backup' | 'readStream' | 'verify' | 'restore' | 'reserve' }>;
 
@@ -58,6 +59,8 @@ export async function runOccasionalTask(
       return undefined;
     case 'messages':
       return await messages.read(task, emit, signal);
+    case 'messageLines':
+      return await writeMessageLines(task, context);
     case 'hash':
       return await transferHash(task, emit, signal);
     case 'copy':

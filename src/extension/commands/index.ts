@@ -38,6 +38,7 @@ import { PromotionPrompts } from './copy/promotionPrompts';
 import { createDeleteCommands } from './delete/deleteCommands';
 import { DeletePrompts } from './delete/deletePrompts';
 import { createShowBackupHistoryCommand } from './history/showBackupHistory';
+import { createExportMessagesCommand } from './messages/exportMessages';
 import { createMessagesCommands } from './messages/messagesCommands';
 import { createShowMessagesCommand } from './messages/showMessages';
 import type { CommandTable, RowCommand } from './options/command';
@@ -191,6 +192,7 @@ export function createCommands(
     ...createBackupRowCommands(services),
     ...createPlanCommands(plans, configurationPrompts),
     ...createMessagesCommands(services.messages),
+    exportMessages: createExportMessagesCommand(services),
     ...createRecoveryRowCommands(services, systemContexts),
     ...createStorageCommands(services),
     restoreLostStreams: createRestoreLostStreamsCommand(services, contextPrompts, restorePrompts),

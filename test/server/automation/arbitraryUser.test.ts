@@ -44,6 +44,7 @@ describe('the tool under an arbitrary user ID without HOME', () => {
       drift: [set],
       apply: [set, '--yes'],
       get: [set, 'CONFIG', 'color'],
+      messages: [set, 'KV_CONFIG'],
       copy: [set, 'plain', '--full'],
       drill: ['--server-binary', serverBinary],
       restore: ['--stream=ORDERS', '--existing=replace', '--confirm=ORDERS', '--yes'],

@@ -58,6 +58,8 @@ describe('the command-line tool with --as-of', () => {
       );
       await read('verify');
       await read(...drill);
+      await read('messages', increment, 'KV_settings', '--output', folder(title));
+      assert.equal(readFileSync(folder(title), 'utf8').match(/"data":"value of /g)?.length, 41);
       await read('get', increment, 'settings', 'key7', '--output', folder(title));
       assert.equal(readFileSync(folder(title), 'utf8'), 'value of key7');
       for (const source of [[], [increment], [sets[1]!.directory]]) {

@@ -1,5 +1,5 @@
 import type { Writable } from 'node:stream';
-import { BackupError, messageOf, toBackupError } from '../../errors';
+import { BackupError, toBackupError } from '../../errors';
 import type { Bucket } from '../../model';
 import type { TransferProgress } from '../../progress';
 import {
@@ -15,6 +15,7 @@ import {
   type ReadEntry,
 } from '../../results/bucketResults';
 import type { WriteOutput } from '../../transfer/threads/workerPool';
+import { writeToStream } from '../../util/async/writeToStream';
 import { IdleWorkerPool } from '../messages/idleWorkerPool';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
@@ -162,15 +163,6 @@ export class BucketClient {
     const run = () => body({ ...ctx, runTask, open: (path) => this.workers.open(path) });
     return await (source === undefined ? run() : this.workers.open(source).use(run));
   }
-}
-
-function writeToStream(output: Writable, bytes: Uint8Array): Promise<void> {
-  return new Promise((resolve, reject) => {
-    output.write(bytes, (cause) => {
-      if (cause) reject(new BackupError('fileAccess', `Could not write the output: ${messageOf(cause)}.`, { cause }));
-      else resolve();
-    });
-  });
 }
 
 /** Maximum length of a chain of links. Clients link only to objects, but an object can later be replaced by a link. */

@@ -12,13 +12,14 @@ import type {
   ArchiveSummary,
   ConnectionSettings,
   JsonObject,
+  MessageFilter,
   SequenceRange,
   StreamConfig,
   StreamState,
 } from '../../model';
 import type { UploadStage } from '../../nats/stream/restoreStream';
 import type { SnapshotRequest } from '../../nats/stream/snapshot';
-import type { MessagePage, MessageQuery } from '../../results/messageResults';
+import type { MessageExport, MessagePage, MessageQuery } from '../../results/messageResults';
 import type { StoreOwner } from '../../serverStore/findStore';
 import type { BucketResultsByKind, BucketTask } from './bucketTasks';
 import type { DrillTask, DrillTaskResult } from './drillTask';
@@ -257,6 +258,16 @@ export interface MessagesTaskResult {
   bytesRead: number;
 }
 
+/** A task that writes the messages of an archive as JSON Lines. */
+export interface MessageLinesTask {
+  kind: 'messageLines';
+  stream: string;
+  archive: VerifyTask;
+  filter: MessageFilter | undefined;
+  /** Absolute path of the file to write. Undefined for the task's output. */
+  path: string | undefined;
+}
+
 /** A task that hashes the files of a backup set and compares them with its manifest. */
 export interface HashTask {
   kind: 'hash';
@@ -306,6 +317,7 @@ export type TransferTask =
   | SetCopyTask
   | ExportTask
   | MessagesTask
+  | MessageLinesTask
   | KeyTask
   | DrillTask<VerifyTask>
   | BucketTask<VerifyTask>;
@@ -320,6 +332,7 @@ interface ResultsByKind extends BucketResultsByKind, KeyResultsByKind {
   combine: CombineTaskResult;
   mergeStream: MergeTaskResult | undefined;
   messages: MessagesTaskResult;
+  messageLines: MessageExport;
   queueRemovals: RemovalCounts;
   readStream: ReadStreamTaskResult;
   reserve: undefined;

@@ -412,6 +412,7 @@ const taskDescriptions = {
   export: 'copy of stream',
   hash: 'verification of',
   messages: 'reading of stream',
+  messageLines: 'export of the messages of stream',
   listEntries: 'reading of stream',
   readEntry: 'reading of stream',
   listRevisions: 'reading of stream',
