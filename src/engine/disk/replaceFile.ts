@@ -30,11 +30,12 @@ export function createTemporaryPath(path: string): string {
 }
 
 /** Calls `write` to create and flush a temporary file, then renames it to `path`. Removes it after a failure. */
-export async function writeThenRename(path: string, write: (temporaryPath: string) => Promise<void>): Promise<void> {
+export async function writeThenRename<T>(path: string, write: (temporaryPath: string) => Promise<T>): Promise<T> {
   const temporaryPath = createTemporaryPath(path);
   try {
-    await write(temporaryPath);
+    const result = await write(temporaryPath);
     await renameWithRetry(temporaryPath, path);
+    return result;
   } catch (error) {
     await removeWithRetry(temporaryPath, { force: true }).catch(() => undefined);
     throw error;

@@ -1,9 +1,9 @@
 import { formatMessageLine } from '../archive/messages/formatMessageLine';
 import { createMessageFilter } from '../archive/messages/messageFilter';
 import { readMessages } from '../archive/messages/readSections';
+import { writePendingFile } from '../disk/saveToFile';
 import type { MessageExport } from '../results/messageResults';
 import { raceWithAbort, throwIfAborted } from '../util/async/abort';
-import { saveToFile } from './entries/readEntry';
 import { trackProgress, type TaskContext } from './entries/taskContext';
 import type { MessageLinesTask } from './threads/transferTasks';
 
@@ -14,7 +14,7 @@ import type { MessageLinesTask } from './threads/transferTasks';
  * @throws BackupError like `transferVerify`; `diskFull`, `fileAccess`
  */
 export async function writeMessageLines(
-  { stream, archive, filter = {}, path }: MessageLinesTask,
+  { stream, archive, filter = {}, file }: MessageLinesTask,
   context: TaskContext,
 ): Promise<MessageExport> {
   const { index, bytes: source } = await context.openArchive(archive);
@@ -44,7 +44,7 @@ export async function writeMessageLines(
       if (size > 0) yield buffer.subarray(0, size);
     }
   }
-  if (path !== undefined) await saveToFile(path, formatBatches());
+  if (file !== undefined) await writePendingFile(file, formatBatches());
   else
     for await (const chunk of formatBatches()) await raceWithAbort(context.write(chunk), context.signal, 'The export');
   return result;

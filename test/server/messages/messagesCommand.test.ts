@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { isUtf8 } from 'node:buffer';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { headers } from 'nats';
 import { exportMessages, type BackupResult } from '../../../src/engine';
@@ -10,6 +10,7 @@ import { useToolWithServer } from '../../support/cli/useConfigurationTool';
 import { flipBit } from '../../support/disk/flipBit';
 import { testKey } from '../../support/encryption/testKeys';
 import { finishRun } from '../../support/engine/engineRun';
+import { withFault } from '../../support/faults/withFault';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -130,6 +131,20 @@ for (const version of natsServerVersions)
       const line = `set -o pipefail; jetstream-backup messages '${await backUp()}' ORDERS --no-progress 2>log | head -n 1`;
       assert.deepEqual(parseLines(await runInShell(line)), (await readWithClient()).slice(0, 1));
       assert.equal(readFileSync(folder('log'), 'utf8'), '');
+    });
+
+    it('leaves no file if a cancellation terminates its worker', async () => {
+      const request = { source: await backUp(), stream: 'ORDERS', output: folder('out', 'orders.jsonl') };
+      mkdirSync(folder('out'));
+      const controller = new AbortController();
+      const effect = () => new Promise<void>(() => controller.abort());
+      await withFault({ calls: ['sync'], place: folder('out'), nth: 1, effect }, () =>
+        assert.rejects(
+          finishRun((ctx) => exportMessages(request, ctx), controller.signal),
+          { code: 'cancelled' },
+        ),
+      );
+      assert.deepEqual(readdirSync(folder('out')), []);
     });
 
     it('can be canceled while it waits for a stalled reader', async () => {

@@ -6,7 +6,7 @@ import { assertOutsideSets } from '../../../src/engine/backupSet/check/assertOut
 import { assertInsideFolder } from '../../../src/engine/disk/resolveLinks';
 import { replaceFile } from '../../../src/engine/disk/replaceFile';
 import { findStore } from '../../../src/engine/serverStore/findStore';
-import { saveToFile } from '../../../src/engine/transfer/entries/readEntry';
+import { saveToFile, writePendingFile } from '../../../src/engine/disk/saveToFile';
 import { imitateFailingRealpath, restoreFileFunctions } from '../../support/disk/imitateVolumes';
 import { useTempDir } from '../../support/disk/tempDir';
 import { skipUnderWine } from '../../support/skipUnderWine';
@@ -33,7 +33,7 @@ for (const code of ['EISDIR', 'ENOENT']) {
 
     it('replaces files', async () => {
       await replaceFile(temp('new'), 'created');
-      await saveToFile(temp('set', 'file'), Readable.from([Buffer.from('saved')]));
+      await saveToFile(temp('set', 'file'), (file) => writePendingFile(file, Readable.from([Buffer.from('saved')])));
       assert.equal(readFileSync(temp('new'), 'utf8'), 'created');
       assert.equal(readFileSync(temp('set', 'file'), 'utf8'), 'saved');
     });

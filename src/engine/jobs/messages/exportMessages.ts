@@ -1,4 +1,5 @@
 import { isPartial } from '../../backupSet/manifest/manifest';
+import { saveToFile } from '../../disk/saveToFile';
 import { BackupError } from '../../errors';
 import type { MessageFilter } from '../../model';
 import type { TransferProgress } from '../../progress';
@@ -44,15 +45,11 @@ export async function exportMessages(
       if (found.manifestEntry !== undefined && isPartial(found.manifestEntry))
         warn(`The backup of stream ${stream} is incomplete, so messages may be missing from it.`);
       const archive = buildVerifyTask((await backup.fetch([found], ctx)).toLocal(found));
-      const isFile = typeof output === 'string';
-      const task: MessageLinesTask = {
-        kind: 'messageLines',
-        stream,
-        archive,
-        filter,
-        path: isFile ? output : undefined,
-      };
-      const result = await pool.run(task, report, ctx.signal, undefined, isFile ? undefined : output);
+      const task: MessageLinesTask = { kind: 'messageLines', stream, archive, filter };
+      // This thread owns the temporary file, because a cancellation terminates a worker that is busy with a huge message.
+      const result = await (typeof output === 'string'
+        ? saveToFile(output, (file) => pool.run({ ...task, file }, report, ctx.signal))
+        : pool.run(task, report, ctx.signal, undefined, output));
       if (result.mayHaveRemoved)
         warn('The backup has no up-to-date index, so the output may include messages that the server had deleted.');
       return { ...result, warnings };

@@ -1,9 +1,4 @@
-import { stat, writeFile } from 'node:fs/promises';
-import { withFileErrors } from '../../disk/fileError';
-import { flush, privateFileMode } from '../../disk/privateFile';
-import { ifExists } from '../../disk/readJson';
-import { writeThenRename } from '../../disk/replaceFile';
-import { resolveLinks } from '../../disk/resolveLinks';
+import { saveToFile, writePendingFile } from '../../disk/saveToFile';
 import { BackupError } from '../../errors';
 import type { BucketEntry, EntrySelector } from '../../results/bucketResults';
 import { raceWithAbort } from '../../util/async/abort';
@@ -38,7 +33,7 @@ export async function readEntry(
       yield chunk;
     }
   }
-  if (path !== undefined) await saveToFile(path, readContent());
+  if (path !== undefined) await saveToFile(path, (file) => writePendingFile(file, readContent()));
   else {
     for await (const chunk of readContent())
       await raceWithAbort(context.write(chunk), context.signal, `Reading the ${description}`);
@@ -94,24 +89,4 @@ async function readPresentRevision(
   const error = await findUnusableRevisionError(source, selector, found?.revision.entry);
   if (error !== undefined) throw error;
   return found!;
-}
-
-/**
- * Streams content into a temporary file, and renames it once the content is complete. A new file is private, and a
- * replaced file keeps its permissions as far as the umask allows.
- *
- * @throws BackupError `fileAccess`, `diskFull`, or the error of `content`. The file is then unchanged.
- */
-export async function saveToFile(path: string, content: AsyncIterable<Uint8Array>): Promise<void> {
-  await withFileErrors('write the file', path, async () => {
-    const existing = await ifExists(stat(path));
-    // A rename would replace a device or a pipe instead of writing to it.
-    if (existing?.isFile() === false)
-      throw new BackupError('fileAccess', `Cannot save to ${path}, because it is not a regular file. Choose a file.`);
-    const target = existing === undefined ? path : await resolveLinks(path);
-    await writeThenRename(target, async (temporaryPath) => {
-      await writeFile(temporaryPath, content, { flag: 'wx', mode: (existing?.mode ?? privateFileMode) & 0o777 });
-      await flush(temporaryPath, 'file');
-    });
-  });
 }

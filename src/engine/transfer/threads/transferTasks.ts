@@ -5,6 +5,7 @@ import type { StreamChanges } from '../../archive/v1/tarRewriter';
 import type { CopiedFile } from '../../backupSet/location/location';
 import type { ManifestFileEntry } from '../../backupSet/manifest/manifest';
 import type { FileIdentity } from '../../disk/archiveFile';
+import type { PendingFile } from '../../disk/saveToFile';
 import type { Encryption } from '../../encryption/fileKeys';
 import type { PlainError } from '../../errors';
 import type {
@@ -264,8 +265,8 @@ export interface MessageLinesTask {
   stream: string;
   archive: VerifyTask;
   filter: MessageFilter | undefined;
-  /** Absolute path of the file to write. Undefined for the task's output. */
-  path: string | undefined;
+  /** The file to write. Default: the task's output. */
+  file?: PendingFile;
 }
 
 /** A task that hashes the files of a backup set and compares them with its manifest. */
