@@ -44,7 +44,10 @@ export function listMismatchSteps(repairs: readonly StreamRepair[]): NextStep[] 
     streams,
     goal: `repair ${joinFirstNames(streams, 3)} on this server anyway`,
   };
-  const doubtful = repairable.flatMap(({ name, overlap }) => (overlap ? name : []));
+  // On a server that may be the wrong one, a doubt is no reason to advise a replace.
+  const doubtful = repairable.flatMap(({ name, overlap, mismatch }) =>
+    overlap && mismatch?.kind === 'otherStream' ? name : [],
+  );
   const goal = `replace ${joinFirstNames(doubtful, 3)} after a safety backup, if the merge cannot order the messages of both servers`;
   // An origin must be replaced before its followers are restored.
   return [
