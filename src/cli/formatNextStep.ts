@@ -167,6 +167,12 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
   if (asOfTimeOf(ownLocation) !== undefined && (step.kind === 'backUp' || step.kind === 'acceptLoss')) return undefined;
   // The correction would discard the user's own changes to the configuration. Its error says what to add to them.
   if ('config' in step && !('renameTo' in step) && invocation.flags.config !== undefined) return undefined;
+  // These runs take their stream from a backup of their own.
+  if (
+    'replicas' in step &&
+    (invocation.command === 'apply' || invocation.flags['from-mirror'] || invocation.flags.resolve)
+  )
+    return undefined;
   switch (step.kind) {
     case 'repair':
       return {
@@ -176,10 +182,7 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
           ...formatFlag('stream', step.streams),
           ...formatFlag('exclude', step.exclude),
           ...formatFlag('existing', step.existing),
-          ...repeatFlags(
-            { ...selectTargetFlags(invocation), ...(step.config && { config: step.config }) },
-            targetFlags,
-          ),
+          ...repeatFlags({ ...selectTargetFlags(invocation), ...selectCorrections(step) }, targetFlags),
         ],
         archives: 'reads',
         saves: 'messages',
@@ -203,7 +206,10 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
       if (step.isAlternative && invocation.command === 'drill') return undefined;
       return {
         goal: `restore ${describeStreams(step.streams, 'the streams')}${step.source === undefined ? '' : ` from ${basename(step.source)}`}`,
-        ...restoreFrom(step.source ?? (step.config && invocation.source), formatRestoreFlags(step, invocation)),
+        ...restoreFrom(
+          step.source ?? (isCorrection(step) ? invocation.source : undefined),
+          formatRestoreFlags(step, invocation),
+        ),
         saves: step.existing === 'replace' || step.existing === 'merge' ? 'messages' : 'records',
       };
     case 'restoreConsumer': {
@@ -357,6 +363,15 @@ function selectTargetFlags({ command, flags }: Invocation): Invocation['flags'] 
   return isSameTarget ? Object.fromEntries(targetFlags.map((name) => [name, flags[name]])) : {};
 }
 
+/** Returns whether a step repeats a refused restore with an option that removes the cause. */
+function isCorrection({ config, replicas }: RestoreStep): boolean {
+  return config !== undefined || replicas !== undefined;
+}
+
+function selectCorrections({ config, replicas }: Pick<RestoreStep, 'config' | 'replicas'>): Invocation['flags'] {
+  return { ...(config && { config }), ...(replicas && { replicas: String(replicas) }) };
+}
+
 function formatRestoreFlags(step: RestoreStep, invocation: Invocation): string[] {
   const kept = step.isAlternative ? invocation.flags : selectTargetFlags(invocation);
   // The step's choice is about the original stream, not about a copy.
@@ -366,13 +381,13 @@ function formatRestoreFlags(step: RestoreStep, invocation: Invocation): string[]
   const exclude = [...(step.streams === undefined ? (kept.exclude ?? []) : []), ...(step.exclude ?? [])];
   const options = {
     ...kept,
-    ...(step.config && { config: step.config }),
+    ...selectCorrections(step),
     ...(step.renameTo !== undefined && { 'rename-to': step.renameTo }),
     ...(step.needsSubjects && { config: '<FILE WITH NEW SUBJECTS>' }),
   };
   return [
-    ...formatFlag('before', step.before ?? (step.config && kept.before)),
-    ...formatFlag('stream', step.config && kept['rename-to'] ? kept.stream : (step.streams ?? kept.stream)),
+    ...formatFlag('before', step.before ?? (isCorrection(step) ? kept.before : undefined)),
+    ...formatFlag('stream', isCorrection(step) && kept['rename-to'] ? kept.stream : (step.streams ?? kept.stream)),
     ...formatFlag('exclude', exclude),
     ...formatFlag('existing', existing),
     ...formatFlag('assume-lost', step.assumeLost),

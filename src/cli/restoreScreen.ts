@@ -78,7 +78,7 @@ export class RestoreScreen {
 /** Returns one line for each set of streams. */
 function formatOwnWarnings(notes: readonly GroupedNote[]): string[] {
   return [...groupBy(notes, ({ streams }) => joinFirstNames(streams, maxNames))].map(
-    ([names, group]) => `${names}: ${group.map(({ text }) => withFinalPeriod(text)).join(' ')}`,
+    ([names, group]) => `${names && `${names}: `}${group.map(({ text }) => withFinalPeriod(text)).join(' ')}`,
   );
 }
 

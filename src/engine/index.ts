@@ -217,6 +217,8 @@ export {
   type GroupedNote,
   type OutlineRow,
 } from './jobs/restore/outlinePlan';
+export { fitReplicas } from './jobs/restore/standaloneReplicas';
+export { findLatestSetWithMessages, looksLikeOtherServer } from './catalog/queries/disposableServer';
 export { listDeletionBackups } from './catalog/queries/findNewerSafetyBackup';
 export {
   hasNote,

@@ -1,3 +1,5 @@
+import { groupBy } from './util/groupBy';
+
 /**
  * Something that the user can do next. The engine never names a command of a front end in its texts. It attaches steps to
  * findings, results and errors, which the tool renders as command lines and VS Code as buttons.
@@ -11,7 +13,7 @@ export type NextStep = StepAction & {
 
 type StepAction =
   /** Plans and runs the repair of lost streams. Without `streams`, the plan selects them. */
-  | { kind: 'repair'; streams?: string[]; exclude?: string[]; existing?: 'replace'; config?: string }
+  | { kind: 'repair'; streams?: string[]; exclude?: string[]; existing?: 'replace'; config?: string; replicas?: 1 }
   /** Creates or updates streams from the configuration files in a folder or a backup. */
   | { kind: 'applyConfiguration'; source: string; streams: string[] }
   /** Shows the state of the servers, and the steps that recover them. */
@@ -69,6 +71,8 @@ export interface RestoreStep {
   needsSubjects?: boolean;
   /** JSON text with the stream configuration fields to change. */
   config?: string;
+  /** Present if the target accepts only one replica. */
+  replicas?: 1;
   /** True if the step is an alternative to the restore that returned it, and keeps its selection and other options. */
   isAlternative?: true;
 }
@@ -105,7 +109,13 @@ export function collectSteps(items: readonly StepHolder[]): NextStep[] {
   // A paused stream suggests a resolution without knowing its record, so a step that knows the record replaces it.
   const recorded = new Set(steps.flatMap((step) => (step.kind === 'resolve' && step.location ? step.stream : [])));
   const useful = steps.filter((step) => step.kind !== 'resolve' || step.location || !recorded.has(step.stream));
-  return [...new Map(useful.map((step) => [JSON.stringify(step), step])).values()];
+  // One command corrects the replicas of all streams.
+  const groups = groupBy(useful, (step) => JSON.stringify('replicas' in step ? { ...step, streams: [] } : step));
+  return [...groups.values()].map((group) => {
+    const step = group[0]!;
+    const streams = group.flatMap((each) => ('replicas' in each && each.streams) || []);
+    return 'replicas' in step ? { ...step, streams: [...new Set(streams)] } : step;
+  });
 }
 
 /** Returns the step that repairs the lost streams of a selection. */

@@ -23,6 +23,7 @@ export { cleanUpRestore } from '../jobs/recovery/interrupted/cleanUpRestore';
 export { finishInterrupted } from '../jobs/recovery/finishInterrupted';
 export { compareWithBackups } from '../jobs/recovery/compareWithBackups';
 export { repair } from '../jobs/recovery/repair';
+export { findUnchangedStreams } from '../jobs/restore/findUnchangedStreams';
 export { planRestore } from '../jobs/restore/plan/planRestore';
 export { planSelectedStreams } from '../jobs/restore/planSelectedStreams';
 export { restore } from '../jobs/restore/restore';

@@ -36,6 +36,7 @@ export const copyStreams = lazy(loadChanging, 'copyStreams');
 export const drill = lazy(loadChanging, 'drill');
 export const exportTgz = lazy(loadChanging, 'exportTgz');
 export const extractToStore = lazy(loadChanging, 'extractToStore');
+export const findUnchangedStreams = lazy(loadChanging, 'findUnchangedStreams');
 export const inspectMirror = lazy(loadChanging, 'inspectMirror');
 export const planConfiguration = lazy(loadChanging, 'planConfiguration');
 export const planConsumerRestore = lazy(loadChanging, 'planConsumerRestore');

@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import type { MessageObserver } from '../archive/bytes/messageObserver';
+import { SequenceRecorder } from '../archive/bytes/sequenceRecorder';
 import { createArchiveVerifier } from '../archive/open';
 import { readChunks, readFileIdentity, type FileIdentity } from '../disk/archiveFile';
 import { findMisspelling } from '../config/fields/fieldSpelling';
@@ -66,10 +67,11 @@ async function verifyAndHashArchive(
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
 ): Promise<ArchiveSummary> {
+  const recorder = task.listsSequences ? new SequenceRecorder() : undefined;
   const verifier = createArchiveVerifier({
     ...(task.anyStream === true ? {} : { stream: task.stream }),
     ...(task.sent === undefined ? {} : { sent: task.sent }),
-    observer,
+    observer: observer ?? recorder,
   });
   let chunks = 0;
   const yieldTimer = new YieldTimer();
@@ -91,7 +93,9 @@ async function verifyAndHashArchive(
     chunks += 1;
     report();
   }
-  return verifier.end();
+  const summary = verifier.end();
+  const sequences = recorder?.end(summary.messages);
+  return sequences ? { ...summary, sequences } : summary;
 }
 
 /** Decides when to yield to the event loop, so that aborts are received and progress is delivered. */

@@ -29,3 +29,12 @@ export function containsRange(ranges: readonly SequenceRange[], first: number, l
 export function containsAllRanges(ranges: readonly SequenceRange[], part: readonly SequenceRange[]): boolean {
   return part.every(([first, last]) => containsRange(ranges, first, last));
 }
+
+/** Returns the number of sequences that are in both sets. */
+export function countCommonSequences(a: readonly SequenceRange[], b: readonly SequenceRange[]): number {
+  let count = 0;
+  for (const [first, last] of a)
+    for (let at = countLeading(b, (each) => each[1] < first); at < b.length && b[at]![0] <= last; at++)
+      count += Math.min(last, b[at]![1]) - Math.max(first, b[at]![0]) + 1;
+  return count;
+}

@@ -70,7 +70,7 @@ describe('a repair or restore on a terminal of 80 columns', () => {
         'Messages that were deleted or processed since the backup return too.',
         'Kept messages get new sequences, so consumers and mirrors can get them again.',
         'Entries merged in place return without history, even those removed on purpose.',
-        'Streams are paused: publishers get errors, and plain NATS messages are dropped.',
+        'During the restore, publishers get errors, and plain NATS messages are dropped.',
         'First stop the clients of billing on ORDERS.',
         'Type prod to repair 6 streams: prod',
       ]);

@@ -26,9 +26,9 @@ export function describeField(kind: ConfigurationKind, path: readonly string[], 
 }
 
 /**
- * Returns a human-readable form of a change, to show next to the raw numbers: `unlimited → 24 h`, `1.0 GiB → 100 B`.
+ * Returns a human-readable form of a change: `unlimited → 24 h`, `1.0 GiB → 100 B`.
  *
- * @returns Undefined if the numbers need no explanation or the field is not a quantity.
+ * @returns Undefined if the numbers need no explanation or would be rounded to the same text, or if the field is not a quantity.
  */
 export function describeChange(kind: ConfigurationKind, { field, from, to }: ComparedField): string | undefined {
   const meaning = findIntegerMeaning(kind, field);
@@ -36,9 +36,10 @@ export function describeChange(kind: ConfigurationKind, { field, from, to }: Com
   const values = [from, to].map((value) => integersOf(value));
   const isInformative = values.some((integers) => integers.some((value) => describeField(kind, [field], value)));
   if (!isInformative) return undefined;
-  return values
-    .map((integers) => integers.map((value) => formatValue(value, meaning)).join(', ') || 'not set')
-    .join(' → ');
+  const [before, after] = values.map(
+    (integers) => integers.map((value) => formatValue(value, meaning)).join(', ') || 'not set',
+  );
+  return before === after ? undefined : `${before} → ${after}`;
 }
 
 /** Formats the old and new value of a field. Hides the values of a secret field. */
@@ -79,10 +80,7 @@ function formatQuantity(value: bigint, unit: FieldUnit): string | undefined {
   }
 }
 
-/**
- * Formats a value with its unit, even if the value is small. Omits the exact byte count, because the raw number is
- * shown next to the result.
- */
+/** Formats a value with its unit, even if the value is small. Omits the exact byte count. */
 function formatValue(value: bigint, { unit, special }: IntegerMeaning): string {
   const specialText = special[value.toString()];
   if (specialText !== undefined) return specialText;

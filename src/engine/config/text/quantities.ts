@@ -77,7 +77,8 @@ function formatLabel(kind: ConfigurationKind, path: string[], value: bigint): st
   if (Object.hasOwn(special, String(value))) return special[String(value)] === 'unlimited' ? 'unlimited' : undefined;
   if (unit === 'bytes') return value >= 1024n ? formatBytes(Number(value)) : undefined;
   if (unit === 'bits per second') return value > 0n ? `${formatBytes(Number(value) / 8)}/s` : undefined;
-  return describeField(kind, path, value);
+  // The label of a count or a sequence would only repeat its number.
+  return unit === 'nanoseconds' ? describeField(kind, path, value) : undefined;
 }
 
 /** The meaning and position of a quantity in a configuration's text. */

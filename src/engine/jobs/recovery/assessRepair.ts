@@ -18,6 +18,7 @@ import { assessRestore } from '../restore/assessRestore';
 import { countSuperseded } from '../restore/plan/merge/describeMerge';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
 import type { RunStatus } from '../run/exitCodes';
+import { hasTooManyReplicas } from '../restore/standaloneReplicas';
 
 const maxListedStreams = 10;
 
@@ -53,6 +54,8 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
   // Once a loss is accepted, prune can delete the backup that another attempt needs.
   const failed = new Set(streams.flatMap(({ name, error }) => (error === undefined ? [] : name)));
   const lostAgain = new Set(losses.flatMap((each) => (isLostAgain(each, result) ? each.name : [])));
+  // One finding explains all of these, and the summary names them.
+  const replicated = new Set(streams.filter(hasTooManyReplicas).map(({ name }) => name));
   const followers = adviseOnUsedFollowers(remaining);
   const findings = [
     ...toFindings('note', finished),
@@ -69,7 +72,7 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
     ),
     ...findMismatch(mismatches),
     ...losses
-      .filter((each) => each.reason !== 'mqtt' && !each.usedFollower)
+      .filter((each) => each.reason !== 'mqtt' && !each.usedFollower && !replicated.has(each.name))
       .map((repair) => findRemainingLoss(repair, result)),
     ...followers.map((advice): Finding => ({ severity: 'error', ...advice })),
     ...remaining.filter(({ usedFollower }) => usedFollower).flatMap(findOffers),
@@ -168,8 +171,13 @@ function withRepairSteps(result: StreamRestoreResult, plan: readonly StreamRepai
   if (error?.steps === undefined) return result;
   const isReplaced = plan.some((each) => each.name === name && each.action === 'replace');
   const steps = error.steps.map((step): NextStep =>
-    step.kind === 'restore' && step.config
-      ? { kind: 'repair', streams: [name], config: step.config, ...(isReplaced && { existing: 'replace' }) }
+    step.kind === 'restore' && (step.config ?? step.replicas)
+      ? {
+          kind: 'repair',
+          streams: [name],
+          ...(step.config ? { config: step.config } : { replicas: 1 }),
+          ...(isReplaced && { existing: 'replace' }),
+        }
       : step,
   );
   return { ...result, error: { ...error, steps } };

@@ -4,7 +4,7 @@ import { mayBeSameDeployment, type Deployment } from '../../catalog/judgement/de
 import { findPointWithNewerMessages } from '../../catalog/judgement/findPointWithNewerMessages';
 import type { StreamObservation } from '../../catalog/judgement/records';
 import type { StreamHistory } from '../../catalog/judgement/streamHistory';
-import { findNewerSafetyBackup } from '../../catalog/queries/findNewerSafetyBackup';
+import { findNewerSafetyBackup, listObservations } from '../../catalog/queries/findNewerSafetyBackup';
 import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from '../../catalog/restorePoint';
 import { decodeSample, toLiveSample, type StreamSample } from '../../catalog/streamSample';
 import type { StreamInfo } from '../../model';
@@ -80,10 +80,6 @@ export function toKeptOffer(point: DataRestorePoint): RepairOffer {
   const backup = toVerifiedBackup(point);
   const text = `The safety backup from ${backup.startedAt} has ${countMessages(point)} that an earlier merge kept. They return only with a confirmed merge.`;
   return { kind: 'kept', backup, text };
-}
-
-function listObservations({ evidence }: Catalog, stream: string): StreamObservation[] {
-  return (evidence.observations.get(stream) ?? []).toSorted((a, b) => a.time - b.time);
 }
 
 /** Returns the result of the change for which a safety backup was taken. */

@@ -15,6 +15,7 @@ import { describeMerge, describeMergeOmissions, describeRenumbering } from './pl
 import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { describeReusedSequences } from './rewrite/nextSequence';
 import { describeMessageFilter } from './rewrite/parseMessageFilter';
+import { combineReplicaRefusals } from './standaloneReplicas';
 import { describeLeftBehind } from './upload/attempts/cleanUpFailedRestore';
 import { consumerActivity } from './upload/compareConsumers';
 import { describeDifference } from './upload/diffValues';
@@ -29,9 +30,11 @@ export function describeRestorePlan({ context, server, streams, caution, configu
     const notes = [...(warnings ?? []), ...(planned.skipWarning === undefined ? [] : [planned.skipWarning])];
     return [describePlannedStream(planned), ...notes.map((note) => `    ${note}`)];
   };
+  const { refusal, others } = combineReplicaRefusals(streams);
   return [
     `Plan for ${context} (${describeKnownServer(server)}):`,
-    ...streams.flatMap(describeStream),
+    ...others.flatMap(describeStream),
+    ...(refusal ? [`  ${refusal.text}`] : []),
     ...[describeClientRestart(streams.filter((each) => uploadsOf([each]).length > 0)), caution].filter(
       (text) => text !== undefined,
     ),
@@ -103,7 +106,9 @@ export function assessRestore(
   { streams, seconds }: RestoreResult,
   { gaps = [], formatPath = (path) => path }: RestoreAssessmentOptions = {},
 ): RestoreAssessment {
-  const streamFindings = streams.flatMap((stream) => findStreamProblems(stream, formatPath));
+  const { refusal, others } = combineReplicaRefusals(streams);
+  const streamFindings = others.flatMap((stream) => findStreamProblems(stream, formatPath));
+  if (refusal) streamFindings.push({ severity: 'error', ...refusal });
   // Several streams can have the same next step.
   const distinct = new Map(streamFindings.map((each) => [each.kind === undefined ? each.text : each, each]));
   const findings = [...distinct.values(), ...toFindings('error', gaps), ...findClientEffects(streams)];

@@ -9,6 +9,7 @@ import {
   type NoteKind,
 } from '../run/planNotes';
 import { isChanged, isOnlyMerged, needsConfirmation, type PlannedStream, type RestorePlan } from './plan/restorePlan';
+import { combineReplicaRefusals } from './standaloneReplicas';
 
 /** The figures of one stream that a plan changes. */
 export interface OutlineRow {
@@ -41,7 +42,8 @@ const minLongRestoreBytes = 100 * 2 ** 20;
 const minLongRestoreStreams = 50;
 
 export function outlinePlan({ streams }: Pick<RestorePlan, 'streams'>): PlanOutline {
-  const others = streams.flatMap((planned) => listOwnWarnings(planned).map((text) => ({ name: planned.name, text })));
+  const { refusal, others: separate } = combineReplicaRefusals(streams);
+  const others = separate.flatMap((planned) => listOwnWarnings(planned).map((text) => ({ name: planned.name, text })));
   const changed = streams.filter(isChanged);
   const routine = (Object.keys(noteSummaries) as NoteKind[]).flatMap((kind) => {
     const text = noteSummaries[kind];
@@ -51,6 +53,7 @@ export function outlinePlan({ streams }: Pick<RestorePlan, 'streams'>): PlanOutl
   return {
     rows: changed.map(outlineStream),
     notes: [
+      ...(refusal ? [{ kind: 'other' as const, streams: [], text: refusal.text }] : []),
       ...[...groupBy(others, ({ text }) => text)].map(([text, group]): GroupedNote => ({
         kind: 'other',
         streams: group.map(({ name }) => name),

@@ -29,7 +29,7 @@ export async function recordRestore(
     .map((stream) => {
       const archive = archives.get(stream.restoredAs);
       const backup = plan.backups.find((each) => archive !== undefined && each.contains(archive));
-      const problem = firstErrors.get(stream.restoredAs);
+      const problem = firstErrors.get(stream.restoredAs) ?? stream.error?.message;
       return {
         name: stream.restoredAs,
         source: backup?.path ?? plan.source,

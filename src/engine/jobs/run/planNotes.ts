@@ -28,7 +28,7 @@ export const noteSummaries = {
   owed: undefined,
   repeated: undefined,
   lateAck: undefined,
-  pause: 'Streams are paused: publishers get errors, and plain NATS messages are dropped.',
+  pause: 'During the restore, publishers get errors, and plain NATS messages are dropped.',
   copyStore: "First copy the server's data directory, which may still hold newer messages.",
 } as const;
 

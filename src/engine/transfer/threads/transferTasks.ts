@@ -132,6 +132,8 @@ export interface VerifyTask {
   sha256?: string | undefined;
   /** True if the archive is an increment that has not been combined with its ancestors. The task then fails. */
   isIncrement?: boolean;
+  /** Whether the summary includes `sequences`. Default: false. */
+  listsSequences?: boolean;
   /**
    * Whether the archive is small enough to be verified concurrently with other small archives on one thread. Such a
    * task mostly waits for the disk.

@@ -35,6 +35,8 @@ eachServerTiered('the plan of a replace', (server) => {
   });
   afterEach(() => deleteStream(server().url, 'ORDERS'));
   const backUp = () => backUpForReplace(server().url, 'ORDERS', temp());
+  const deleteMessages = (...sequences: number[]) =>
+    withClient(server().url, (_, jsm) => Promise.all(sequences.map((seq) => jsm.streams.deleteMessage('ORDERS', seq))));
 
   it('counts the messages of a recreated stream as newer than the backup @quick', async () => {
     const plan = await backUp();
@@ -86,6 +88,26 @@ eachServerTiered('the plan of a replace', (server) => {
     await (await planEarlier()).run();
     assert.equal((await planComplete()).planned.replaces?.lostMessages, 0);
     assert.equal((await planWithGap()).planned.replaces?.lostMessages, 1);
+  });
+
+  it('does not count the gaps that an earlier state shares with the backup, or has not reached', async () => {
+    await deleteMessages(10, 20);
+    const planEarlier = await backUp();
+    await publish(server().url, 50);
+    await deleteMessages(30, 310, 320);
+    const planLater = await backUp();
+    await (await planEarlier({ nextSequence: autoNextSequence })).run();
+    // Server 2.9.10 does not list the skipped sequences, so every gap of the backup counts.
+    assert.equal((await planLater()).planned.replaces?.lostMessages, server().version === '2.9.10' ? 5 : 1);
+  });
+
+  it('counts the messages in the gaps of a backup that has as many messages as the stream', async () => {
+    const planCommon = await backUp();
+    await deleteMessages(10, 20, 30);
+    const plan = await backUp();
+    await (await planCommon()).run();
+    await deleteMessages(30, 40, 50);
+    assert.equal((await plan()).planned.replaces?.lostMessages, 2);
   });
 
   it("counts only the newer messages if the backup's first and last messages have been removed since", async () => {

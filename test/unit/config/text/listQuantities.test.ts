@@ -18,7 +18,7 @@ describe('listQuantities', () => {
       '-1 | unlimited',
       '0',
       '90000000000 | 1 min 30 s',
-      '12345 | sequence 12,345',
+      '12345',
     ]);
   });
 

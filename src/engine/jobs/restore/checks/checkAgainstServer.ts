@@ -7,6 +7,7 @@ import { findReplicaCountProblem } from '../../../config/verdict/streams/streamR
 import { BackupError } from '../../../errors';
 import type { ArchiveSummary, ConsumerSnapshot, StreamConfig } from '../../../model';
 import type { ServerRules } from '../../../nats/api/serverRules';
+import type { RestoreStep } from '../../../nextStep';
 import { countOf, formatDuration } from '../../../util/text/format';
 import {
   assertNoPublishedCommands,
@@ -75,7 +76,9 @@ function checkReplicas(config: StreamConfig, server: TargetServer): void {
   const problem = findReplicaCountProblem(BigInt(replicas), server.clustered);
   if (problem === undefined) return;
   const text = `Stream ${config.name} has ${countOf(replicas, 'replica')}, but ${problem.rule}. Restore it with replicas set to ${problem.allowed}.`;
-  throw new BackupError('notSupported', text, { option: 'replicas', serverCode: problem.code });
+  const step: RestoreStep = { kind: 'restore', streams: [config.name], replicas: 1, isAlternative: true };
+  const details = { option: 'replicas', serverCode: problem.code };
+  throw new BackupError('notSupported', text, server.clustered ? details : { ...details, steps: [step] });
 }
 
 /**

@@ -34,7 +34,7 @@ import type { StoredBytes, TargetServer } from '../checks/targetServer';
 import { addOmittedConsumers } from './addOmittedConsumers';
 import { chooseStreams } from './chooseStreams';
 import { describeConsumerStarts } from './effects/consumerRecreation';
-import { createMessageLookup } from './effects/createMessageLookup';
+import { ArchiveLookup } from './effects/archiveLookup';
 import { planDependents } from './effects/dependents';
 import { describeConversion, describeUploadLoss, mayDropByTtl } from './effects/describeUploadLoss';
 import { describeFilterEffects } from './effects/filterWarnings';
@@ -215,7 +215,7 @@ async function createPlan(
       lost: server.unresponsiveStreams,
     });
     const run = [...(request.plannedEarlier ?? []), ...checked];
-    const hasMessageAt = createMessageLookup(backup, pool, ctx);
+    const lookup = new ArchiveLookup(backup, pool, ctx);
     const planned = await inParallel(streamsWithWarnings, maxConcurrentApiRequests, async (stream) => {
       const live = replaced.get(stream.name);
       if (server.unresponsiveStreams.has(stream.name))
@@ -229,7 +229,7 @@ async function createPlan(
       const isFilled = isEmptyOnly && isFilledByRun(live, run);
       const annotated = isFilled ? { ...stream, warnings: [filledByRunWarning, ...stream.warnings] } : stream;
       const isEmpty = isEmptyOnly && !isFilled;
-      return await planReplacement(api, annotated, live, listing.streams, request, { isEmpty, hasMessageAt });
+      return await planReplacement(api, annotated, live, listing.streams, request, { isEmpty, lookup });
     });
     const probed = await planClosedSwaps(
       api,

@@ -12,7 +12,7 @@ import { describeStreamPlacement } from '../checks/checkPlacement';
 import { describeReusedSequences, findReusedSequences } from '../rewrite/nextSequence';
 import { hasEquivalentV1, type UploadedStream } from './copyUpload';
 import { describeConsumerChanges } from './effects/consumerChanges';
-import type { MessageLookup } from './effects/createMessageLookup';
+import type { ArchiveLookup } from './effects/archiveLookup';
 import { countOlderMessages, describeMessagesLost, findNewerMessages } from './effects/messagesLost';
 import { planEmptyReplacement } from './emptyReplacement';
 import { rejectPlannedStream, type PlannedStream, type PlannedUpload, type RestoreRequest } from './restorePlan';
@@ -65,7 +65,7 @@ export async function planReplacement(
   live: StreamInfo,
   listed: readonly StreamInfo[],
   { askServer, safetyFolder, isRollback, liveBackup, nextSequence, repairs, isRecreation, isTrial }: RestoreRequest,
-  { isEmpty, hasMessageAt }: { isEmpty: boolean; hasMessageAt: MessageLookup },
+  { isEmpty, lookup }: { isEmpty: boolean; lookup: ArchiveLookup },
 ): Promise<PlannedStream> {
   const { upload } = planned;
   if (planned.action !== 'restore' || upload === undefined) return { ...planned, exists: true };
@@ -123,7 +123,7 @@ export async function planReplacement(
   const consumerChanges = describeConsumerChanges(lasting, upload, newerMessages.hasReusedSequences);
   const { state } = live;
   // The source of a rollback is a current backup of this stream.
-  const olderCount = isRollback ? 0 : await countOlderMessages(live, upload, newerMessages, hasMessageAt);
+  const olderCount = isRollback ? 0 : await countOlderMessages(api, live, upload, newerMessages, lookup);
   const lostMessages = Math.min(state.messages, newerMessages.count + olderCount + (planned.filtered?.dropped ?? 0));
   const isEndUnknown = newerMessages.hasReusedSequences && nextSequence?.isExact !== true && !upload.config.mirror;
   const deletionWarnings = isRollback === true ? [] : [describeMessagesLost(live, newerMessages, olderCount)];

@@ -7,6 +7,7 @@ import { listJobFailures, readJobs } from '../../../catalog/jobs/jobLog';
 import { readDrillRecords } from '../../../catalog/logs/drillLog';
 import { readRestoreRecords } from '../../../catalog/logs/restoreLog';
 import { readLocation } from '../../../catalog/readLocation';
+import { withAcceptedLosses } from '../../../catalog/queries/disposableServer';
 import { findMismatches, findStraySets } from '../../../catalog/queries/findMismatches';
 import { isCancelled, toPlainError } from '../../../errors';
 import { EventLoopYielder, mapYielding } from '../../../util/async/eventLoopYielder';
@@ -41,6 +42,8 @@ export interface HistoryRequest {
    * were damaged at the previous reading.
    */
   checksAllSets?: boolean;
+  /** Whether the user discards the server's data on purpose, so that its losses count as accepted. Default: false. */
+  isDisposable?: boolean;
 }
 
 type UnreadLocation = BackupHistory['unreadLocations'][number];
@@ -62,7 +65,7 @@ export class HistoryReader {
    * @throws BackupError `cancelled`
    */
   async read(request: HistoryRequest, signal?: AbortSignal): Promise<BackupHistory> {
-    const { locations, otherSets = [], maxAgeMs, checksAllSets = false } = request;
+    const { locations, otherSets = [], checksAllSets = false } = request;
     const options = { signal, checksAllSets, alsoChecks: this.damagedSets };
     const unread: UnreadLocation[] = [];
     const recordFailure = (path: string) => (error: unknown) => {
@@ -82,7 +85,7 @@ export class HistoryReader {
     this.damagedSets = new Set(
       histories.flatMap(({ catalog }) => [...catalog.input.damaged].map(({ set }) => set.directory)),
     );
-    return { ...(await buildBackupHistory(this.context, histories, maxAgeMs)), unreadLocations: unread };
+    return { ...(await buildBackupHistory(this.context, histories, request)), unreadLocations: unread };
   }
 
   private async readCached({ path, version }: HistoryLocation, options: CatalogOptions): Promise<LocationHistory> {
@@ -130,9 +133,12 @@ export class HistoryReader {
 /** Builds the history from the records of the readable locations, without reading any file. */
 async function buildBackupHistory(
   context: string,
-  locations: readonly LocationHistory[],
-  maxAgeMs: number | undefined,
+  recorded: readonly LocationHistory[],
+  { maxAgeMs, isDisposable }: HistoryRequest,
 ): Promise<Omit<BackupHistory, 'unreadLocations'>> {
+  const locations = isDisposable
+    ? await Promise.all(recorded.map(async (each) => ({ ...each, catalog: await withAcceptedLosses(each.catalog) })))
+    : recorded;
   const catalogs = locations.map(({ catalog }) => catalog);
   const catalog = await Catalog.merge(context, catalogs, Date.now());
   const status = await combineStatus(catalog, locations, maxAgeMs);
@@ -141,11 +147,12 @@ async function buildBackupHistory(
   const straySets = await findStraySets(catalog, mismatches);
   const { pointsByStream, resets } = await buildTimelines(catalog, restores, mismatches, straySets);
   const runs = sortByTime((await Promise.all(locations.map((each) => listRunEvents(each, straySets)))).flat());
+  if (isDisposable) for (const run of runs) if (run.kind === 'set') delete run.isAfterLoss;
   const drills = sortByTime(locations.flatMap(listDrillEvents));
   const regularRuns = runs.filter((run) => run.kind === 'failure' || (!run.safety && run.condition !== 'future'));
   const statusByName = new Map(status.streams.map((stream) => [stream.name, stream]));
   const names = [...new Set([...statusByName.keys(), ...pointsByStream.keys()])].sort();
-  const setBeforeLoss = await findSetBeforeLoss(catalog);
+  const setBeforeLoss = isDisposable ? undefined : await findSetBeforeLoss(catalog);
   const safetyBackups = new Set(runs.flatMap((run) => (run.kind === 'set' && run.safety ? run.directory : [])));
   return {
     context,

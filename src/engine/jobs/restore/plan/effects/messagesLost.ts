@@ -1,20 +1,25 @@
+import { toCheckpointTime } from '../../../../archive/bytes/sequenceRecorder';
 import { isCancelled } from '../../../../errors';
 import type { StreamInfo } from '../../../../model';
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { canReadMessages } from '../../../../nats/api/leafNodeLimits';
 import { toStreamState } from '../../../../nats/api/replies';
+import { readLiveSequences } from '../../../../nats/messages/readLiveSequences';
 import { readNextMessage } from '../../../../nats/messages/storedMessages';
 import { maxBigint, minBigint } from '../../../../util/bigintBounds';
+import { clipRanges, containsRange, countCommonSequences, countSequences } from '../../../../util/sequenceRanges';
 import { isServerTime, parseTimeToNanoseconds } from '../../../../util/serverTime';
 import { countOf } from '../../../../util/text/format';
 import type { PlannedUpload } from '../restorePlan';
-import type { MessageLookup } from './createMessageLookup';
+import { treatAsUnknown, type ArchiveLookup } from './archiveLookup';
 import { toDetail, type PlanWarning } from '../../../run/planNotes';
 
 /** How an existing stream relates to the backup that replaces it. */
 interface NewerMessages {
   /** Upper bound for the number of messages that were stored after the backup's last message. */
   count: number;
+  /** The sequence at which those messages start. Undefined if there are none. */
+  firstSeq?: bigint;
   /** Whether the stream reused sequences of the backup for other messages, because it was recreated or rewound. */
   hasReusedSequences: boolean;
   /** Whether messages could not be read, so that `count` assumes that the stream continues the backup. */
@@ -46,6 +51,7 @@ export async function findNewerMessages(
   const firstNewer = found?.seq ?? estimate;
   return {
     count: Math.min(messages, Number(lastSeq - firstNewer) + 1),
+    firstSeq: firstNewer,
     // The index in the archive of a busy stream can end with messages that arrived too late to be saved.
     hasReusedSequences: firstNewer <= minBigint(summary.lastSeq, state.lastSeq || summary.lastSeq),
     isEstimate: found === undefined && estimate > live.state.firstSeq,
@@ -58,11 +64,13 @@ export async function findNewerMessages(
  * another server. Its history matches only if the backup has the last of those messages, which its time in nanoseconds identifies.
  */
 export async function countOlderMessages(
-  { state, created }: StreamInfo,
+  api: JetStreamApi,
+  live: StreamInfo,
   upload: PlannedUpload,
-  { count, precedingTime, hasReusedSequences }: NewerMessages,
-  hasMessageAt: MessageLookup,
+  { count, firstSeq = live.state.lastSeq + 1n, precedingTime, hasReusedSequences }: NewerMessages,
+  lookup: ArchiveLookup,
 ): Promise<number> {
+  const { state, created } = live;
   const { summary, state: saved, archived, backupEnd } = inspectBackup(upload);
   const candidates = state.messages - count;
   const time = parseTimeOrZero(precedingTime);
@@ -70,11 +78,43 @@ export async function countOlderMessages(
   const reachesEnd = time === backupEnd || time === archived;
   // A stream that stopped before the backup's end can still have the messages that were deleted later.
   const isBehind = !reachesEnd && (count === 0 || hasReusedSequences);
-  // So can another copy of the stream, and the backup's earlier messages then hide that in the totals.
-  const mayHideGaps = state.firstSeq > summary.firstSeq && created !== upload.source.manifestEntry?.sample?.['created'];
-  const deleted = isBehind || mayHideGaps ? Number(summary.lastSeq - summary.firstSeq) + 1 - summary.messages : 0;
-  const lacking = deleted + Math.max(0, candidates - summary.messages, Number(summary.firstSeq - state.firstSeq));
-  return lacking < candidates && (reachesEnd || (await hasMessageAt(upload, precedingTime))) ? lacking : candidates;
+  // So can another copy of the stream, which hides them in its totals if it lacks other messages.
+  const mayHideGaps =
+    (state.firstSeq > summary.firstSeq || state.numDeleted > 0) &&
+    created !== upload.source.manifestEntry?.sample?.['created'];
+  const gaps = Number(summary.lastSeq - summary.firstSeq) + 1 - summary.messages;
+  const counted =
+    gaps > 0 && candidates > 0
+      ? await countLackingSequences(api, live, upload, firstSeq, lookup).catch(treatAsUnknown)
+      : undefined;
+  const excess = Math.max(0, candidates - summary.messages, Number(summary.firstSeq - state.firstSeq));
+  const lacking = counted ?? (isBehind || mayHideGaps ? gaps : 0) + excess;
+  if (lacking >= candidates) return candidates;
+  if (reachesEnd) return lacking;
+  const found = await lookup.readMessage(upload.source, { since: precedingTime });
+  return found && parseTimeOrZero(found.time) === time ? lacking : candidates;
+}
+
+/**
+ * Counts the messages below `endSeq` whose sequences the backup lacks. Returns undefined if the sequences cannot be listed, or
+ * may belong to other messages in the backup, as they do after a merge.
+ */
+async function countLackingSequences(
+  api: JetStreamApi,
+  live: StreamInfo,
+  { source }: PlannedUpload,
+  endSeq: bigint,
+  lookup: ArchiveLookup,
+): Promise<number | undefined> {
+  const { ranges } = await readLiveSequences(api.connection, live.config.name);
+  if (ranges === undefined || !(await canReadMessages(api, live))) return undefined;
+  const older = clipRanges(ranges, 0, Number(endSeq) - 1);
+  const saved = (await lookup.readSummary(source))?.sequences;
+  const [seq, time] = saved?.checkpoints.findLast(([each]) => containsRange(older, each)) ?? [];
+  if (saved === undefined || seq === undefined) return undefined;
+  const message = await readNextMessage(api, live.config.name, BigInt(seq), '>', 0);
+  if (toCheckpointTime(Number(parseTimeOrZero(message?.time))) !== time) return undefined;
+  return countSequences(older) - countCommonSequences(older, saved.ranges);
 }
 
 /** Returns a backup as it was before any filter, with the times of its end and of its last record, which are 0 if unknown. */
@@ -144,6 +184,6 @@ async function findFirstNewerSequence(
   }
 }
 
-function parseTimeOrZero(time = ''): bigint {
+export function parseTimeOrZero(time = ''): bigint {
   return isServerTime(time) ? parseTimeToNanoseconds(time) : 0n;
 }
