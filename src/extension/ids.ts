@@ -64,7 +64,7 @@ export interface CommandTarget {
   readonly server?: string;
   /** Absolute path or remote address of a file or folder that contains a backup. */
   readonly source?: string;
-  /** Further folders, if the row stands for the files of several workspace folders. */
+  /** Further folders, if the row stands for several safety backups, or for the files of several workspace folders. */
   readonly otherSources?: readonly string[];
   /** Absolute path or remote address of the file or folder that the row represents. */
   readonly path?: string;
@@ -142,6 +142,8 @@ export const contextKeys = {
   hasDataLoss: 'jetstream.hasDataLoss',
   /** Paths of the workspace's folders that contain a server's store. */
   storeFolders: 'jetstream.storeFolders',
+  /** Paths of the workspace's folders that the NATS CLI has written a backup to. */
+  natsCliFolders: 'jetstream.natsCliFolders',
   /** Whether the Backups view has a backup or a remote location. */
   hasBackups: 'jetstream.hasBackups',
   /** Whether the Backups view has an encrypted set or a remote location. */

@@ -78,7 +78,7 @@ describe("the extension in a developer's project", () => {
     await vscode.treeRow('Contexts', /^ORDERS.*data loss/);
     await vscode.waitForNotification(/1 stream lost data/);
     await vscode.screenshot('loss-alarm');
-    await vscode.clickNotification(/1 stream lost data/, 'Show Details');
+    await vscode.clickNotification(/1 stream lost data/, 'Accept Data Loss…');
     await vscode.answerDialog('Stop Reporting');
     await vscode.waitForTreeRowRemoval('Contexts', /data loss|lost data/);
     await vscode.screenshot('loss-hidden');

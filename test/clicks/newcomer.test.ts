@@ -175,7 +175,7 @@ describe('a user who has not read the manual', () => {
     // The server's reply to the cancellation waits behind the chunks in flight.
     const result = await vscode.waitForNotification(/left all or part of stream BIG/);
     await vscode.screenshot('newcomer-canceled');
-    assert.match(await result.innerText(), /Merge BIG from/);
+    assert.match(await result.innerText(), /Merge BIG…/);
   });
 
   it('sees the name of a stream that has vanished', async () => {

@@ -121,6 +121,9 @@ describe('the buttons and colors of text pages', () => {
       await vscode.answerDialog(answer);
     }
     await eventually(async () => assert.equal(await readMaxMessages(), 100_000));
+    const tabs = vscode.page.locator('.tabs-container .tab .label-name');
+    await eventually(async () => assert.deepEqual(await tabs.allInnerTexts(), ['Plan for shop']));
+    await vscode.screenshot('page-plan-applied');
   });
 
   it('shows data loss in the error color, and the title in the text color', async () => {

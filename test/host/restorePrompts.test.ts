@@ -134,7 +134,7 @@ describe('the prompts of a restore', () => {
     await prompts.type(/JOBS will be deleted and replaced/, 'JOBS');
     await prompts.answerDialog(/The safety backup of JOBS failed/, 'Replace Without Safety Backup');
     assert.match(
-      await prompts.readDetails(/The damaged original stream JOBS was deleted; now restart/),
+      await prompts.readDetails(/now restart the clients\. The damaged original stream JOBS was deleted/),
       /Its unverified copy is/,
     );
     await command;

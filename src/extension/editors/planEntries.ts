@@ -164,14 +164,7 @@ const maxValueLength = 60;
 const leadingContextLength = 12;
 
 /**
- * Maximum line width in characters, chosen for an editor that fills half of a small window. VS Code would wrap a longer
- * line at the commas of a number.
- */
-const maxLineWidth = 48;
-
-/**
- * Renders a field change, such as `max_age 0 → 86400000000000 (unlimited → 24 h)`. The human-readable part moves to its
- * own line if the combined line is too long.
+ * Renders a field change, such as `max_age  unlimited → 24 h`. The diff has the raw numbers.
  *
  * @param name The field name, padded.
  */
@@ -181,11 +174,7 @@ function renderFieldChange(name: string, kind: ConfigurationKind, change: FieldC
     return `      ${name}  ${labels[action]}`;
   });
   if (edits.length > 0) return edits;
-  const line = `      ${name}  ${formatValueChange(change)}`;
-  const meaning = describeChange(kind, change);
-  if (meaning === undefined) return [line];
-  const combinedLine = `${line}  (${meaning})`;
-  return combinedLine.length <= maxLineWidth ? [combinedLine] : [line, styled('detail', `          (${meaning})`)];
+  return [`      ${name}  ${describeChange(kind, change) ?? formatValueChange(change)}`];
 }
 
 /** Formats a value on one line. */

@@ -1,5 +1,5 @@
 import { describeFewerMessages, describeMissingMessages, findOriginal, type StreamRestoreResult } from '../../engine';
-import { mapYielding } from '../../engine/helpers';
+import { escapeInvisible, groupDigits, mapYielding } from '../../engine/helpers';
 import type { RestoredStream } from '../services/documents/restoredStreams';
 import type { ResultPage } from '../services/documents/resultPages';
 import { countMerged, countOf, describeTime, formatStreamCount, withLocalTimes } from '../ui/format';
@@ -24,8 +24,8 @@ export async function renderResultPage(page: ResultPage): Promise<PageLine[]> {
 }
 
 /**
- * Summarizes how many streams match the backup and lists those that do not, which would be hard to find among hundreds
- * of streams.
+ * Summarizes how many streams match the backup, and lists those that do not before the table, in which they would be
+ * hard to find among hundreds of streams.
  */
 async function renderOverview({ streams, lacking }: ResultPage): Promise<PageLine[]> {
   const restored = streams.map(({ result }) => result);
@@ -65,7 +65,44 @@ async function renderOverview({ streams, lacking }: ResultPage): Promise<PageLin
     ...(fewer === undefined ? [] : ['', styled('warning', fewer)]),
     ...(setAsideCount === 0 ? [] : ['', styled('warning', setAside)]),
     ...(lacking.length === 0 ? [] : ['', styled('heading', t('Not restored:')), '', ...notRestoredLines]),
+    '',
+    ...(await renderTable(restored)),
   ];
+}
+
+async function renderTable(results: readonly StreamRestoreResult[]): Promise<PageLine[]> {
+  const hasSetAside = results.some(({ replaced }) => replaced?.setAsideMessages);
+  const rows = await mapYielding(results, (result) => {
+    const { messages, consumers } = result.actual ?? result.expected;
+    const setAside = result.replaced?.setAsideMessages;
+    return [
+      escapeInvisible(result.restoredAs),
+      groupDigits(messages),
+      groupDigits(consumers),
+      ...(hasSetAside ? [setAside ? t('up to {0}', groupDigits(setAside)) : ''] : []),
+      describeOutcome(result),
+    ];
+  });
+  const header = [t('Stream'), t('Messages'), t('Consumers'), ...(hasSetAside ? [t('Set aside')] : []), t('Result')];
+  const widths = header.map((title, column) =>
+    rows.reduce((max, row) => Math.max(max, row[column]!.length), title.length),
+  );
+  const align = (cell: string, column: number) =>
+    column === 0 || column === header.length - 1 ? cell.padEnd(widths[column]!) : cell.padStart(widths[column]!);
+  const format = (cells: string[]) => cells.map(align).join('  ').trimEnd();
+  return [styled('heading', format(header)), ...rows.map(format)];
+}
+
+function describeOutcome(result: StreamRestoreResult): string {
+  const { outcome, compared, differences, merged, changedConsumers, filtered, expired } = result;
+  if (differences.length > 0) return countOf(differences.length, 'difference');
+  if (outcome !== 'restored') return outcome === 'cancelled' ? t('canceled') : t('failed');
+  if (compared !== 'equal') return t('not compared');
+  if (merged !== undefined) return t('{0} merged', countMerged(merged.returned, merged.unit));
+  if (expired !== undefined || describeFewerMessages([result]) !== undefined)
+    return t('fewer messages than the backup');
+  if (changedConsumers !== undefined) return t('consumers changed');
+  return filtered?.dropped ? t('{0} filtered out', countOf(filtered.dropped, 'message')) : t('matches the backup');
 }
 
 function renderStream({ result, live }: RestoredStream): PageLine[] {

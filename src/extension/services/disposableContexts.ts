@@ -1,6 +1,6 @@
 import { ConfigurationTarget, workspace, type Disposable } from 'vscode';
-import type { BackupResult } from '../../engine';
-import type { LostStream } from '../ui/dataLoss';
+import type { BackupResult, SetSummary } from '../../engine';
+import { findCommonMismatch, type LostStream } from '../ui/dataLoss';
 import { t } from '../ui/l10n';
 import { createDataLossActions, type NotificationAction, type Notifier } from '../ui/notify';
 import { matchesAny, readStringList } from './settings';
@@ -17,6 +17,11 @@ export function onDidChangeDisposableContexts(listener: () => void): Disposable 
   return workspace.onDidChangeConfiguration((event) => event.affectsConfiguration(settingKey) && listener());
 }
 
+/** Returns whether a set is shown as taken after a data loss. */
+export function isMarkedAfterLoss({ isAfterLoss, context }: SetSummary): boolean {
+  return isAfterLoss === true && !isDisposableContext(context);
+}
+
 /** Returns the result of a backup for a notification, which omits the losses of disposable contexts. */
 export function withoutHiddenLosses(result: BackupResult, context: string): BackupResult {
   const hideIn = (name: string) => isDisposableContext(name) && { resets: [], partialLosses: [], missingStreams: [] };
@@ -30,12 +35,17 @@ export function createAlarmActions(
   lost: readonly LostStream[],
   notifier: Notifier,
 ): NotificationAction[] {
-  const stopReporting = async () => {
-    await setDisposable(context, true);
-    const text = t('Data loss in {0} is no longer shown, because the setting {1} now lists it.', context, settingKey);
-    notifier.info(text, { title: t('Undo'), run: () => setDisposable(context, false) });
-  };
-  return [...createDataLossActions(context, lost), { title: t('Stop Reporting'), run: stopReporting }];
+  const actions = createDataLossActions(context, lost);
+  // Any other alarm offers this in the dialog of Accept Data Loss.
+  const stop = { title: t('Stop Reporting'), run: () => stopReporting(context, notifier) };
+  return findCommonMismatch(lost) ? [...actions, stop] : actions;
+}
+
+/** Makes a context disposable, and offers to undo that. */
+export async function stopReporting(context: string, notifier: Notifier): Promise<void> {
+  await setDisposable(context, true);
+  const text = t('Data loss in {0} is no longer shown, because the setting {1} now lists it.', context, settingKey);
+  notifier.info(text, { title: t('Undo'), run: () => setDisposable(context, false) });
 }
 
 async function setDisposable(context: string, isDisposable: boolean): Promise<void> {

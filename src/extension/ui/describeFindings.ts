@@ -90,5 +90,7 @@ export interface Summary {
    * problem is hidden. Default: the first two sentences of `text`.
    */
   headline?: string;
+  /** Whether only the log needs the rest of `text`. Default: false. */
+  isHeadlineComplete?: boolean;
   needsAttention: boolean;
 }

@@ -20,13 +20,15 @@ export interface NotificationAction {
 }
 
 /** The text of a notification. A string is its own headline. */
-type Message = string | Pick<Summary, 'text' | 'headline'>;
+type Message = string | Pick<Summary, 'text' | 'headline' | 'isHeadlineComplete'>;
 
 /** Maximum number of steps that a notification and its details offer. */
 const maxStepActions = 4;
 /** Limits within which VS Code shows the buttons of a notification without cutting their titles. */
 const maxButtons = 2;
 const maxButtonCharacters = 48;
+/** Length of the longest title that fits next to _Show Details_. */
+const maxTitleLength = 32;
 
 type ShowMessage = typeof window.showErrorMessage;
 
@@ -108,7 +110,8 @@ export class Notifier {
     const text = shortenNotification(format((typeof message !== 'string' && message.headline) || textOf(message)));
     const hasRoom =
       actions.length <= maxButtons && actions.map(({ title }) => title).join('').length <= maxButtonCharacters;
-    if (text === fullText && (hasRoom || actions.length <= primaryCount))
+    const isComplete = text === fullText || (typeof message !== 'string' && message.isHeadlineComplete);
+    if (isComplete && (hasRoom || actions.length <= primaryCount))
       return this.offer(actions, (titles) => show(text, ...titles));
     const showLog = this.showLogAction();
     const steps = actions.filter(({ title }) => title !== showLog.title);
@@ -165,9 +168,13 @@ export function createStepActions(
   const buttons = items.flatMap(({ steps = [], error, context: own = context }) =>
     toStepButtons([...steps, ...(error === undefined ? [] : stepsOfError(error))], own),
   );
-  return [...groupBy(buttons, ({ title }) => title)]
-    .slice(0, maxStepActions)
-    .map(([title, [button]]) => ({ title: sanitizeLine(title), run: () => button && runStepButton(button) }));
+  const actions: NotificationAction[] = [];
+  for (const [fullTitle, [button]] of [...groupBy(buttons, ({ title }) => title)].slice(0, maxStepActions)) {
+    const fits = (title: string) => title.length <= maxTitleLength && actions.every((each) => each.title !== title);
+    const title = [fullTitle, ...(button?.shorterTitles ?? [])].find(fits) ?? fullTitle;
+    actions.push({ title: sanitizeLine(title), run: () => button && runStepButton(button) });
+  }
+  return actions;
 }
 
 export async function runStepButton({ command, targets }: StepButton): Promise<void> {

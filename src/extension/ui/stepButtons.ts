@@ -10,6 +10,8 @@ import { t } from './l10n';
 /** A button that runs a command as if its targets were selected. Each command prompts before it writes to a server. */
 export interface StepButton {
   title: string;
+  /** Titles for a notification that has no room for `title`, longest first. */
+  shorterTitles?: string[];
   command: CommandId;
   targets: readonly CommandTarget[];
 }
@@ -75,7 +77,12 @@ export function toRunbookButton(
 
 function toButton(command: StepCommand, context: string | undefined, step?: NextStep): StepButton {
   const targets = command.targets.map((target) => createCommandTarget({ ...target, context, step }));
-  return { title: command.title ?? formatTitle(command), command: commandId(command.id), targets };
+  return {
+    title: command.title ?? formatTitle(command),
+    shorterTitles: step ? listShorterTitles(step) : [],
+    command: commandId(command.id),
+    targets,
+  };
 }
 
 function toCommand(step: Exclude<NextStep, { kind: 'deleteKey' }>, context: string | undefined): StepCommand {
@@ -207,6 +214,26 @@ function formatRestoreTitle({ source, streams = [], existing, renameTo }: Restor
   // Several backups can be offered for one stream.
   if (existing === 'merge' && source !== undefined) return t('Merge {0} from {1}…', labelOf(streams), basename(source));
   return undefined;
+}
+
+function listShorterTitles(step: NextStep): string[] {
+  if (step.kind === 'restore' || step.kind === 'repair') {
+    const label = labelOf(step.streams ?? []);
+    if ('renameTo' in step) return [t('Restore a Copy…')];
+    if (step.existing === 'merge') return [t('Merge {0}…', label), t('Merge Backup…')];
+    if (step.existing === 'replace') return [t('Replace Stream…')];
+    return [step.kind === 'repair' ? t('Restore Lost Messages…') : t('Restore Stream…')];
+  }
+  const titles: Partial<Record<NextStep['kind'], string>> = {
+    applyConfiguration: t('Apply Settings…'),
+    acceptLoss: t('Accept Data Loss…'),
+    restoreConsumer: t('Restore Consumer…'),
+    restoreEntries: t('Restore Entries…'),
+    backUp: t('Back Up Stream'),
+    promoteMirror: t('Promote Mirror…'),
+    removePeer: t('Remove Peer…'),
+  };
+  return [titles[step.kind] ?? []].flat();
 }
 
 function labelOf(streams: readonly string[]): string {

@@ -98,11 +98,6 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.clickNotification(/are left with gaps/, 'Replace 2 Streams…');
     await vscode.review.waitFor(/2 streams will be restored/);
     await vscode.review.repair('Delete and Replace', 'shop');
-    for (const { name } of followers) {
-      // A follower can reconnect to its origin during the review. The prompt then reports its new messages first.
-      await vscode.waitForInputPrompt(new RegExp(`(^|new ones arrived in .+ )${name} will be deleted`));
-      await vscode.typeInput(name);
-    }
     await vscode.waitForNotification(/Restored 2 streams/);
     await assertFollow();
   });
@@ -144,10 +139,6 @@ describe('Restore Lost Streams in the workbench', () => {
       await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
       await screenshot('used');
       await vscode.review.repair('Delete and Replace', 'shop');
-      for (const name of recreated) {
-        await vscode.waitForInputPrompt(new RegExp(`^${name} will be deleted`));
-        await vscode.typeInput(name);
-      }
       await assertRepaired();
       await vscode.expandTreeRow('Backups', /^Safety backups1/);
       await vscode.expandTreeRow('Backups', /^3 streams/);

@@ -53,7 +53,7 @@ describe('the buttons of a plan', () => {
     await waitForDiff(plan);
     await pressPageButton('Skip Updates', plan);
     await pressPageButton('Include Updates', plan);
-    await waitForText(plan, /max_msgs\s+-1 → 100000\s+\(unlimited → 100,000 messages\)/);
+    await waitForText(plan, /max_msgs\s+unlimited → 100,000 messages/);
     await pressPageButton('Apply (2)', plan);
     await waitForText(plan, /Applied: 1 created, 1 updated, 1 rejected, 2 unchanged/);
     assert.equal((await sample.readOrders()).config.max_msgs, 100000);
@@ -102,7 +102,7 @@ describe('the buttons of a plan', () => {
 
     it('apply the corrected file with one click', async () => {
       sample.editFile('stream_ORDERS.json', '"max_msgs": 1000', '"max_msgs": 2000');
-      await waitForText(plan, /-1 → 2000/);
+      await waitForText(plan, /unlimited → 2,000/);
       await assertApplies(2000);
     });
 
@@ -110,7 +110,7 @@ describe('the buttons of a plan', () => {
       await sample.updateOrders({ max_msgs: 3000 });
       await pressPageButton('Apply (1)', plan);
       await prompts.notification(/^Nothing was sent/);
-      await waitForText(plan, /3000 → 1000/);
+      await waitForText(plan, /3,000 messages → 1,000/);
       await assertApplies(1000);
     });
 

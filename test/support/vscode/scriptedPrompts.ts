@@ -9,6 +9,7 @@ import { ScriptedReview } from './scriptedReview';
 /** Stand-in for a quick pick or an input box. */
 class FakeInput {
   items: readonly vscode.QuickPickItem[] = [];
+  activeItems: readonly vscode.QuickPickItem[] = [];
   selectedItems: readonly vscode.QuickPickItem[] = [];
   value = '';
   prompt = '';
@@ -75,6 +76,15 @@ export class ScriptedPrompts {
   /** Returns the items of the open quick pick that has this placeholder. */
   async readQuickPickItems(placeholder: RegExp): Promise<readonly vscode.QuickPickItem[]> {
     return (await this.findInput(placeholder, (input) => placeholder.test(input.placeholder))).items;
+  }
+
+  /** Returns the item that Enter would pick in the open quick pick that has this placeholder. */
+  async readActiveItem(placeholder: RegExp): Promise<vscode.QuickPickItem | undefined> {
+    const input = await this.findInput(
+      placeholder,
+      (each) => placeholder.test(each.placeholder) && each.items.length > 0,
+    );
+    return input.activeItems[0] ?? input.items[0];
   }
 
   /** Returns the items of the open quick pick that has an item with this label. */

@@ -18,10 +18,10 @@ describe('the view model of the backup history', () => {
   const A = { first: 1, last: 50 };
   const recreated = { first: 1, last: 2, created: daysAgo(4) };
 
-  async function load(errors: string[] = [], maxAgeMs?: number) {
+  async function load(errors: string[] = [], maxAgeMs?: number, isDisposable = false) {
     const state = new HistoryState();
     const reload = async () =>
-      state.setHistory(await new HistoryReader('test').read({ locations: [{ path: temp() }], maxAgeMs }));
+      state.setHistory(await new HistoryReader('test').read({ locations: [{ path: temp() }], maxAgeMs, isDisposable }));
     await reload();
     const view = () => buildHistoryView('test', state, { phase: 'done', time: daysAgo(0), errors }, daysAgo(0));
     return { state, view, reload };
@@ -52,6 +52,31 @@ describe('the view model of the backup history', () => {
     );
     assert.deepEqual([facts[1]?.label, facts[1]?.event?.id], ['Last good backup before the loss', before]);
     assert.deepEqual([details?.point.event, details?.actions.some(({ isPrimary }) => isPrimary)], [before, false]);
+  });
+
+  it('shows the loss of a disposable context as accepted, and selects the latest backup', async () => {
+    await writeSet(temp(), daysAgo(2), { A });
+    const latest = await writeSet(temp(), daysAgo(0.5), { A: { ...recreated, created: daysAgo(1) } });
+    const { headline, notes, details, timeline } = (await load([], undefined, true)).view();
+    assert.deepEqual([headline?.mark, notes, details?.point.event], ['good', [], latest]);
+    assert.deepEqual(
+      timeline?.events.map(({ mark }) => mark),
+      ['good', 'acceptedReset', 'good'],
+    );
+  });
+
+  it('omits older safety backups, except the only copy of a stream', async () => {
+    const sets = [
+      await writeSet(temp(), daysAgo(9), { A }),
+      await writeSet(temp(), daysAgo(8), { B: A }, { safety: 'delete' }),
+    ];
+    for (const days of [5, 4, 3, 2, 1]) sets.push(await writeSet(temp(), daysAgo(days), { A }, { safety: 'replace' }));
+    const { timeline, notes } = (await load()).view();
+    assert.deepEqual(
+      timeline?.events.map(({ id }) => id),
+      sets.toSpliced(2, 2),
+    );
+    assert.equal(notes.at(-1)?.text, 'The Backups view also has 2 older safety backups.');
   });
 
   describe('after a backup of another server', () => {

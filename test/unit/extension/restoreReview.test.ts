@@ -23,6 +23,8 @@ interface Scenario {
   /** The details of existing streams, by name. */
   live?: Record<string, object>;
   preset?: RestorePreset;
+  unchanged?: Set<string>;
+  isStandalone?: boolean;
   /** The streams that have lost data, by name. */
   lost?: ReadonlyMap<string, StreamRepair>;
   /** The repair plan that a refresh finds. */
@@ -34,7 +36,7 @@ interface Scenario {
 /** Opens a review whose engine records its requests, and plans every stream as requested. */
 function openReview(
   streams: (string | StreamConfig)[],
-  { existing = [], live = {}, preset = {}, lost, repairs, adjust }: Scenario = {},
+  { existing = [], live = {}, preset = {}, lost, repairs, adjust, unchanged, isStandalone = false }: Scenario = {},
 ) {
   const configs = streams.map((each) => (typeof each === 'string' ? { name: each, subjects: [`in.${each}`] } : each));
   const from = { source: '/backups/today', name: 'the backup of today' };
@@ -47,6 +49,7 @@ function openReview(
   const readTarget = () => ({
     streams: new Map(existing.map((name) => [name, live[name] ?? {}])),
     clusters: [],
+    isStandalone,
     unfinished: new Map(),
     repairs,
   });
@@ -72,6 +75,8 @@ function openReview(
     },
     discard: ({ streams: discarded }) => Promise.resolve(discarded.forEach((each) => undiscarded.delete(each))),
     readTarget: () => Promise.resolve(readTarget()),
+    findUnchanged: (compared) =>
+      Promise.resolve(compared.map(({ stream }) => stream).filter((name) => unchanged?.has(name))),
     onChange: () => undefined,
   });
   return {
@@ -119,6 +124,47 @@ describe('the restore review', () => {
       rows.at(-1)?.notes.map(({ text }) => text),
       ['Reason of DELETED.'],
     );
+  });
+
+  describe('with Replace for all streams', () => {
+    const replaceAll = async () => {
+      const unchanged = new Set(['B']);
+      const opened = openReview(['A', 'B'], { existing: ['A', 'B'], unchanged });
+      opened.review.apply({ kind: 'action', row: 'all', value: 'replace' });
+      const readActions = async () => (await opened.settled()).rows.slice(1).map(({ action }) => action.value);
+      assert.deepEqual(await readActions(), ['replace', 'skip']);
+      return { ...opened, unchanged, readActions };
+    };
+
+    it('plans an unchanged stream only if the user chooses Replace in its row', async () => {
+      const { review, plannedStreams, readActions } = await replaceAll();
+      assert.deepEqual(plannedStreams(), ['A']);
+      review.apply({ kind: 'action', row: 1, value: 'replace' });
+      assert.deepEqual(await readActions(), ['replace', 'replace']);
+    });
+
+    it('replaces an unchanged stream to which an option applies', async () => {
+      const { edit, readActions } = await replaceAll();
+      edit('all', 'until', '5');
+      assert.deepEqual(await readActions(), ['replace', 'replace']);
+    });
+
+    it('withdraws its approval if a skipped stream has changed', async () => {
+      const { review, unchanged, readActions } = await replaceAll();
+      assert.ok(review.approve(review.revision));
+      assert.equal(await review.confirmUnchanged(), true);
+      unchanged.clear();
+      assert.equal(await review.confirmUnchanged(), false);
+      assert.deepEqual(await readActions(), ['replace', 'replace']);
+    });
+  });
+
+  it('starts with one replica only on a standalone server', async () => {
+    for (const isStandalone of [true, false]) {
+      const { calls, settled } = openReview([{ name: 'A', subjects: ['a'], num_replicas: 3 }], { isStandalone });
+      assert.equal(JSON.stringify(await settled()).includes('reduced to 1'), isStandalone);
+      assert.equal(calls[0]?.request.overrides.replicas, isStandalone ? 1 : undefined);
+    }
   });
 
   it('repairs no MQTT stream if one of them is rejected', async () => {

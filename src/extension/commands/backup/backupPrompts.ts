@@ -198,8 +198,10 @@ export class BackupPrompts {
     );
     if (loss === undefined) return this.notifier.report(summary, ...remedies, ...openActions);
     const headline = buildLossHeadline(result, loss.context, loss.resets ?? []);
+    // Show Details would take the place of Accept Data Loss, whose dialog has the details of the loss.
+    const isHeadlineComplete = findings.every(({ severity }) => severity === 'note');
     this.notifier.report(
-      { ...summary, headline },
+      { ...summary, headline, isHeadlineComplete },
       ...createDataLossActions(loss.context, loss.resets ?? []),
       ...remedies,
     );

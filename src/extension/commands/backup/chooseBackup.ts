@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { commands } from 'vscode';
 import {
+  findLatestSetWithMessages,
   findMismatches,
   findSetBeforeLoss,
   findStraySets,
@@ -14,7 +15,13 @@ import {
 import { formatBytes, groupBy, isWithin } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
-import { isSafetyBackup, type ListedBackup, type UnreadLocation } from '../../services/backups/listedBackup';
+import {
+  isSafetyBackup,
+  maxRecentSafetyBackups,
+  type ListedBackup,
+  type UnreadLocation,
+} from '../../services/backups/listedBackup';
+import { isDisposableContext, isMarkedAfterLoss } from '../../services/disposableContexts';
 import { createCommandTarget } from '../../ui/commandTarget';
 import {
   countOf,
@@ -62,10 +69,11 @@ interface ChooseBackupOptions {
 }
 
 const browse = Symbol('browse');
+const showOlder = Symbol('showOlder');
 const runWarningAction = Symbol('runWarningAction');
 
 /** The value of a quick pick item: the path of a backup, an action, or null if the item only informs. */
-type PickedItem = string | typeof browse | typeof runWarningAction | null;
+type PickedItem = string | typeof browse | typeof showOlder | typeof runWarningAction | null;
 
 /** Lets the user choose one of the backups in the view, or any folder. Returns undefined if the user cancels. */
 export async function chooseBackup(
@@ -90,17 +98,26 @@ export async function chooseBackup(
     regular.length === 0 && safety.length > 0 ? { label: t('There are only safety backups.') } : undefined;
   const { run, ...warning }: Warning = recommendation?.warning ?? onlySafety ?? { label: '' };
   const warningChoice: Choice<PickedItem> = { ...warning, value: run === undefined ? null : runWarningAction };
+  const older = safety.slice(maxRecentSafetyBackups).filter(({ value }) => !recommendation?.notes.has(value));
+  const folded = new Set(older.length > 1 ? older : []);
+  const olderChoice: Choice<PickedItem> = {
+    label: t('Older Safety Backups…'),
+    description: countOf(older.length, 'backup'),
+    value: showOlder,
+  };
   const allChoices: Choice<PickedItem>[] = [
     ...unread.map(buildUnreadLocationChoice),
     ...(warning.label === '' ? [] : [warningChoice]),
     ...regular,
-    ...safety,
+    ...safety.filter((choice) => !folded.has(choice)),
+    ...(folded.size > 0 ? [olderChoice] : []),
     { label: t('Choose a Folder…'), value: browse },
   ];
   // The latest backup may be in a location that could not be read.
   const active = unread.length === 0 ? recommendation?.preselected : undefined;
   let chosen: PickedItem | undefined = null;
   while (chosen === null) chosen = await pickOne<PickedItem>(t('JetStream Backups'), question, allChoices, active);
+  if (chosen === showOlder) return await pickOne(t('Older Safety Backups'), question, older);
   if (chosen === runWarningAction) return void (await run?.());
   return chosen === browse ? await chooseFolder(question, t('Choose')) : chosen;
 }
@@ -132,7 +149,7 @@ function buildBackupChoices(backup: ListedBackup, purpose: BackupPurpose, note =
         backup.summary.withoutConsumers ? t('without consumers') : '',
         backup.summary.encryption && t('encrypted'),
         safetyLabel(safety),
-        backup.summary.isAfterLoss && note === '' ? t('after data loss') : '',
+        isMarkedAfterLoss(backup.summary) && note === '' ? t('after data loss') : '',
         safetyStream ? '' : note,
       );
       return [{ label: describeTime(backup.time), description, detail: backup.path, value: backup.path }];
@@ -179,11 +196,18 @@ export async function recommendSets(
   const mismatches = new Map<VerifiedBackup, StreamMismatch>();
   const straySets: string[] = [];
   const beforeLosses: { directory: string; started: number }[] = [];
+  /** The backups of disposable contexts, whose losses do not determine the default. */
+  const disposable = new Set<VerifiedBackup>();
+  const defaults: Pick<VerifiedBackup, 'directory' | 'takenAt'>[] = [];
   const deletions: ReturnType<typeof listDeletionBackups> = [];
   // A context without backups of its own may be the restore target for any other context.
   for (const each of context !== undefined && contextsWithBackups.has(context) ? [context] : contextsWithBackups) {
     const { catalog } = await sets.readCatalog(each);
-    const beforeLoss = await findSetBeforeLoss(catalog, streams);
+    const isDisposable = isDisposableContext(each);
+    const latest = isDisposable ? await findLatestSetWithMessages(catalog, streams) : undefined;
+    if (latest !== undefined)
+      defaults.push({ directory: latest.directory, takenAt: new Date(latest.started).toISOString() });
+    const beforeLoss = isDisposable ? undefined : await findSetBeforeLoss(catalog, streams);
     if (beforeLoss !== undefined) beforeLosses.push(beforeLoss);
     if (isRestore)
       deletions.push(...listDeletionBackups(catalog).filter(({ stream }) => streams?.includes(stream) ?? true));
@@ -192,6 +216,8 @@ export async function recommendSets(
     for (const [name, backup] of await catalog.selectRecoveryBackups()) {
       if (streams?.includes(name) === false) continue;
       entries.push([name, backup]);
+      if (isDisposable) disposable.add(backup);
+      if (latest === undefined) defaults.push(...[latestBackupOf(backup) ?? []].flat());
       const mismatch = mismatchByStream.get(name);
       if (mismatch !== undefined) mismatches.set(backup, mismatch);
     }
@@ -226,7 +252,7 @@ export async function recommendSets(
   );
   addNotes(
     (names) => t('after the data loss of {0}', names),
-    (backup) => (mismatches.has(backup) ? undefined : backup.reset?.latest),
+    (backup) => (mismatches.has(backup) || disposable.has(backup) ? undefined : backup.reset?.latest),
   );
   addNotes(
     (names) => t('damaged or unverified, before the data loss of {0}', names),
@@ -238,7 +264,9 @@ export async function recommendSets(
   );
   for (const directory of straySets) notes.set(directory, t('seems to be from another server'));
   for (const { stream, set } of deletions) notes.set(set.directory, t('newest messages of {0}', stream));
-  const reset = entries.filter(([, backup]) => backup.reset !== undefined && !mismatches.has(backup));
+  const reset = entries.filter(
+    ([, backup]) => backup.reset !== undefined && !mismatches.has(backup) && !disposable.has(backup),
+  );
   if (reset.length > 0 && isRestore) {
     const targets = (streams ?? [undefined]).map((stream) => createCommandTarget({ context, stream }));
     const run = () => commands.executeCommand(commandId('restoreLostStreams'), targets[0], targets);
@@ -250,10 +278,8 @@ export async function recommendSets(
     return { notes, warning: { label: t('The backups do not match. Choose one below.'), detail: mismatch.text } };
   const [beforeLoss] = beforeLosses.sort((a, b) => b.started - a.started);
   if (beforeLoss !== undefined) return { notes, preselected: beforeLoss.directory };
-  const [newest] = entries
-    .flatMap(([, backup]) => latestBackupOf(backup) ?? [])
-    .sort((a, b) => b.takenAt.localeCompare(a.takenAt));
-  const [deletion] = deletions.sort((a, b) => b.time - a.time);
+  const [newest] = defaults.sort((a, b) => b.takenAt.localeCompare(a.takenAt));
+  const [deletion] = deletions.filter(({ set }) => !isDisposableContext(set.context)).sort((a, b) => b.time - a.time);
   if (newest !== undefined) {
     // A safety backup has only one stream.
     const followsDeletion =

@@ -60,7 +60,9 @@ export class ContextForm {
   }
 
   private createAddressStep(): TextStep {
-    return createTextStep(this.draft, 'url', t('Server URLs, separated by commas; leave empty for localhost'), {
+    const prompt = t('Server URLs, separated by commas; leave empty for localhost');
+    return createTextStep(this.draft, 'url', prompt, {
+      prompt,
       placeholder: 'nats://127.0.0.1:4222',
       validate: (url) => validateContextFields(this.draft, { url }),
     });

@@ -40,6 +40,7 @@ export function createAddContextCommand(services: ContextCommandServices): Comma
       const isSaved = await completeAndSave(form, services, { mustBeNew: true });
       // Select the new context if none is selected yet, as is the case for the first one.
       if (isSaved && selected === undefined) await editor.select(draft.name);
+      if (isSaved) contexts.reveal(draft.name);
     },
   };
 }

@@ -3,6 +3,13 @@ import { t } from '../../ui/l10n';
 import { runPromptSteps } from '../../ui/questions/ask';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 
+interface Confirmation {
+  /** Sentences about the consequences. */
+  effects: readonly string[];
+  /** The only affected stream. It must be the subject of the last sentence. */
+  stream?: string | undefined;
+}
+
 /** Prompts that precede a write to a context. */
 export class WritePrompts {
   constructor(private readonly guard: ContextGuard) {}
@@ -20,21 +27,28 @@ export class WritePrompts {
    * Obtains a permit to write to a context. For a protected context, the user must type its name.
    *
    * @param operationTitle Description of the operation, such as `Restore 3 streams`.
-   * @param prompt If present, the user must type the name of any context.
+   * @param confirmation If present, the user types one name in any context: that of the stream if there is one and the context is
+   * not protected, and otherwise that of the context.
    * @returns Undefined if the user cancels.
    * @throws BackupError `readOnlyContext`
    */
-  async requestPermit(context: string, operationTitle: string, prompt?: string): Promise<WritePermit | undefined> {
+  async requestPermit(
+    context: string,
+    operationTitle: string,
+    confirmation?: Confirmation,
+  ): Promise<WritePermit | undefined> {
     const isProtected = this.guard.protectionOf(context) === 'protected';
-    if (!isProtected && prompt === undefined) return this.guard.permit(context);
+    if (!isProtected && confirmation === undefined) return this.guard.permit(context);
+    const stream = isProtected ? undefined : confirmation?.stream;
+    const request = isProtected
+      ? t('Context {0} is protected. Type its name to confirm.', context)
+      : stream === undefined
+        ? t('Type the name of the context to confirm.')
+        : t('Type its name to confirm.');
     const isConfirmed = await runPromptSteps(t('{0} in {1}', operationTitle, context), () => [
-      createTypedConfirmationStep(
-        context,
-        isProtected || prompt === undefined
-          ? t('Context {0} is protected. Type its name to confirm.', context)
-          : prompt,
-      ),
+      createTypedConfirmationStep(stream ?? context, [...(confirmation?.effects ?? []), request].join(' ')),
     ]);
-    return isConfirmed ? this.guard.permit(context, context) : undefined;
+    if (!isConfirmed) return undefined;
+    return stream === undefined ? this.guard.permit(context, context) : this.guard.permit(context);
   }
 }

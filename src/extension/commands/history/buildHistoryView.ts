@@ -67,7 +67,7 @@ const maxProblems = 4;
  */
 function summarizeHistory(
   history: BackupHistory,
-  { lost }: Pick<HistoryState, 'lost'>,
+  { lost, omittedCount }: HistoryState,
   locationErrors: readonly string[],
   now: number,
 ): Pick<HistoryView, 'headline' | 'facts' | 'notes'> {
@@ -102,6 +102,9 @@ function summarizeHistory(
       ...errors.map((error) => createNote('error', error)),
       ...listProblems(history, new Set(lost.map(({ name }) => name))),
       ...notes.slice(0, maxProblems).map((note) => createNote('info', note)),
+      ...(omittedCount === 0
+        ? []
+        : [createNote('info', t('The Backups view also has {0}.', countOf(omittedCount, 'older safety backup')))]),
     ],
   };
 }

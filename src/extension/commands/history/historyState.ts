@@ -1,5 +1,6 @@
 import type { BackupHistory, HistoryEvent, StreamRepair, StreamTimeline } from '../../../engine';
 import type { HistoryMessage, Point } from '../../../webview/protocol/backupHistory';
+import { maxRecentSafetyBackups } from '../../services/backups/listedBackup';
 import { clampPage } from '../../ui/listView';
 
 export const streamsPerPage = 12;
@@ -20,6 +21,8 @@ export class HistoryState {
   history: BackupHistory | undefined;
   /** The streams with an open data loss, including those that only the live server shows. */
   lost: readonly StreamRepair[] = [];
+  /** Number of safety backups that `history` omits. */
+  omittedCount = 0;
   /** Number of events on a page. */
   columns = 30;
   query = '';
@@ -31,7 +34,9 @@ export class HistoryState {
   private chosenPage = 0;
 
   setHistory(history: BackupHistory): void {
-    this.history = history;
+    const omitted = new Set(listOlderSafetyBackups(history));
+    this.omittedCount = omitted.size;
+    this.history = { ...history, events: history.events.filter((event) => !omitted.has(event)) };
     this.filterStreams();
   }
 
@@ -94,6 +99,20 @@ export class HistoryState {
     const others = this.hasOnlyProblems ? [] : matching.filter(({ problems }) => problems.length === 0);
     this.streams = [...matching.filter(({ problems }) => problems.length > 0), ...others];
   }
+}
+
+/** Returns the safety backups before the latest few, except those with a problem and the last copy of each stream. */
+function listOlderSafetyBackups({ events, streams }: BackupHistory): HistoryEvent[] {
+  const safety = events.filter(
+    (event) =>
+      event.kind === 'set' && event.safety !== undefined && event.safety !== 'salvage' && event.condition === 'good',
+  );
+  const lastCopies = new Set(
+    streams
+      .filter(({ messages }) => messages === undefined)
+      .map(({ points }) => safety.findLast(({ id }) => points.some(({ event }) => event === id))),
+  );
+  return safety.slice(0, -maxRecentSafetyBackups).filter((event) => !lastCopies.has(event));
 }
 
 function clamp(value: number, min: number, max: number): number {

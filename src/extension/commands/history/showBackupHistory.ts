@@ -17,6 +17,7 @@ import type { Services } from '../../createServices';
 import { commandId } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup } from '../../services/backups/listedBackup';
+import { isDisposableContext, onDidChangeDisposableContexts } from '../../services/disposableContexts';
 import { Disposables } from '../../services/disposables';
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import { createCommandTarget } from '../../ui/commandTarget';
@@ -132,6 +133,7 @@ class HistoryScreen {
     const timer = setInterval(() => this.panel.render(), ageIntervalMs);
     this.owned.add({ dispose: () => clearInterval(timer) });
     this.owned.add(sets.onDidChange(() => this.update()));
+    this.owned.add(onDidChangeDisposableContexts(() => this.update()));
     this.owned.add(schedules.onDidChange(() => this.panel.render()));
     this.owned.add(losses.onDidChange(() => this.showLoss()));
     this.showLoss();
@@ -182,7 +184,11 @@ class HistoryScreen {
     try {
       this.setReading({ phase: 'reading' });
       const { errors, ...locations } = await findHistoryLocations(this.services.backupSets, this.context);
-      const request = { ...locations, maxAgeMs: this.services.settings.backupReminderDays() * dayMs || undefined };
+      const request = {
+        ...locations,
+        isDisposable: isDisposableContext(this.context),
+        maxAgeMs: this.services.settings.backupReminderDays() * dayMs || undefined,
+      };
       this.state.setHistory(await this.reader.read(request, this.closed.signal));
       this.setReading({ phase: 'checking', time: Date.now(), errors });
       if (signal.aborted) return;

@@ -87,7 +87,7 @@ export function parseSelection(args: readonly unknown[]): Selection {
   const others = isClickedSelected ? selected.filter((each) => !isSameItem(each, clicked)) : [];
   // A range of backups can span a group row, whose context must not become the target of a restore or comparison.
   const targets = [target, ...others.flatMap((each) => toTarget(each) ?? [])].filter(
-    ({ isGroup }) => isGroup === target.isGroup,
+    (each) => groupKindOf(each) === groupKindOf(target),
   );
   const consumer = targets.length === 1 ? target.consumer : undefined;
   const entries = targets.flatMap((each) => each.entries ?? []);
@@ -127,6 +127,10 @@ export function getSingleContext({ contexts }: Selection): string | undefined {
       names.join(', '),
     ),
   );
+}
+
+function groupKindOf({ isGroup, context }: CommandTarget): 'context' | 'safetyBackups' | undefined {
+  return isGroup && (context === undefined ? 'safetyBackups' : 'context');
 }
 
 /** Groups the targets by backup. Selecting a backup's own item selects all of its streams. */

@@ -15,6 +15,7 @@ import type { Services } from '../../createServices';
 import type { Configurations } from '../../services/configuration/configurations';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { PlanPage } from '../../services/documents/planPages';
+import { tabsOf } from '../../services/documents/tabs';
 import type { ContextRequest } from '../../services/runs/runner';
 import { summarizeJudgement, type Summary } from '../../ui/describeFindings';
 import { countOf, formatFirstNames } from '../../ui/format';
@@ -36,7 +37,7 @@ export class ConfigurationPrompts {
   constructor(
     private readonly services: Pick<
       Services,
-      'configurations' | 'configurationFolders' | 'fileContexts' | 'plans' | 'notifier'
+      'comparisons' | 'configurations' | 'configurationFolders' | 'fileContexts' | 'plans' | 'notifier'
     >,
     private readonly requests: FileRequests,
     private readonly writes: WritePrompts,
@@ -81,6 +82,7 @@ export class ConfigurationPrompts {
         refresher,
       );
       if (result === undefined) return undefined;
+      await this.services.comparisons.closeAppliedDiffs(request, result);
       // The offers edit files, which would change an open plan.
       offerToRecordStreams(planned.consumerStreams, notifier);
       if (isForOtherContext) this.offerToUpdateFiles(request, result);
@@ -249,7 +251,7 @@ export class ConfigurationPrompts {
       this.services.notifier.error(t('applying a plan'), error);
       return undefined;
     }
-    if (mayHaveChangedServer(result)) this.services.plans.markApplied(page, result);
+    if (mayHaveChangedServer(result)) await this.services.plans.markApplied(page, result);
     if (!isOutdated(result)) this.reportResult(permit.context, result, page);
     return result;
   }
@@ -258,7 +260,9 @@ export class ConfigurationPrompts {
     const actions: NotificationAction[] = [
       ...createStepActions(result.failed, context),
       ...(canUndo(result) ? [{ title: formatUndoTitle(result), run: () => this.undo(page) }] : []),
-      { title: t('Show Plan'), run: () => this.services.plans.show(page) },
+      ...(tabsOf(page.uri).some(({ isActive }) => isActive)
+        ? []
+        : [{ title: t('Show Plan'), run: () => this.services.plans.show(page) }]),
     ];
     this.services.notifier.report(summarizeAppliedPlan(context, result), ...actions);
   }

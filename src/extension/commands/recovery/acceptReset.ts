@@ -1,11 +1,13 @@
 import { BackupError, type SavedStream } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
+import { isDisposableContext, stopReporting } from '../../services/disposableContexts';
 import { countOf, describeTime, formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
-import { confirm, pickMany } from '../../ui/questions/ask';
+import { pickMany } from '../../ui/questions/ask';
+import { showModal } from '../../ui/questions/dialogs';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
@@ -53,14 +55,9 @@ export function createAcceptResetCommand(
           : await pickMany(title, t('Which streams?'), choices, resetStreams);
       if (chosen === undefined) return;
       const names = chosen.map(({ name }) => name);
-      if (
-        !(await confirm(
-          t('Accept the data loss of {0}?', formatStreamNameOrCount(names)),
-          describeAcceptance(chosen),
-          t('Accept Data Loss'),
-        ))
-      )
-        return;
+      const decision = await promptForDecision(context, chosen);
+      if (decision === 'stopReporting') await stopReporting(context, notifier);
+      if (decision !== 'accept') return;
       const { streams } = await resets.accept(unresolvedResets, names);
       if (streams.length === 0)
         throw new BackupError('changedMeanwhile', t('The data loss was already repaired or accepted.'));
@@ -68,6 +65,24 @@ export function createAcceptResetCommand(
       notifier.info(t('Accepted the data loss of {0}.', formatStreamNameOrCount(streams)), backUp);
     },
   };
+}
+
+async function promptForDecision(
+  context: string,
+  streams: readonly SavedStream[],
+): Promise<'accept' | 'stopReporting' | undefined> {
+  const question = t('Accept the data loss of {0}?', formatStreamNameOrCount(streams.map(({ name }) => name)));
+  const detail = describeAcceptance(streams);
+  const accept = t('Accept Data Loss');
+  const alternative = t(
+    'If you routinely wipe {0}, choose Stop Reporting instead. Its losses then raise no alarm, and restores of its backups start with Replace.',
+    escapeInvisible(context),
+  );
+  const answer = isDisposableContext(context)
+    ? await showModal('warning', question, detail, accept)
+    : await showModal('warning', question, `${detail}\n\n${alternative}`, accept, t('Stop Reporting'));
+  if (answer === undefined) return undefined;
+  return answer === accept ? 'accept' : 'stopReporting';
 }
 
 function describeAcceptance(streams: readonly SavedStream[]): string {

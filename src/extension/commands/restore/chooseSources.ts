@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import {
   BackupError,
   openBackup,
@@ -42,10 +44,11 @@ type SourcePurpose = keyof typeof promptTextsByPurpose;
  * in a context.
  */
 export async function chooseRestoreSources(
-  { sources, contexts, step }: Selection,
+  { sources: selectedSources, contexts, step }: Selection,
   sets: BackupSets,
   purpose: SourcePurpose = 'restore',
 ): Promise<RestoreSource[] | undefined> {
+  const sources = [...new Map(selectedSources.map(withStreamFolder).map((each) => [each.source, each])).values()];
   const [first, ...others] = sources;
   const [targetContext] = contexts;
   const advice = step?.kind === 'restore' ? step : undefined;
@@ -83,6 +86,13 @@ export async function chooseRestoreSources(
       { source, backup, name, streams: chosen.filter((each) => isStreamSelected(each, { exclude: advice?.exclude })) },
     ]
   );
+}
+
+/** Replaces a file of a NATS CLI backup, which the user can select in the Explorer, with its folder. */
+function withStreamFolder(selected: Selection['sources'][number]): Selection['sources'][number] {
+  const folder = dirname(selected.source);
+  const isStreamFile = /^(backup\.json|stream\.(tar|arc)\.s2)$/.test(basename(selected.source));
+  return isStreamFile && existsSync(join(folder, 'backup.json')) ? { source: folder } : selected;
 }
 
 /** Returns the restore points that the tool's command for the same step would use. */

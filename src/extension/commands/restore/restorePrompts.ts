@@ -1,10 +1,12 @@
 import { workspace } from 'vscode';
 import {
   isOnlyMerged,
+  looksLikeOtherServer,
   mayRemoveMessages,
   collectSteps,
   needsConfirmation,
   openBackup,
+  readLiveAccount,
   sortBySeverity,
   type Finding,
   type JsonObject,
@@ -16,12 +18,12 @@ import {
 import { escapeInvisible, groupBy } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import type { WritePermit } from '../../services/contexts/contextGuard';
+import { isDisposableContext } from '../../services/disposableContexts';
 import { countOf, formatStreamNameOrCount, joinNames, joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createStepActions } from '../../ui/notify';
-import { runPromptSteps } from '../../ui/questions/ask';
+import { withWaitingIndicator } from '../../ui/progress';
 import { showModal } from '../../ui/questions/dialogs';
-import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { getSingleContext, type Selection } from '../options/selection';
@@ -32,6 +34,9 @@ import type { RestoreSource } from './restoreSource';
 import type { ReviewOptions, ReviewScreen } from './review/reviewScreen';
 import { copyDeleteCommands } from './review/copyDeleteCommands';
 import { summarizeRestore } from './summarizeRestore';
+
+/** Maximum number of streams that a sentence of the confirmation names. */
+const maxNames = 3;
 
 /** The data that a server still lacks after a repair, and the alternatives to that repair. */
 export interface Remainder {
@@ -49,7 +54,10 @@ interface RestoreOptions extends ReviewOptions {
 /** Prompts the user before a restore, shows the review screen, and reports the result. */
 export class RestorePrompts {
   constructor(
-    private readonly services: Pick<Services, 'transfers' | 'backupSets' | 'pages' | 'notifier'>,
+    private readonly services: Pick<
+      Services,
+      'transfers' | 'backupSets' | 'pages' | 'notifier' | 'access' | 'connections'
+    >,
     private readonly contexts: ContextPrompts,
     private readonly screen: ReviewScreen,
     private readonly configurations: ConfigurationPrompts,
@@ -65,18 +73,31 @@ export class RestorePrompts {
     const title = t('Restore from {0}', joinWithAnd(sources.map(({ name }) => name)));
     // Do not suggest the manifest's context in an untrusted workspace, because a third party may have written the
     // manifest.
-    const suggestedContext = workspace.isTrusted
-      ? (await openBackup(first.backup ?? first.source).identify()).set?.context
-      : undefined;
+    const sets = workspace.isTrusted
+      ? await Promise.all(
+          sources.map(async ({ backup, source }) => (await openBackup(backup ?? source).identify()).set),
+        )
+      : [];
+    const suggestedContext = sets[0]?.context;
+    const isOwnBackup = sets.every((set) => set?.context === suggestedContext);
+    const disposable = isOwnBackup && (await this.isFreelyReplaced(suggestedContext)) ? suggestedContext : undefined;
     const context = await this.contexts.chooseContextToConnect(
-      selected,
+      // Only the rows of the Backups view have paths. They are listed under the name of their context.
+      selected ?? (selection.paths.length > 0 ? disposable : undefined),
       title,
       t('Into which context?'),
       suggestedContext,
     );
     if (context === undefined) return;
     const config = selection.step?.kind === 'restore' ? selection.step.config : undefined;
+    const isReturn = context === disposable && selection.restoreAction === undefined && selection.step === undefined;
     await this.restoreInto(context, sources, {
+      replacesAll:
+        isReturn &&
+        (await this.isBackedUpServer(
+          context,
+          sets.flatMap((set) => set?.path ?? []),
+        )),
       action: selection.restoreAction,
       gaps: first.gaps ?? [],
       config,
@@ -122,6 +143,26 @@ export class RestorePrompts {
     return await this.restoreInto(context, [source], { preset: { as: renameTo, config: overrides.config ?? {} } });
   }
 
+  /** Returns whether a context exists, is disposable and is not protected. */
+  private async isFreelyReplaced(context: string | undefined): Promise<boolean> {
+    if (context === undefined || !isDisposableContext(context)) return false;
+    const known = await this.services.access.listKnownContexts();
+    return known.some(({ name, protection }) => name === context && protection === 'none');
+  }
+
+  /** Returns false if the server looks like another one than that of the sets, or if that cannot be checked. */
+  private async isBackedUpServer(context: string, directories: readonly string[]): Promise<boolean> {
+    const check = async () => {
+      const live = await this.services.connections.use(context, readLiveAccount);
+      const { catalog } = await this.services.backupSets.readCatalog(context);
+      return !(await looksLikeOtherServer(catalog, live, directories));
+    };
+    return await withWaitingIndicator(
+      t('Reading the streams of {0}', context),
+      check().catch(() => false),
+    );
+  }
+
   /** Prompts for everything that a plan needs confirmed. Returns undefined if the user declines. */
   private async confirm(
     context: string,
@@ -129,17 +170,15 @@ export class RestorePrompts {
     isRepair: boolean,
   ): Promise<WritePermit | undefined> {
     if (!(await confirmAssumedLost(context, listAssumedLostStreams(streams)))) return undefined;
-    const permit = isRepair
-      ? await this.writes.requestPermit(context, t('Repair streams'), t('Type the name of the context to confirm.'))
-      : await this.writes.requestPermit(context, t('Restore streams'));
-    if (permit === undefined) return undefined;
-    return (await confirmStreamReplacement(
-      context,
-      isRepair ? streams.filter(mayRemoveMessages) : streams,
-      await this.findChangedStreams(context, streams),
-    ))
-      ? permit
-      : undefined;
+    const confirmed = streams.filter(isRepair ? mayRemoveMessages : needsConfirmation);
+    const effects = describeEffects(confirmed, await this.findChangedStreams(context, confirmed));
+    if (isRepair) return await this.writes.requestPermit(context, t('Repair streams'), { effects });
+    if (confirmed.length === 0) return await this.writes.requestPermit(context, t('Restore streams'));
+    const mergeTitle = confirmed.every(isOnlyMerged) ? t('Merge streams') : t('Merge and replace streams');
+    return await this.writes.requestPermit(context, confirmed.some(isOnlyMerged) ? mergeTitle : t('Replace streams'), {
+      effects,
+      stream: confirmed.length === 1 ? confirmed[0]?.name : undefined,
+    });
   }
 
   /**
@@ -186,8 +225,6 @@ export class RestorePrompts {
     const { findings = [], steps = [] } = (await findRemainder?.(result)) ?? {};
     const restored = result.streams.filter((stream) => stream.outcome === 'restored');
     const page = restored.length === 0 ? undefined : this.services.pages.open(context, from, result);
-    const showResultActions =
-      page === undefined ? [] : [{ title: t('Show Result'), run: async () => this.services.pages.show(await page) }];
     const summary = summarizeRestore(context, { ...result, gaps }, (path) => workspace.asRelativePath(path), findings);
     const failed = result.streams.filter(({ error }) => error !== undefined);
     const canRetry = retry !== undefined && failed.some(({ replaced }) => replaced?.now === 'putBack');
@@ -201,7 +238,6 @@ export class RestorePrompts {
         ? [{ title: t('Copy Delete Commands'), run: () => copyDeleteCommands(deletions, context) }]
         : []),
       ...(canRetry ? [{ title: t('Try Again'), run: retry }] : []),
-      ...showResultActions,
     );
     // The outcome of the restore has already been reported, even if the result document fails to open.
     await page?.catch((error: unknown) => this.services.notifier.error(t('showing the result of a restore'), error));
@@ -220,53 +256,40 @@ function listAssumedLostStreams(streams: readonly PlannedStream[]): string[] {
 }
 
 /**
- * Prompts the user to type the names of the streams that will be replaced or merged, or their count.
+ * Returns the sentences of the prompt that confirms replaces and merges.
  *
  * @param changed The streams that have received messages since they were planned.
- * @returns Whether the user confirmed.
  */
-async function confirmStreamReplacement(
-  context: string,
-  streams: readonly PlannedStream[],
-  changed: readonly string[],
-): Promise<boolean> {
-  const replaced = listStreamsToConfirm(streams);
-  const lacksSafetyBackup = (name: string) =>
-    streams.some((each) => each.name === name && (each.unanswered === true || each.emptyOriginal !== undefined));
-  const isMerged = (name: string) => streams.some((each) => each.name === name && isOnlyMerged(each));
-  const isMergeOnly = replaced.every(isMerged);
-  const formatPrompt = (name: string) => {
-    if (isMerged(name))
-      return t(
-        '{0} will be paused, backed up and recreated with the merged messages. Type its name to confirm.',
-        escapeInvisible(name),
-      );
-    return lacksSafetyBackup(name)
-      ? t('{0} will be deleted without a backup and replaced. Type its name to confirm.', escapeInvisible(name))
-      : t('{0} will be deleted and replaced. Type its name to confirm.', escapeInvisible(name));
-  };
-  const withChangeNote = (names: readonly string[], text: string) =>
-    names.length === 0
-      ? text
-      : t(
-          'More messages will be lost than the review shows, because new ones arrived in {0}. {1}',
-          escapeInvisible(formatStreamNameOrCount(names)),
-          text,
+function describeEffects(streams: readonly PlannedStream[], changed: readonly string[]): string[] {
+  const replaced = streams.filter((each) => !isOnlyMerged(each));
+  const lacksSafetyBackup = ({ unanswered, emptyOriginal }: PlannedStream) =>
+    unanswered === true || emptyOriginal !== undefined;
+  const about = (group: readonly PlannedStream[], describe: (names: string) => string) =>
+    group.length === 0
+      ? []
+      : describe(
+          group.length > maxNames ? countOf(group.length, 'stream') : joinWithAnd(group.map(({ name }) => name)),
         );
-  const steps = createTypedConfirmationSteps(
-    replaced,
-    (name) =>
-      withChangeNote(
-        changed.filter((each) => each === name),
-        formatPrompt(name),
-      ),
-    isMergeOnly
-      ? t('{0} will be paused, backed up and recreated with the merged messages.', countOf(replaced.length, 'stream'))
-      : withChangeNote(changed, t('{0} will be deleted and replaced.', countOf(replaced.length, 'stream'))),
-  );
-  const mergeTitle = isMergeOnly ? t('Merge streams in {0}', context) : t('Merge and replace streams in {0}', context);
-  const title = replaced.some(isMerged) ? mergeTitle : t('Replace streams in {0}', context);
-  return steps.length === 0 || (await runPromptSteps(title, () => steps));
+  return [
+    changed.length === 0
+      ? []
+      : t(
+          'More messages will be lost than the review shows, because new ones arrived in {0}.',
+          formatStreamNameOrCount(changed),
+        ),
+    about(replaced.filter(lacksSafetyBackup), (names) =>
+      t('{0} will be deleted without a backup and replaced.', names),
+    ),
+    about(
+      replaced.filter((each) => !lacksSafetyBackup(each)),
+      (names) => t('{0} will be deleted and replaced.', names),
+    ),
+    about(streams.filter(isOnlyMerged), (names) =>
+      t('{0} will be paused, backed up and recreated with the merged messages.', names),
+    ),
+  ]
+    .flat()
+    .map((text) => escapeInvisible(text));
 }
 
 /** Prompts the user whether to replace a stream whose safety backup failed. `copy` is the folder of its unverified copy. */

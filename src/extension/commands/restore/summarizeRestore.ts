@@ -12,7 +12,7 @@ import { groupBy } from '../../../engine/helpers';
 import { buildHeadline, countProblems, describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
 import { countMerged, countOf, formatStreamCount, formatStreamNameOrCount, joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { withoutFinalPeriod } from '../../ui/shortenNotification';
+import { splitSentences, withoutFinalPeriod } from '../../ui/shortenNotification';
 
 const groupableKinds: readonly Finding['kind'][] = ['canceled', 'replacedEmpty', 'replaced'];
 
@@ -86,8 +86,12 @@ export function summarizeRestore(
       ? t('{0}, and set aside up to {1}.', withoutFinalPeriod(outcome), setAside)
       : outcome;
   const reported = buildHeadline(problems, conclusion && withRollbacks(conclusion, result), opening, ...details);
+  // The restart follows from the restore, which the first sentence reports.
+  const [first = '', ...rest] = splitSentences(reported);
   const headline =
-    appended && conclusion === undefined ? t('{0}; now restart the clients.', withoutFinalPeriod(reported)) : reported;
+    appended && conclusion === undefined
+      ? joinSentences([t('{0}; now restart the clients.', withoutFinalPeriod(first)), ...rest])
+      : reported;
   return { text, headline, needsAttention: needsAttention(assessment) };
 }
 

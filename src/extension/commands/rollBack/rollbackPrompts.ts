@@ -22,9 +22,8 @@ import { buildHeadline } from '../../ui/describeFindings';
 import { countOf, describeTimestamp } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, createStepActions } from '../../ui/notify';
-import { confirm, promptForText, runPromptSteps } from '../../ui/questions/ask';
+import { confirm, promptForText } from '../../ui/questions/ask';
 import { withBackNavigation } from '../../ui/questions/backNavigation';
-import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { chooseMessage } from '../delete/chooseMessage';
@@ -125,13 +124,12 @@ export class RollbackPrompts {
     const { stream } = point;
     const name = escapeInvisible(stream);
     if (!(await confirm(buildQuestion(context, point), describePlan(plan, hasGrown), t('Roll Back')))) return undefined;
-    const permit = await this.writes.requestPermit(context, titleOf(stream));
-    if (permit === undefined) return undefined;
     const dropped = countOf(plan.dropped, 'message');
-    const prompt = plan.isGrowing
-      ? t('{0} will lose at least {1}. Type its name to confirm.', name, dropped)
-      : t('{0} will lose {1}. Type its name to confirm.', name, dropped);
-    if (!(await runPromptSteps(titleOf(stream), () => [createTypedConfirmationStep(stream, prompt)]))) return undefined;
+    const effect = plan.isGrowing
+      ? t('{0} will lose at least {1}.', name, dropped)
+      : t('{0} will lose {1}.', name, dropped);
+    const permit = await this.writes.requestPermit(context, titleOf(stream), { effects: [effect], stream });
+    if (permit === undefined) return undefined;
     const maxDropped = plan.isGrowing ? Infinity : plan.dropped;
     const request = { ...point, confirmed: [stream], maxDropped, server: plan.server };
     const result = await runRollback(this.services.transfers, permit, request);

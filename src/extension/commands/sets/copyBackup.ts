@@ -1,5 +1,7 @@
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { CopyBackupResult } from '../../../engine';
-import { resolvePath } from '../../../engine/helpers';
+import { resolvePath, traitsOf } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { runSequentially } from '../../services/runs/cancellation';
@@ -7,7 +9,7 @@ import { chooseFolder } from '../../ui/questions/dialogs';
 import { describeStoredSize } from '../../ui/texts/describeSource';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
+import { createCommandAction, type Notifier } from '../../ui/notify';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { resolveBackupPath } from '../options/pathOptions';
@@ -74,5 +76,13 @@ function reportCopies(copies: readonly CopyBackupResult[], target: string, sets:
     ancestorCount === 0
       ? []
       : [t('Also copied {0} that the increments need.', countOf(ancestorCount, 'earlier backup'))];
-  notifier.info([text, ...note].join(' '), { title: t('Show in Backups'), run: showCopies });
+  const show = { title: t('Show in Backups'), run: showCopies };
+  if (!traitsOf(target).isOnDisk || !isInRepository(target)) return notifier.info([text, ...note].join(' '), show);
+  const ignored = t('Git ignores these files, so export a .tgz file if you want to commit a fixture.');
+  const exportTgz = createCommandAction(t('Export as .tgz…'), 'exportTgz', { source: first.directory });
+  notifier.info([text, ignored, ...note].join(' '), exportTgz, show);
+}
+
+function isInRepository(folder: string): boolean {
+  return existsSync(join(folder, '.git')) || (dirname(folder) !== folder && isInRepository(dirname(folder)));
 }

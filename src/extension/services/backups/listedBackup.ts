@@ -70,6 +70,9 @@ export function compareListedBackups(a: ListedBackup, b: ListedBackup): number {
   return sortRankOf(a) - sortRankOf(b) || b.time - a.time;
 }
 
+/** Number of the latest safety backups that the picker and History show. */
+export const maxRecentSafetyBackups = 3;
+
 /** Returns whether a set was taken automatically before a destructive operation. */
 export function isSafetyBackup(backup: ListedBackup): boolean {
   return backup.kind === 'set' && backup.summary.safety !== undefined && backup.summary.safety !== 'salvage';

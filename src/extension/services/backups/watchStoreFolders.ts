@@ -7,35 +7,52 @@ import type { Log } from '../../ui/log';
 
 /** Matches the file that a server keeps for each stream of a store, even of an encrypted one. */
 const streamFileGlob = '**/streams/*/meta.inf';
+const archiveGlobs = '**/stream.tar.s2,**/stream.arc.s2';
+/** Backup sets have the same archives as the NATS CLI's backups, and can have thousands of them. */
+const excludedGlob = '{**/node_modules,**/????-??-??T??-??-??Z*/data}';
+const setDataPattern = /\/\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ[^/]*\/data\//;
 const maxStreamFiles = 1000;
 
 /**
  * Lists the folders of the workspace that contain a server's stream files in a context key, so that the Explorer's
- * menu offers a salvage only there.
+ * menu offers a salvage only there. The same search finds the folders of NATS CLI backups, for which it offers a restore.
  */
 export function watchStoreFolders(log: Log): Disposable {
   const searches = new CoalescingRunner();
   const cancellation = new CancellationTokenSource();
   const search = async () => {
-    const files = await workspace.findFiles(streamFileGlob, '**/node_modules', maxStreamFiles, cancellation.token);
-    await commands.executeCommand('setContext', contextKeys.storeFolders, [
-      ...new Set(files.flatMap(listFoldersAround)),
-    ]);
+    const files = await workspace.findFiles(
+      `{${streamFileGlob},${archiveGlobs}}`,
+      excludedGlob,
+      maxStreamFiles,
+      cancellation.token,
+    );
+    const isArchive = ({ path }: Uri) => extname(path) === '.s2';
+    const stores = files.filter((file) => !isArchive(file)).flatMap(listFoldersAround);
+    // The folder above that of a stream is the backup of an account.
+    const backups = files.filter(isArchive).flatMap((file) => listFoldersAround(file).slice(0, 2));
+    await commands.executeCommand('setContext', contextKeys.storeFolders, [...new Set(stores)]);
+    await commands.executeCommand('setContext', contextKeys.natsCliFolders, [...new Set(backups)]);
   };
   const refresh = () =>
     void searches.run(search).catch((error: unknown) => log.error(t('searching for store directories'), error));
+  const refreshFor = ({ path }: Uri) => setDataPattern.test(path) || refresh();
   // A copied or extracted tree can appear before its innermost folders are watched.
-  const watcher = workspace.createFileSystemWatcher(`{${streamFileGlob},**/jetstream}`, false, true);
+  const watcher = workspace.createFileSystemWatcher(`{${streamFileGlob},${archiveGlobs},**/jetstream}`, false, true);
   // For a tree that is moved or written quickly, VS Code reports only the outermost folder.
   const folderWatcher = workspace.createFileSystemWatcher('**/*', false, true, true);
   const checkNewFolder = (uri: Uri) => {
     if (extname(uri.path) !== '' || /\/(node_modules|\.git)\//.test(uri.path)) return;
-    workspace.fs.stat(Uri.joinPath(uri, 'jetstream')).then(refresh, () => undefined);
+    for (const name of ['jetstream', 'backup.json'])
+      workspace.fs.stat(Uri.joinPath(uri, name)).then(
+        () => refreshFor(uri),
+        () => undefined,
+      );
   };
   refresh();
   return Disposable.from(
-    watcher.onDidCreate(refresh),
-    watcher.onDidDelete(refresh),
+    watcher.onDidCreate(refreshFor),
+    watcher.onDidDelete(refreshFor),
     workspace.onDidChangeWorkspaceFolders(refresh),
     folderWatcher.onDidCreate(checkNewFolder),
     watcher,

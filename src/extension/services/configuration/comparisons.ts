@@ -15,10 +15,12 @@ import {
   type ConfigurationSource,
   type LiveComparison,
   type NamedConfiguration,
+  type RestoreConfigurationResult,
   type SourceConfiguration,
 } from '../../../engine';
+import { isWithin } from '../../../engine/helpers';
 import { contextKeys } from '../../ids';
-import { describeTime, formatFirstNames } from '../../ui/format';
+import { describeTime, formatFirstNames, formatItemName } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { BackupDocuments } from '../documents/backupDocuments';
 import { Disposables } from '../disposables';
@@ -38,6 +40,8 @@ export class Comparisons implements Disposable {
   private readonly owned = new Disposables();
   /** The diffs with the server that have changes to apply, by the key of their editor. */
   private readonly applicableDiffs = new Map<string, ApplicableDiff>();
+  /** The streams and consumers that each of those diffs shows. */
+  private readonly shownItems = new Map<string, string[]>();
   private canApply = false;
 
   constructor(
@@ -119,11 +123,34 @@ export class Comparisons implements Disposable {
     const liveSide = names === undefined ? t('live in {0}', context) : t('{0} live in {1}', names, context);
     const key = await openDiffs(diffs, { left: liveSide, right: isWorkingFile ? t('file') : side });
     if (key === undefined) return;
+    this.shownItems.set(
+      key,
+      differing.map((pair) => formatItemName(pair.compared)),
+    );
     const { consumer, ...request } = compared;
     const [file] = differing.flatMap(({ left }) => left?.file ?? []);
     if (file === undefined) this.applicableDiffs.delete(key);
     else this.applicableDiffs.set(key, { ...request, ...(consumer !== undefined && { file }) });
     this.updateContextKey();
+  }
+
+  /** Closes the diffs with the server in which an Apply has left no difference. */
+  async closeAppliedDiffs(
+    { context, source }: Pick<ApplicableDiff, 'context' | 'source'>,
+    { applied }: RestoreConfigurationResult,
+  ): Promise<void> {
+    const done = new Set(applied.filter(({ differences }) => differences.length === 0).map(formatItemName));
+    const isApplied = (key: string) => {
+      const diff = this.applicableDiffs.get(key);
+      const hasSameFiles =
+        diff?.context === context && (isWithin(diff.source, source) || isWithin(source, diff.source));
+      return hasSameFiles && this.shownItems.get(key)?.every((item) => done.has(item));
+    };
+    const tabs = window.tabGroups.all.flatMap((group) => group.tabs);
+    await window.tabGroups.close(
+      tabs.filter((tab) => !tab.isDirty && isApplied(keyOfDiffTab(tab))),
+      true,
+    );
   }
 
   dispose(): void {

@@ -40,6 +40,8 @@ export class Contexts implements Disposable {
   private readonly owned = new Disposables();
   private readonly changes = this.owned.add(new EventEmitter<ContextsChange>());
   readonly onDidChange: Event<ContextsChange> = this.changes.event;
+  private readonly reveals = this.owned.add(new EventEmitter<string>());
+  readonly onDidRequestReveal: Event<string> = this.reveals.event;
   private cachedList: ContextList | undefined;
   private readonly watch = this.owned.add(new FolderWatch());
   private isDisposed = false;
@@ -86,6 +88,11 @@ export class Contexts implements Disposable {
     await this.pendingRead?.catch(() => undefined);
     this.pendingRead ??= this.read().finally(() => (this.pendingRead = undefined));
     return this.pendingRead;
+  }
+
+  /** Expands the row of a context in the Contexts view. */
+  reveal(name: string): void {
+    this.reveals.fire(name);
   }
 
   /** Notifies listeners of a change to a context that is not reflected in its file. */

@@ -68,11 +68,15 @@ export class PlanPages implements Disposable {
 
   /**
    * Shows a plan and returns a promise for the user's decision. The plan replaces an undecided earlier plan from the
-   * same source, so that the user cannot approve an outdated one.
+   * same source, so that the user cannot approve an outdated one. It also closes the finished plans from that source.
    */
   async open(plan: ConfigurationPlan, warning?: string): Promise<{ page: PlanPage; decision: Promise<PlanDecision> }> {
     const earlier = [...this.pages.values()].find(
       (each) => each.state === 'open' && originKeyOf(each.plan) === originKeyOf(plan),
+    );
+    const finished = [...this.pages.values()].filter(
+      (each) =>
+        (each.state === 'applied' || each.state === 'cancelled') && originKeyOf(each.plan) === originKeyOf(plan),
     );
     const page = earlier ?? this.createPage(plan);
     this.decisionResolvers.get(page.uri.query)?.('cancel');
@@ -81,6 +85,10 @@ export class PlanPages implements Disposable {
     delete page.refreshError;
     const decision = this.reopen(page);
     await this.showWithDiffs(page);
+    await window.tabGroups.close(
+      finished.flatMap(({ uri }) => tabsOf(uri)),
+      true,
+    );
     if (plan.items.some(({ change }) => change.action !== 'unchanged')) completeWalkthroughStep('review');
     return { page, decision };
   }
@@ -172,10 +180,11 @@ export class PlanPages implements Disposable {
     this.setState(page, 'applying');
   }
 
-  /** Shows the outcome of a plan in its document. */
-  markApplied(page: PlanPage, result: RestoreConfigurationResult): void {
+  /** Shows the outcome of a plan in its document, and closes its diffs unless a change has failed. */
+  async markApplied(page: PlanPage, result: RestoreConfigurationResult): Promise<void> {
     page.result = result;
     this.setState(page, 'applied');
+    if (result.failed.length === 0) await window.tabGroups.close(diffTabsOf(page), true);
   }
 
   dispose(): void {

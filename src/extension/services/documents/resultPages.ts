@@ -39,7 +39,7 @@ export class ResultPages implements Disposable {
    * Creates and shows the result document of a restore. The document does not take focus, because the user may be doing
    * something else when the restore ends.
    */
-  async open(context: string, from: string, result: RestoreResult): Promise<ResultPage> {
+  async open(context: string, from: string, result: RestoreResult): Promise<void> {
     const streams = await readRestoredStreams(result.streams, (stream) => this.read(context, stream));
     const [first] = streams;
     const streamsLabel =
@@ -54,14 +54,9 @@ export class ResultPages implements Disposable {
     );
     const page = { uri, context, from, streams, lacking: unrestored, at };
     this.store(page);
-    await this.show(page, { preserveFocus: true });
-    return page;
-  }
-
-  async show(page: ResultPage, { preserveFocus = false } = {}): Promise<void> {
     const document = await workspace.openTextDocument(page.uri);
     await languages.setTextDocumentLanguage(document, 'jetstream-result');
-    await window.showTextDocument(document, { preview: true, preserveFocus });
+    await window.showTextDocument(document, { preview: true, preserveFocus: true });
   }
 
   dispose(): void {

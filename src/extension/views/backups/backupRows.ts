@@ -4,6 +4,7 @@ import { isSetFolderName, type BackupError } from '../../../engine';
 import { groupDigits, traitsOf } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { isSafetyBackup, type ListedBackup } from '../../services/backups/listedBackup';
+import { isMarkedAfterLoss } from '../../services/disposableContexts';
 import { nameOfContextFolder } from '../../ui/texts/describeAccount';
 import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -147,7 +148,7 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
   private describeProblem(): string | undefined {
     const { summary, condition } = this.backup;
     if (condition.state === 'damaged' || condition.state === 'archived') return stateNames[condition.state];
-    if (summary.isAfterLoss) return t('after loss');
+    if (isMarkedAfterLoss(summary)) return t('after loss');
     // A salvage usually loses something, which the icon shows.
     if (summary.safety === 'salvage') return t('salvaged');
     return this.isIncomplete ? t('incomplete') : undefined;
@@ -165,7 +166,7 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     const state = stateNames[condition.state];
     if (condition.state === 'damaged' || hasFailedDrill) return { icon: icons.damaged, state };
     if (this.isIncomplete) return { icon: icons.incomplete, state };
-    if (summary.isAfterLoss) return { icon: icons.afterLoss, state };
+    if (isMarkedAfterLoss(summary)) return { icon: icons.afterLoss, state };
     if (summary.outcomes.backedUp === 0) return { icon: icons.configuration, state: t('configuration only') };
     return { icon: (summary.encryption ? encryptedIcons : icons)[condition.state], state };
   }
@@ -182,7 +183,10 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
       [t('Taken'), `${describeTime(this.backup.time)}, ${this.time.age}`],
       [t('Kind'), safetyLabel(safety)],
       [t('Contents'), describeSet(this.backup.summary)],
-      [t('Data loss'), this.backup.summary.isAfterLoss && t('Taken after a loss, so it lacks the lost messages')],
+      [
+        t('Data loss'),
+        isMarkedAfterLoss(this.backup.summary) ? t('Taken after a loss, so it lacks the lost messages') : '',
+      ],
       [t('Increments, which need earlier backups'), increments && countOf(increments.count, 'stream')],
       [t('Encrypted to'), encryption?.recipients.join(', ')],
       [t('Partially backed up'), partial > 0 ? countOf(partial, 'stream') : ''],

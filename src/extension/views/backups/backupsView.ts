@@ -6,6 +6,7 @@ import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup } from '../../services/backups/listedBackup';
 import type { EntryLists } from '../../services/buckets/entryList';
 import type { Contexts } from '../../services/contexts/contexts';
+import { onDidChangeDisposableContexts } from '../../services/disposableContexts';
 import { Disposables } from '../../services/disposables';
 import { readLocations } from '../../services/storage/locationSetting';
 import { countOf } from '../../ui/format';
@@ -38,6 +39,7 @@ export function createBackupsView(sets: BackupSets, entryLists: EntryLists, cont
   const update = () => (view.visible ? void tree.reload() : tree.redraw());
   owned.add(sets.onDidChange(update));
   owned.add(contexts.onDidChange(update));
+  owned.add(onDidChangeDisposableContexts(() => tree.redraw()));
   owned.add(workspace.onDidGrantWorkspaceTrust(update));
   owned.add(view.onDidChangeVisibility(({ visible }) => visible && sets.refresh()));
   // Never mark folder and group rows as collapsed: their contents are listed anyway, and VS Code can reveal only rows

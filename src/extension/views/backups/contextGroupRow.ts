@@ -93,6 +93,10 @@ export class SafetyBackupsRow extends Row {
     this.path = parent.path;
   }
 
+  get otherSources(): string[] {
+    return this.backups.map(({ path }) => path);
+  }
+
   override item(): TreeItem {
     const damagedCount = this.backups.filter(({ condition }) => condition.state === 'damaged').length;
     return createTreeItem(this, {
@@ -141,6 +145,10 @@ export class RepairBackupsRow extends Row {
       'stream',
     );
     this.time = Math.min(...backups.map(({ time }) => time));
+  }
+
+  get otherSources(): string[] {
+    return this.backups.map(({ path }) => path);
   }
 
   override item(): TreeItem {

@@ -8,6 +8,7 @@ import {
 } from '../../../engine';
 import type { DriftTracker } from '../../services/configuration/drift';
 import { DutyCycleThrottle } from '../../services/contexts/dutyCycleThrottle';
+import { informationUri } from '../../services/documents/uris';
 import { abbreviateCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { InfoRow } from '../noteRows';
@@ -119,6 +120,8 @@ class ConsumerRow extends Row {
     const { mark } = this;
     item.description = mark ? labelOfMark(mark) : t('{0} pending', abbreviateCount(this.info.position.pending ?? 0));
     item.iconPath = new ThemeIcon(this.isPush ? 'broadcast' : 'inbox');
+    const details = informationUri({ context: this.context, stream: this.stream, consumer: this.consumer });
+    item.command = { command: 'vscode.open', title: t('Show Details'), arguments: [details] };
     const kind = this.info.config.durable_name === undefined ? 'ephemeral' : 'durable';
     item.contextValue = `consumer ${kind}${isClustered(this.info) ? ' clustered' : ''}`;
     if (this.drift?.kind === 'withoutFile') item.contextValue = `${item.contextValue} withoutFile`;

@@ -44,6 +44,10 @@ export class ContextsTree extends RowTree {
   readonly update: UpdateContext = async (context, streams, api, hasAdvisory) =>
     await this.rows.get(context)?.update(api, hasAdvisory, streams);
 
+  async findContextRow(context: string): Promise<Row | undefined> {
+    return (await this.loadContextRows()).find((row) => row.context === context);
+  }
+
   override dispose(): void {
     this.listeners.dispose();
     super.dispose();
@@ -168,6 +172,11 @@ export function createContextsView(
       drift.setVisible(visible);
     }),
   );
+  const reveal = async (context: string) => {
+    const row = await tree.findContextRow(context);
+    if (row !== undefined) await view.reveal(row, { expand: true, select: false });
+  };
+  owned.add(contexts.onDidRequestReveal((context) => void reveal(context).catch(() => undefined)));
   const updateBadge = () => {
     const lost = new Map(losses?.listContexts().map((context) => [context, [...losses.of(context).values()]]));
     const warnings = schedules?.listContextsWithWarnings() ?? [];

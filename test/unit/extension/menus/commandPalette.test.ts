@@ -11,7 +11,7 @@ interface Manifest {
   };
 }
 
-const maxPermanentCommands = 18;
+const maxPermanentCommands = 19;
 
 const readJson = <T>(name: string) => JSON.parse(readFileSync(join(repositoryRoot, name), 'utf8')) as T;
 
@@ -76,6 +76,13 @@ describe('the Command Palette', () => {
       );
     });
   }
+
+  it('finds the commands that copy backups and streams for "copy"', () => {
+    assert.deepEqual(listed.flatMap(({ name, label }) => (/copy/i.test(label) ? name : [])).sort(), [
+      'copyBackup',
+      'copyStream',
+    ]);
+  });
 
   it('finds every command for "nats"', () => {
     assert.deepEqual(

@@ -56,8 +56,7 @@ describe('renderPlan', () => {
       '',
       'Update (1)',
       '  stream ORDERS',
-      '      max_age  0 → 86400000000000',
-      '          (unlimited → 24 h)',
+      '      max_age  unlimited → 24 h',
       '',
       'Target: cluster east at n1:4222 as user app, which has 1 stream (nats-server 2.15.2)',
     ]);
@@ -151,15 +150,14 @@ describe('renderPlan', () => {
       ),
     );
     assert.equal(shown.filter((line) => line.includes('max_age')).length, 1);
-    assert.deepEqual(shown.slice(5, 10), [
+    assert.deepEqual(shown.slice(5, 9), [
       'Update (300)',
       '  Identical for 299 streams:',
-      '      max_age  0 → 86400000000000',
-      '          (unlimited → 24 h)',
+      '      max_age  unlimited → 24 h',
       '    S000, S001, S002, S003, S004, S005, S006,',
     ]);
     assert.ok(shown.includes('  stream S007'));
-    assert.ok(shown.includes('      max_msgs  -1 → 5  (unlimited → 5 messages)'));
+    assert.ok(shown.includes('      max_msgs  unlimited → 5 messages'));
     assert.ok(shown.length < 60, `${shown.length} lines`);
     for (const name of names)
       assert.ok(

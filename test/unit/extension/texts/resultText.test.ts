@@ -67,6 +67,9 @@ describe('the restore result document', () => {
       'Not restored:',
       '  C: canceled',
       '  D: It stalled.',
+      'Stream  Messages  Consumers  Result',
+      'A              1          1  matches the backup',
+      'B              1          1  not compared',
     ]);
   });
 

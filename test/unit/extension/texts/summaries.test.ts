@@ -164,7 +164,7 @@ describe('the notification after a restore', () => {
       stream('A', { outcome: 'restored', compared: 'equal', consumersInUse: [], nextSteps: ['Fix it.'] }),
     ];
     const { headline = '' } = summarizeRestore('prod', { streams, seconds: 2 }, displayPath);
-    assert.match(headline, /^Restored A.* Fix it; now restart the clients\.$/);
+    assert.match(headline, /^Restored A.* s; now restart the clients\. Fix it\.$/);
   });
 
   it('gives figures for a stream in use only if it has fewer messages than the backup', () => {

@@ -48,7 +48,8 @@ export function arrangeNotes(review: RestoreReview): { shared: RawNote[]; rows: 
     const streams = isGeneral ? t('Each stream to restore') : formatStreams(group.map(({ choice }) => choice));
     shared.set(text, {
       severity,
-      text: group.length === choices.length ? text : `${streams}: ${text}`,
+      text:
+        group.length === choices.length - (isGeneral ? review.unchangedRows.length : 0) ? text : `${streams}: ${text}`,
       omitsNames: !isGeneral && group.length > maxNames && group.length < choices.length,
     });
   }
@@ -111,6 +112,12 @@ function listNotes(review: RestoreReview, choice: RowChoice): RowNote[] {
   return [
     ...failures.map((text): RowNote => ({ severity: 'error', text })),
     { severity: 'info', text: describeAction(review, choice) },
+    {
+      severity: 'info',
+      text: choice.fittedReplicas
+        ? t('The replicas are reduced to 1, because the target is a standalone server.')
+        : undefined,
+    },
     { severity: 'info', ...describeRepair(choice) },
     ...warnings.map((warning): RowNote => {
       if (typeof warning === 'string') return { severity: 'warning', text: warning };

@@ -9,7 +9,7 @@ import {
 import { formatBytes } from '../../../../engine/helpers';
 import type { Note } from '../../../../webview/protocol/note';
 import type { ReviewView, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
-import { countOf, formatStreamNameOrCount, joinNames, joinWithAnd } from '../../../ui/format';
+import { countOf, formatFirstNames, formatStreamNameOrCount, joinNames, joinWithAnd } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { paginate } from '../../../ui/listView';
 import { createNote, toDisplayText } from '../../../ui/texts/displayText';
@@ -19,13 +19,15 @@ import { describeRow } from './describeRow';
 import { sharedFields } from './parseReviewMessage';
 import type { RowChoice } from './readChoices';
 import { isRestorable, type RestoreReview } from './restoreReview';
-import { isUpload, listActions } from './reviewRow';
+import { isSkippedAsUnchanged, isUpload, listActions } from './reviewRow';
 
 /** Number of streams on one page. */
 const pageSize = 50;
 
 /** Maximum number of streams that are listed without a search field. */
 const maxUnsearchedRows = 10;
+
+const maxNames = 10;
 
 /** Builds everything that the review page displays. */
 export function buildReviewView(review: RestoreReview): ReviewView {
@@ -63,12 +65,14 @@ export function buildReviewView(review: RestoreReview): ReviewView {
     ].map(toDisplayText),
     notes: [
       ...(refreshError === undefined ? [] : [createNote('error', refreshError.message)]),
+      ...describeLateChanges(review),
       ...(stop === undefined ? [] : [createNote('warning', stop)]),
       ...review.warnings.map((text) => createNote('warning', text)),
       ...shared.map(({ severity, text }) => createNote(severity, text)),
       ...[restart, showsDetails || isLongRestore(restorable) ? caution : undefined].flatMap((text) =>
         text === undefined ? [] : createNote('info', text),
       ),
+      ...describeOtherStreams(review),
       ...explainActions(review),
       ...(unseen.length === 0
         ? []
@@ -95,11 +99,33 @@ export function buildReviewView(review: RestoreReview): ReviewView {
   };
 }
 
+function describeLateChanges({ lateChanges }: RestoreReview): Note[] {
+  const text = t(
+    'Nothing was restored yet, because {0} can no longer be skipped as unchanged. Review the new plan.',
+    formatFirstNames(lateChanges, maxNames),
+  );
+  return lateChanges.length === 0 ? [] : [createNote('warning', text)];
+}
+
+/** Names the streams that a replace of all streams does not take back, because the backups lack them. */
+function describeOtherStreams({ rows, target, actionForAll }: RestoreReview): Note[] {
+  const replacesAll = actionForAll === 'replace' || rows.some(({ skipsIfUnchanged }) => skipsIfUnchanged);
+  if (!replacesAll || rows.some(({ from, repair }) => from.passing ?? repair)) return [];
+  const backups = [...new Set(rows.map(({ backupStreams }) => backupStreams))];
+  const names = [...target.streams.keys()].filter((name) => backups.every((each) => each?.has(name) === false));
+  const list = formatFirstNames(names, maxNames);
+  const text =
+    names.length === 1
+      ? t('{0} is not in the backup, and is kept on the server.', list)
+      : t('These streams are not in the backup, and are kept on the server: {0}.', list);
+  return names.length === 0 ? [] : [createNote('info', text)];
+}
+
 /** Explains the actions for existing streams if there is nothing to restore without one of them. */
 function explainActions({ choices, target }: RestoreReview): Note[] {
-  const isUndecided = choices.every(({ action, name }) => {
+  const isUndecided = choices.every(({ row, action, name }) => {
     const existing = target.streams.get(name);
-    return action === 'skip' && existing !== undefined && !existing.isLost;
+    return action === 'skip' && existing !== undefined && !existing.isLost && !isSkippedAsUnchanged(row);
   });
   const text = t(
     '"Merge" adds the messages that a stream lacks. "Restore under a new name" keeps the existing stream. "Replace" backs it up first, and rolls it back if the restore fails.',
@@ -173,6 +199,8 @@ function describeObstacle(review: RestoreReview): string | undefined {
   if (failed.length > 0)
     return t('There is no plan for {0}. Fix the error, then refresh.', formatStreamNameOrCount(failed));
   if (choices.some(({ action }) => action !== 'skip')) return undefined;
+  if (review.unchangedRows.length === choices.length)
+    return t('There is nothing to restore, because the selected streams equal their backup.');
   const existing = namesOf(({ name }) => target.streams.has(name));
   if (existing.length < choices.length) return t('Every stream is skipped. Choose an action.');
   return existing.length === 1
@@ -183,7 +211,8 @@ function describeObstacle(review: RestoreReview): string | undefined {
 function describePlan(review: RestoreReview): string {
   const planned = review.rows.flatMap((row) => review.planOf(row)?.planned ?? []);
   const restorable = planned.filter(({ action }) => action === 'restore' || action === 'replace');
-  const namesWith = (wanted: string) => review.choices.flatMap(({ action, name }) => (action === wanted ? name : []));
+  const namesWith = (wanted: string) =>
+    review.choices.flatMap(({ row, action, name }) => (action === wanted && !isSkippedAsUnchanged(row) ? name : []));
   const replaced = restorable.filter(({ action }) => action === 'replace');
   const lost = replaced.reduce((sum, { replaces }) => sum + (replaces?.lostMessages ?? 0), 0);
   const about = (streams: readonly (string | PlannedStream)[], describe: (names: string) => string) =>
@@ -223,6 +252,10 @@ function describePlan(review: RestoreReview): string {
     ),
     restorable.length === 0 ? [] : describeUploads(restorable),
     about(namesWith('update'), (names) => t('The configuration changes to {0} are shown in a separate plan.', names)),
+    about(
+      review.unchangedRows.map(({ stream }) => stream),
+      (names) => t('{0} will be skipped as unchanged.', names),
+    ),
     about(namesWith('skip'), (names) => t('{0} will be skipped.', names)),
   ]
     .flat()

@@ -76,7 +76,9 @@ export function describeFields(
     const [value = ''] = values.size === 1 ? values : [];
     const error = choices.map((choice) => findError(review, choice, name)).find((each) => each !== undefined);
     // A standalone server needs these fields only to undo what the backup of a cluster specifies.
-    const isEdited = choices.some(({ row }) => row.typed[name] !== undefined);
+    const isEdited = choices.some(
+      ({ row, fittedReplicas }) => row.typed[name] !== undefined || (name === 'replicas' && fittedReplicas),
+    );
     if (isStandalone && values.size === 1 && value === standaloneValues[name] && !isEdited) return [];
     const field = describeField(review, name, value, choices);
     const mixed = t('Differs between streams');
@@ -100,7 +102,7 @@ function findError(review: RestoreReview, choice: RowChoice, name: FieldName): s
 /** Returns what the user typed, or else the sanitized default. Undefined if the field does not apply to the row. */
 function readValue(
   review: RestoreReview,
-  { row, action, name: restoredName }: RowChoice,
+  { row, action, name: restoredName, fittedReplicas }: RowChoice,
   name: FieldName,
 ): string | undefined {
   const typed = row.typed[name];
@@ -113,7 +115,7 @@ function readValue(
     name: restoredName,
     nextSequence: 'auto',
     subjects: name === 'subjects' ? defaultSubjectsOf(row, review.target.streams) : [],
-    replicas: replicas || 1,
+    replicas: fittedReplicas ?? (replicas || 1),
     cluster: placement?.cluster,
     tags: placement?.tags,
   };

@@ -9,7 +9,7 @@ import { createNote, toDisplayText } from '../../../ui/texts/displayText';
 import type { NotedRow } from './arrangeNotes';
 import type { RowChoice } from './readChoices';
 import { isRestorable, type RestoreReview } from './restoreReview';
-import { isUpload, listActions, targetOf } from './reviewRow';
+import { isSkippedAsUnchanged, isUpload, listActions, targetOf } from './reviewRow';
 
 export function describeRow(review: RestoreReview, { choice, notes }: NotedRow): RowView {
   const { row, action, name } = choice;
@@ -60,6 +60,8 @@ function describeServer(review: RestoreReview, { row }: RowChoice): Cell {
   const planned = review.planOf(row)?.planned;
   const state = planned?.merge?.live.state ?? planned?.replaces?.state ?? existing?.state;
   if (existing === undefined) return { text: t('Does not exist') };
+  if (isSkippedAsUnchanged(row))
+    return { text: t('Unchanged'), tooltip: t('The messages, configuration and consumers equal those in the backup.') };
   if (state !== undefined && planned?.unanswered !== true) return describeSize(state);
   return existing.isLost || planned?.unanswered ? { text: t('No response'), isWarning: true } : { text: t('Exists') };
 }

@@ -1,5 +1,6 @@
 import {
   findEntityNameProblem,
+  fitReplicas,
   parseNextSequence,
   type JsonObject,
   type MessageFilter,
@@ -39,6 +40,8 @@ export interface RowChoice {
   /** Name that the stream is restored under. */
   name: string;
   errors: FieldErrors;
+  /** The number of replicas that the target requires instead of the backup's, unless the user has chosen one. */
+  fittedReplicas?: number | undefined;
   /** Undefined if the row uploads nothing or has an invalid field. */
   request?: StreamRequest;
 }
@@ -53,8 +56,14 @@ const existingModes: Partial<Record<RowAction, RestoreRequest['existing']>> = {
 const fieldsWithInput = ['name', 'subjects', 'num_replicas'];
 
 /** Validates the fields of all rows, and builds the request of each valid row. */
-export function readChoices(rows: readonly ReviewRow[], existing: ExistingStreams): RowChoice[] {
-  const choices = rows.map((row) => ({ row, action: actionOf(row, existing), name: restoredNameOf(row, existing) }));
+export function readChoices(rows: readonly ReviewRow[], existing: ExistingStreams, isStandalone = false): RowChoice[] {
+  const choices = rows.map((row) => {
+    const action = actionOf(row, existing);
+    // A merge keeps the configuration of the existing stream.
+    const usesBackupReplicas = isUpload(action) && action !== 'merge' && !row.typed.replicas;
+    const fittedReplicas = usesBackupReplicas ? fitReplicas(configOf(row), isStandalone) : undefined;
+    return { row, action, name: restoredNameOf(row, existing), fittedReplicas };
+  });
   const byName = groupBy(
     choices.filter(({ action }) => isUpload(action)),
     ({ name }) => name,
@@ -67,6 +76,7 @@ export function readChoices(rows: readonly ReviewRow[], existing: ExistingStream
     const nameError = hasNameField(row, existing) ? findNameError(row, name, existing, isShared) : undefined;
     if (nameError !== undefined) errors.name = nameError;
     const overrides = readOverrides(row, name, existing, errors);
+    if (choice.fittedReplicas !== undefined) overrides.replicas = choice.fittedReplicas;
     const filter = readFilter(row, errors);
     const nextSequence = readNextSequence(row, errors);
     if (Object.keys(errors).length > 0) return { ...choice, errors };

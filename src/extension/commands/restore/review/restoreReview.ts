@@ -10,13 +10,22 @@ import type { ReviewMessage, RowAction, RowId } from '../../../../webview/protoc
 import { unfilteredList } from '../../../ui/listView';
 import { readChoices, type RowChoice } from './readChoices';
 import { ReviewPlanner, type PlanningEngine, type RowPlan } from './reviewPlanner';
-import { actionOf, isUpload, listActions, type ExistingStream, type ReviewRow, type RowBackup } from './reviewRow';
+import {
+  actionOf,
+  isSkippedAsUnchanged,
+  isUpload,
+  listActions,
+  type ExistingStream,
+  type ReviewRow,
+  type RowBackup,
+} from './reviewRow';
 
 /** The state of the target, read independently of the plans. */
 export interface ReviewTarget {
   streams: Map<string, ExistingStream>;
   /** Names of the clusters that host the account's streams. */
   clusters: string[];
+  isStandalone?: boolean;
   /** Descriptions of unfinished replaces and deletes, by stream name. */
   unfinished: ReadonlyMap<string, readonly string[]>;
   /** The current repair plan. Undefined unless the review repairs a loss and has been refreshed. */
@@ -25,6 +34,8 @@ export interface ReviewTarget {
 
 export interface ReviewServices extends PlanningEngine {
   readTarget(): Promise<ReviewTarget>;
+  /** Returns the names of the rows' streams that equal their backups. */
+  findUnchanged(rows: readonly ReviewRow[], signal: AbortSignal): Promise<string[]>;
   /** Called whenever the review must be rendered again. */
   onChange(): void;
 }
@@ -57,7 +68,10 @@ export class RestoreReview {
   phase: 'editing' | 'refreshing' | 'confirming' | 'closed' = 'editing';
   /** The reason why the last refresh failed. */
   refreshError: BackupError | undefined;
+  /** The skipped streams that the last confirmation no longer found unchanged. */
+  lateChanges: string[] = [];
   readonly planner: ReviewPlanner;
+  private readonly closing = new AbortController();
   /** The repairs that have caused a refresh, as an action and a stream. None causes a second one. */
   private readonly overtakenRepairs = new Set<string>();
 
@@ -78,6 +92,10 @@ export class RestoreReview {
     const isReady = ({ action, row }: RowChoice) => !isUpload(action) || this.planOf(row)?.planned !== undefined;
     const hasWork = ({ action, row }: RowChoice) => action === 'update' || isRunnable(this.planOf(row)?.planned);
     return this.phase === 'editing' && this.choices.every(isReady) && this.choices.some(hasWork);
+  }
+
+  get unchangedRows(): ReviewRow[] {
+    return this.rows.filter(isSkippedAsUnchanged);
   }
 
   planOf({ id }: ReviewRow): RowPlan | undefined {
@@ -101,8 +119,11 @@ export class RestoreReview {
         if (!listActions(row, this.target.streams).includes(message.value)) continue;
         if (message.value !== actionOf(row, this.target.streams)) forgetCopyOptions(row);
         row.chosenAction = message.value;
+        row.skipsIfUnchanged =
+          this.actionForAll === 'replace' && row.repair === undefined && row.preset.config === undefined;
         if (message.value === 'rename') row.isExpanded = true;
       }
+      if (this.actionForAll === 'replace') void this.skipUnchanged();
       this.replan(0);
     }
     this.services.onChange();
@@ -111,7 +132,7 @@ export class RestoreReview {
   /** Restores a row's stream from another backup. */
   switchBackup(row: ReviewRow, backup: RowBackup): void {
     if (this.phase === 'confirming' || this.phase === 'closed') return;
-    Object.assign(row, backup);
+    Object.assign(row, backup, { isUnchanged: false });
     this.replan(0);
     this.services.onChange();
   }
@@ -141,6 +162,41 @@ export class RestoreReview {
     } catch (error) {
       this.refreshError = toBackupError(error);
     }
+    await this.compareAndResume();
+  }
+
+  /**
+   * Compares the streams that are skipped as unchanged once more, because a review can stay open for hours. If one has changed,
+   * withdraws the approval, plans again and returns false.
+   */
+  async confirmUnchanged(): Promise<boolean> {
+    const rows = this.unchangedRows;
+    const unchanged = await this.findUnchanged(rows);
+    this.lateChanges = rows.map(({ stream }) => stream).filter((name) => !unchanged.has(name));
+    if (this.lateChanges.length === 0) return true;
+    this.resume();
+    void this.refresh();
+    return false;
+  }
+
+  private async skipUnchanged(): Promise<void> {
+    if (this.phase !== 'editing' || !this.rows.some(({ skipsIfUnchanged }) => skipsIfUnchanged)) return;
+    this.phase = 'refreshing';
+    await this.compareAndResume();
+  }
+
+  /** Returns no stream if the comparison fails. The plan of their replace then reports the cause. */
+  private async findUnchanged(rows: readonly ReviewRow[]): Promise<Set<string>> {
+    return new Set(
+      rows.length === 0 ? [] : await this.services.findUnchanged(rows, this.closing.signal).catch(() => []),
+    );
+  }
+
+  private async compareAndResume(): Promise<void> {
+    const isCompared = ({ skipsIfUnchanged, stream }: ReviewRow) =>
+      skipsIfUnchanged && !this.target.streams.get(stream)?.isLost;
+    const unchanged = await this.findUnchanged(this.rows.filter(isCompared));
+    for (const row of this.rows) row.isUnchanged = unchanged.has(row.stream);
     if (this.isClosed) return;
     this.phase = 'editing';
     this.replan(0);
@@ -171,6 +227,7 @@ export class RestoreReview {
   /** Cancels planning and discards all plans. Call this only after an approved plan has run. */
   async close(): Promise<void> {
     this.phase = 'closed';
+    this.closing.abort();
     await this.planner.clear();
   }
 
@@ -187,7 +244,7 @@ export class RestoreReview {
 
   private replan(delayMs: number): void {
     this.revision += 1;
-    this.choices = readChoices(this.rows, this.target.streams);
+    this.choices = readChoices(this.rows, this.target.streams, this.target.isStandalone);
     if (this.phase !== 'editing') return;
     const requests = this.choices.flatMap(({ request }) => request ?? []);
     this.planner.update(requests, delayMs, (planned) => !this.freesSubjects(planned));

@@ -27,6 +27,7 @@ export class ReviewBackups {
   constructor(
     private readonly sets: Pick<BackupSets, 'readCatalog'>,
     known: Catalog | undefined,
+    private readonly isDisposable: (context: string) => boolean,
   ) {
     if (known !== undefined) this.catalogs.set(known.input.context, known);
   }
@@ -41,12 +42,16 @@ export class ReviewBackups {
   async read(from: ReviewSource): Promise<ReadBackup> {
     const { streams, manifest } = await this.open(from).inspect();
     const contents = new Map(streams.map((each) => [each.name, each]));
-    const catalog = manifest && (await this.readCatalog(manifest.context));
+    const backupStreams = new Set(contents.keys());
+    // The other backups of a disposable context have only what the user has discarded.
+    const catalog =
+      manifest && !this.isDisposable(manifest.context) ? await this.readCatalog(manifest.context) : undefined;
     return {
       encryption: manifest?.encryption,
       describe: (stream, repair) => ({
         from,
         backedUp: contents.get(stream),
+        backupStreams,
         offers:
           repair?.backup?.directory === from.source
             ? repair.offers

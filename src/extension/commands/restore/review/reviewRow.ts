@@ -37,6 +37,8 @@ export interface RowBackup {
   from: ReviewSource;
   /** The stream's description in the backup. Undefined if the backup lacks the stream. */
   backedUp: Pick<SourceStream, 'config' | 'state' | 'manifestEntry'> | undefined;
+  /** Names of all streams in the backup. */
+  backupStreams?: ReadonlySet<string>;
   /** The other backups of the stream that the user may need instead. Undefined if they are unknown. */
   offers?: readonly RepairOffer[] | undefined;
 }
@@ -53,6 +55,10 @@ export interface ReviewRow extends RowBackup {
   sources?: readonly ReviewSource[];
   /** The action that the user or a button chose. See {@link actionOf}. */
   chosenAction?: RowAction | undefined;
+  /** Whether _Replace_ was chosen for all streams, and not for this one in particular. */
+  skipsIfUnchanged?: boolean;
+  /** Whether the latest comparison found the existing stream equal to its backup. */
+  isUnchanged?: boolean;
   /** The text of each field that the user has edited. */
   typed: Partial<Record<FieldName, string>>;
   isExpanded: boolean;
@@ -90,10 +96,18 @@ export function listActions(row: ReviewRow, existing: ExistingStreams): [RowActi
 
 /** Returns the chosen action, or else that of the repair plan, provided that it suits the stream's current state. */
 export function actionOf(row: ReviewRow, existing: ExistingStreams): RowAction {
+  if (isSkippedAsUnchanged(row)) return 'skip';
   const actions = listActions(row, existing);
   const planned = row.repair?.action === 'none' ? 'skip' : row.repair?.action;
   const ifOffered = (action: RowAction | undefined) => actions.find((each) => each === action);
   return ifOffered(row.chosenAction) ?? ifOffered(planned) ?? actions[0];
+}
+
+/** Returns whether a row needs no replace. With an edited option, a replace would not restore the backup as it is. */
+export function isSkippedAsUnchanged({ skipsIfUnchanged, isUnchanged, typed }: ReviewRow): boolean {
+  const isEdited = ([field, text]: [string, string]) =>
+    field === 'nextSequence' ? text !== 'auto' : text !== '' || field === 'cluster' || field === 'tags';
+  return skipsIfUnchanged === true && isUnchanged === true && !Object.entries(typed).some(isEdited);
 }
 
 /** Returns whether an action sends the backup's messages, and therefore needs a plan. */

@@ -1,6 +1,7 @@
-import { CancellationTokenSource, commands, ViewColumn, window } from 'vscode';
+import { CancellationTokenSource, commands, ViewColumn, window, type CancellationToken } from 'vscode';
 import {
   discardRestorePlan,
+  findUnchangedStreams,
   isBackupError,
   type Catalog,
   type PlanRequest,
@@ -8,10 +9,11 @@ import {
   type SetEncryption,
   type StreamRepair,
 } from '../../../../engine';
-import { onAbort, withOptionNames } from '../../../../engine/helpers';
+import { groupBy, onAbort, withOptionNames } from '../../../../engine/helpers';
 import type { LinkName, RowAction } from '../../../../webview/protocol/restoreReview';
 import { commandId } from '../../../ids';
 import type { BackupSets } from '../../../services/backups/backupSets';
+import { isDisposableContext } from '../../../services/disposableContexts';
 import { backupUri } from '../../../services/documents/uris';
 import type { ContextRequest } from '../../../services/runs/runner';
 import type { Transfers } from '../../../services/runs/transfers';
@@ -40,6 +42,8 @@ export interface ReviewOptions {
   repair?: { plan: readonly StreamRepair[]; planAgain(): Promise<readonly StreamRepair[]> };
   /** The action to preselect for the streams that offer it. */
   action?: RowAction | undefined;
+  /** Whether the review starts as if the user had chosen _Replace_ for all streams. Default: false. */
+  replacesAll?: boolean;
   /** Warnings about the restore as a whole. */
   warnings?: readonly string[];
   /** Sentences about data that the chosen backups may lack. They are warnings, and make the result incomplete. */
@@ -74,7 +78,7 @@ export class ReviewScreen {
    * @throws BackupError if the backup or the server cannot be read.
    */
   async show<Confirmation, Result>(request: ReviewRequest<Confirmation, Result>): Promise<Result | undefined> {
-    const backups = new ReviewBackups(this.sets, request.catalog);
+    const backups = new ReviewBackups(this.sets, request.catalog, isDisposableContext);
     try {
       return await this.showOpened(request, backups);
     } finally {
@@ -94,6 +98,7 @@ export class ReviewScreen {
     const services: ReviewServices = {
       plan: (batch, signal) => this.plan({ ...batch, context, source: backups.open(batch) }, signal),
       discard: discardRestorePlan,
+      findUnchanged: (compared, signal) => this.findUnchanged(context, compared, backups, signal),
       readTarget: async () => {
         // The user may have repaired the backup too.
         backups.reload();
@@ -120,12 +125,17 @@ export class ReviewScreen {
         settle(undefined);
       },
     });
+    // A stream that does not respond would be replaced without a safety backup.
+    if (request.replacesAll && !rows.some(({ stream }) => target.streams.get(stream)?.isLost))
+      review.apply({ kind: 'action', row: 'all', value: 'replace' });
     void review.refreshIfOvertaken();
     try {
       while (isOpen) {
         const approved = await new Promise<ApprovedRestore | undefined>((resolve) => (settle = resolve));
-        const confirmation = approved && (await request.confirm(approved));
-        if (isOpen && approved !== undefined && confirmation !== undefined) {
+        if (approved === undefined || !(await review.confirmUnchanged())) continue;
+        const confirmation = await request.confirm(approved);
+        // The prompt can stay open for a long time too.
+        if (confirmation !== undefined && (await review.confirmUnchanged()) && isOpen) {
           panel.dispose();
           return await withOptionNames(optionLabels, () => request.run(approved, confirmation));
         }
@@ -192,16 +202,29 @@ export class ReviewScreen {
   }
 
   private async plan(request: ContextRequest<PlanRequest>, signal: AbortSignal): Promise<RestorePlan> {
-    const cancellation = new CancellationTokenSource();
-    const stopListening = onAbort(signal, () => cancellation.cancel());
-    try {
-      const plan = await withOptionNames(optionLabels, () => this.transfers.planRestore(request, cancellation.token));
-      this.transfers.prestartWorker('restore');
-      return plan;
-    } finally {
-      stopListening();
-      cancellation.dispose();
-    }
+    const plan = await withToken(signal, (token) =>
+      withOptionNames(optionLabels, () => this.transfers.planRestore(request, token)),
+    );
+    this.transfers.prestartWorker('restore');
+    return plan;
+  }
+
+  private async findUnchanged(
+    context: string,
+    rows: readonly ReviewRow[],
+    backups: ReviewBackups,
+    signal: AbortSignal,
+  ): Promise<string[]> {
+    const sources = [...groupBy(rows, ({ from }) => backups.open(from))].map(([backup, group]) => ({
+      backup,
+      streams: group.map(({ stream }) => stream),
+    }));
+    const title = t('Comparing {0} with the backup', context);
+    return await withToken(signal, (token) =>
+      this.transfers.run(context, { title, token }, ({ settings }, ctx) =>
+        findUnchangedStreams({ settings, sources }, ctx),
+      ),
+    );
   }
 
   private async readTarget(context: string): Promise<ReviewTarget> {
@@ -212,8 +235,20 @@ export class ReviewScreen {
         ...missing.map((name) => [name, { isLost: true }] as const),
       ]),
       clusters: [...new Set(streams.flatMap(({ cluster }) => cluster?.name ?? []))].sort(),
+      isStandalone: await this.contexts.isStandalone(context),
       unfinished: await this.transfers.describeUnfinishedOperations(context),
     };
+  }
+}
+
+async function withToken<T>(signal: AbortSignal, run: (token: CancellationToken) => Promise<T>): Promise<T> {
+  const cancellation = new CancellationTokenSource();
+  const stopListening = onAbort(signal, () => cancellation.cancel());
+  try {
+    return await run(cancellation.token);
+  } finally {
+    stopListening();
+    cancellation.dispose();
   }
 }
 
