@@ -114,12 +114,8 @@ async function drillAndReport(services: DrillServices, options: DrillOptions): P
     run: async () =>
       (await promptForPrivateKey(keys)) && (await drillAndReport(services, { ...options, token: undefined })),
   };
-  const showReport = {
-    title: t('Show Report'),
-    run: () => reports.show(t('Restore Drill'), formatDrillReport(result)),
-  };
-  const actions = lacksKey(result) ? [addKey, showReport] : [showReport];
-  if (status === 'ok') notifier.info(summary, showReport);
+  const actions = lacksKey(result) ? [addKey] : [];
+  if (status === 'ok') notifier.info(summary);
   else if (status === 'damaged') notifier.error('runDrill', new BackupError('restoredDiffers', summary), ...actions);
   else notifier.warn(summary, ...actions);
 }
