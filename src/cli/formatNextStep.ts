@@ -6,13 +6,13 @@ import {
   type IdentifiedSource,
   type CommandNeeds,
   type NextStep,
-  type RestoreStep,
 } from '../engine';
 import { asOfTimeOf, countOf, groupBy, joinNames } from '../engine/helpers';
 import { commandTable, fileSelection, placement, recipients, type CommandSpec } from './commandTable';
 import { findContext } from './findContext';
 import { connectionFlags, storageFlags } from './flags';
 import { formatFlag, hasConnectionFlags, hideSecrets, namesOf, quote, repeatFlags } from './formatFlags';
+import { formatRepairFlags, formatRestoreFlags, isCorrection } from './formatRestoreFlags';
 import { assertUsableSafetyLocation, findBackupLocation, findSafetyLocation } from './locations';
 import type { Outcome } from './output';
 import type { Invocation } from './readArguments';
@@ -56,11 +56,6 @@ interface Scope {
 }
 
 const maxPrintedSteps = 10;
-
-const targetFlags = [...placement, 'next-sequence'] as const;
-
-/** The options that an alternative to a restore keeps, because it would otherwise write something else. */
-const alternativeFlags = ['rename-to', 'until', 'subject', 'keep-outputs', ...placement, 'dry-run'] as const;
 
 /** The options of a backup, except for the keys, which every command gets in the same way. */
 const backupFlags = commandTable.backup.flags.filter((name) => !recipients.some((each) => each === name));
@@ -177,13 +172,7 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
     case 'repair':
       return {
         goal: `repair ${describeStreams(step.streams, 'the lost streams')}`,
-        words: [
-          'repair',
-          ...formatFlag('stream', step.streams),
-          ...formatFlag('exclude', step.exclude),
-          ...formatFlag('existing', step.existing),
-          ...repeatFlags({ ...selectTargetFlags(invocation), ...selectCorrections(step) }, targetFlags),
-        ],
+        words: ['repair', ...formatRepairFlags(step, invocation)],
         archives: 'reads',
         saves: 'messages',
       };
@@ -355,45 +344,6 @@ function describeStreams(streams: readonly string[] | undefined, otherwise: stri
 function restoreFrom(source: string | undefined, options: string[]): Pick<Command, 'words' | 'archives' | 'backups'> {
   if (source === undefined) return { words: ['restore', ...options], archives: 'reads' };
   return { words: ['restore', source, ...options], archives: 'reads', backups: { source } };
-}
-
-/** Returns the options that a step takes from a restore or repair of the same streams. */
-function selectTargetFlags({ command, flags }: Invocation): Invocation['flags'] {
-  const isSameTarget = command === 'repair' || (command === 'restore' && flags['rename-to'] === undefined);
-  return isSameTarget ? Object.fromEntries(targetFlags.map((name) => [name, flags[name]])) : {};
-}
-
-/** Returns whether a step repeats a refused restore with an option that removes the cause. */
-function isCorrection({ config, replicas }: RestoreStep): boolean {
-  return config !== undefined || replicas !== undefined;
-}
-
-function selectCorrections({ config, replicas }: Pick<RestoreStep, 'config' | 'replicas'>): Invocation['flags'] {
-  return { ...(config && { config }), ...(replicas && { replicas: String(replicas) }) };
-}
-
-function formatRestoreFlags(step: RestoreStep, invocation: Invocation): string[] {
-  const kept = step.isAlternative ? invocation.flags : selectTargetFlags(invocation);
-  // The step's choice is about the original stream, not about a copy.
-  const existing = (kept['rename-to'] === undefined ? step.existing : undefined) ?? kept.existing;
-  // A suggested replace never reuses sequences.
-  const nextSequence = kept['next-sequence'] ?? (existing?.startsWith('replace') ? 'auto' : undefined);
-  const exclude = [...(step.streams === undefined ? (kept.exclude ?? []) : []), ...(step.exclude ?? [])];
-  const options = {
-    ...kept,
-    ...selectCorrections(step),
-    ...(step.renameTo !== undefined && { 'rename-to': step.renameTo }),
-    ...(step.needsSubjects && { config: '<FILE WITH NEW SUBJECTS>' }),
-  };
-  return [
-    ...formatFlag('before', step.before ?? (isCorrection(step) ? kept.before : undefined)),
-    ...formatFlag('stream', isCorrection(step) && kept['rename-to'] ? kept.stream : (step.streams ?? kept.stream)),
-    ...formatFlag('exclude', exclude),
-    ...formatFlag('existing', existing),
-    ...formatFlag('assume-lost', step.assumeLost),
-    ...formatFlag('next-sequence', nextSequence),
-    ...repeatFlags(options, alternativeFlags),
-  ];
 }
 
 async function formatToolCommand(command: Command, scope: Scope): Promise<string> {

@@ -1,5 +1,3 @@
-import { groupBy } from './util/groupBy';
-
 /**
  * Something that the user can do next. The engine never names a command of a front end in its texts. It attaches steps to
  * findings, results and errors, which the tool renders as command lines and VS Code as buttons.
@@ -110,11 +108,12 @@ export function collectSteps(items: readonly StepHolder[]): NextStep[] {
   const recorded = new Set(steps.flatMap((step) => (step.kind === 'resolve' && step.location ? step.stream : [])));
   const useful = steps.filter((step) => step.kind !== 'resolve' || step.location || !recorded.has(step.stream));
   // One command corrects the replicas of all streams.
-  const groups = groupBy(useful, (step) => JSON.stringify('replicas' in step ? { ...step, streams: [] } : step));
-  return [...groups.values()].map((group) => {
-    const step = group[0]!;
-    const streams = group.flatMap((each) => ('replicas' in each && each.streams) || []);
-    return 'replicas' in step ? { ...step, streams: [...new Set(streams)] } : step;
+  const keyOf = (step: NextStep) => JSON.stringify('replicas' in step ? { ...step, streams: [] } : step);
+  const distinct = new Map(useful.map((step) => [keyOf(step), step]));
+  return [...distinct].map(([key, step]) => {
+    if (!('replicas' in step)) return step;
+    const streams = useful.flatMap((each) => ('replicas' in each && keyOf(each) === key && each.streams) || []);
+    return { ...step, streams: [...new Set(streams)] };
   });
 }
 

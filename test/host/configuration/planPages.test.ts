@@ -22,7 +22,12 @@ describe('the document of an applied plan', () => {
 
   it('is not evicted while it is open, even if more plans are opened than the cache holds', async () => {
     const { page } = await pages.open(planFrom('/first'));
-    pages.markApplied(page, { applied: [], failed: [], plan: [], problems: [] } satisfies RestoreConfigurationResult);
+    await pages.markApplied(page, {
+      applied: [],
+      failed: [],
+      plan: [],
+      problems: [],
+    } satisfies RestoreConfigurationResult);
     for (let number = 0; number < 3; number += 1) {
       const { page: other } = await pages.open(planFrom(`/${number}`));
       await window.tabGroups.close(tabsOf(other.uri));

@@ -1,0 +1,57 @@
+import type { NextStep, RestoreStep } from '../engine';
+import { placement } from './commandTable';
+import { formatFlag, repeatFlags } from './formatFlags';
+import type { Invocation } from './readArguments';
+
+const targetFlags = [...placement, 'next-sequence'] as const;
+
+/** The options that an alternative to a restore keeps, because it would otherwise write something else. */
+const alternativeFlags = ['rename-to', 'until', 'subject', 'keep-outputs', ...placement, 'dry-run'] as const;
+
+/** Returns the options that a step takes from a restore or repair of the same streams. */
+function selectTargetFlags({ command, flags }: Invocation): Invocation['flags'] {
+  const isSameTarget = command === 'repair' || (command === 'restore' && flags['rename-to'] === undefined);
+  return isSameTarget ? Object.fromEntries(targetFlags.map((name) => [name, flags[name]])) : {};
+}
+
+/** Returns whether a step repeats a refused restore with an option that removes the cause. */
+export function isCorrection({ config, replicas }: RestoreStep): boolean {
+  return config !== undefined || replicas !== undefined;
+}
+
+function selectCorrections({ config, replicas }: Pick<RestoreStep, 'config' | 'replicas'>): Invocation['flags'] {
+  return { ...(config && { config }), ...(replicas && { replicas: String(replicas) }) };
+}
+
+export function formatRestoreFlags(step: RestoreStep, invocation: Invocation): string[] {
+  const kept = step.isAlternative ? invocation.flags : selectTargetFlags(invocation);
+  // The step's choice is about the original stream, not about a copy.
+  const existing = (kept['rename-to'] === undefined ? step.existing : undefined) ?? kept.existing;
+  // A suggested replace never reuses sequences.
+  const nextSequence = kept['next-sequence'] ?? (existing?.startsWith('replace') ? 'auto' : undefined);
+  const exclude = [...(step.streams === undefined ? (kept.exclude ?? []) : []), ...(step.exclude ?? [])];
+  const options = {
+    ...kept,
+    ...selectCorrections(step),
+    ...(step.renameTo !== undefined && { 'rename-to': step.renameTo }),
+    ...(step.needsSubjects && { config: '<FILE WITH NEW SUBJECTS>' }),
+  };
+  return [
+    ...formatFlag('before', step.before ?? (isCorrection(step) ? kept.before : undefined)),
+    ...formatFlag('stream', isCorrection(step) && kept['rename-to'] ? kept.stream : (step.streams ?? kept.stream)),
+    ...formatFlag('exclude', exclude),
+    ...formatFlag('existing', existing),
+    ...formatFlag('assume-lost', step.assumeLost),
+    ...formatFlag('next-sequence', nextSequence),
+    ...repeatFlags(options, alternativeFlags),
+  ];
+}
+
+export function formatRepairFlags(step: NextStep & { kind: 'repair' }, invocation: Invocation): string[] {
+  return [
+    ...formatFlag('stream', step.streams),
+    ...formatFlag('exclude', step.exclude),
+    ...formatFlag('existing', step.existing),
+    ...repeatFlags({ ...selectTargetFlags(invocation), ...selectCorrections(step) }, targetFlags),
+  ];
+}
