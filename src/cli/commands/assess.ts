@@ -29,7 +29,7 @@ export async function runAssess(invocation: Invocation, ctx: OperationContext): 
       ? {}
       : { systemSettings: await resolveOtherContext(systemContext, invocation, ctx.signal) };
   const catalog = await readCatalog(invocation.directory, settings.context, { signal: ctx.signal });
-  const report = await assessRecovery({ settings, catalog, checksRewinds: true, ...system }, ctx);
+  const report = await assessRecovery({ settings, catalog, ...system }, ctx);
   // Command lines for the NATS CLI must name the real context, which `--name` and the connection flags override.
   const context = hasConnectionFlags(invocation.flags) ? undefined : await findContextArgument(invocation);
   const { steps } = await buildRunbook({ ...report, context: context ?? '' });

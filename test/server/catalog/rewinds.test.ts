@@ -114,16 +114,6 @@ for (const version of natsServerVersions) {
       assert.doesNotMatch((await site.run(0, 'backup')) + (await site.run(7, 'status')), /--expect-resets/);
     });
 
-    it('is reported by assess before any backup has seen it', async () => {
-      const { expected } = await loseMessages();
-      const output = await site.run(8, 'assess');
-      assert.match(output, /ORDERS +data loss/);
-      await site.runPrinted(0, output, 'repair', '--confirm', '*');
-      assert.deepEqual(await readTimes(), expected);
-      await site.publish('ORDERS', 1);
-      await site.run(0, 'assess');
-    });
-
     it('gets a working command for the copy of a mirror', async () => {
       const awaitMirror = (count: number) =>
         eventually(async () => assert.equal((await site.countMessages())['COPY'], count));

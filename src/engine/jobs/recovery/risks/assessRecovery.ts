@@ -22,7 +22,6 @@ import { planRepair } from '../../repairPlan/planRepair';
 import type { OperationContext } from '../../run/operationContext';
 import { assignedStreamsOf } from '../../server/findAssignedStream';
 import { identifyDeployment } from '../../server/knownServer';
-import { addMessageTimes } from '../../server/readMessageTimes';
 import { ServerWatch } from '../../server/serverWatch';
 import { assessStreams } from './assessStreams';
 import { awaitElections, awaitMetaLeader } from './awaitElections';
@@ -71,7 +70,7 @@ interface Observation {
 /**
  * Determines for each stream of an account whether it would survive a failure and how to recover it. Changes nothing.
  * Sends only a few requests regardless of the number of streams, plus individual queries for the streams that
- * have consumers, cannot be listed or are checked for a rewind.
+ * have consumers or cannot be listed.
  *
  * @throws BackupError if the account cannot be read or the run is canceled. Information that the system account cannot
  * provide is listed in the report instead.
@@ -195,10 +194,10 @@ async function buildReport(
   observation: Observation,
 ): Promise<RecoveryReport> {
   const { api, listing, assessedAt, signal } = run;
-  const { catalog, checksRewinds } = run.request;
+  const { catalog } = run.request;
   const { listed, servers, leftByRestores, standaloneServer } = observation;
   const keptOffline = listing?.keptOffline ?? {};
-  const account = {
+  const live = {
     time: assessedAt.getTime(),
     deployment: identifyDeployment(api),
     streams: await selectCurrentStates({ ...listed, keptOffline }, servers, standaloneServer),
@@ -206,8 +205,6 @@ async function buildReport(
     isComplete: listing !== undefined && !listing.unsure,
     keptOffline,
   };
-  // Without a meta leader, a cluster rejects requests for messages.
-  const live = checksRewinds && catalog && listing ? await addMessageTimes(api, catalog, account, {}, signal) : account;
   const backups = catalog === undefined ? new Map<string, never>() : await judgeLiveAccount(catalog, live);
   const withRepair = createRepairLookup(catalog === undefined ? [] : await planRepair(catalog, live));
   const closed = listing === undefined ? new Map<string, never>() : listClosedStreams(listing);

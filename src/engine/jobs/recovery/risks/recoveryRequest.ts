@@ -11,11 +11,6 @@ export interface RecoveryRequest {
   systemSettings?: ConnectionSettings;
   /** The backups of the context. Default: none. */
   catalog?: Catalog;
-  /**
-   * Whether to read a message of each changed stream, to detect a rewind. Leave it off for a periodic assessment, because
-   * reading a damaged block truncates it. Default: false.
-   */
-  checksRewinds?: boolean;
   /** Restores that are known to have failed in this account, by stream name. */
   failures?: ReadonlyMap<string, FailedRestore>;
 }
