@@ -19,6 +19,12 @@ export async function getMosquittoClient(name) {
   return await getDebianProgram(name, 'mosquitto', []);
 }
 
+/** Returns the path of `jq`. Its package is installed, because it needs shared libraries. Throws `UnavailableError`. */
+export async function getJq() {
+  await installDebianPackages('jq', ['jq'], () => process.env['JQ'] || findOnPath('jq')[0]);
+  return await getDebianProgram('jq', 'jq', []);
+}
+
 /** Returns whether `strace` is on the `PATH`, after installing it if that is possible. */
 export async function ensureStrace() {
   const findStrace = () => findOnPath('strace')[0];

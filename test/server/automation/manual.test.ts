@@ -261,6 +261,7 @@ describe('the shell examples of the task pages', () => {
     writeFileSync(folder('work', 'backup.creds'), createOperatorSetup().createUser('backup').creds);
     const tools = await scriptModule<{ getAgePrograms: () => Promise<[string, string]> }>('tools/age.mjs');
     const [age, ageKeygen] = await tools.getAgePrograms();
+    const { getJq } = await scriptModule<{ getJq: () => Promise<string> }>('tools/debianPrograms.mjs');
     const programs = {
       'jetstream-backup': join(repositoryRoot, 'dist', 'cli.js'),
       'backup-job.sh': join(repositoryRoot, 'docs', 'examples', 'backup-job.sh'),
@@ -268,6 +269,7 @@ describe('the shell examples of the task pages', () => {
       nats: natsCliPath(),
       age,
       'age-keygen': ageKeygen,
+      jq: await getJq(),
     };
     for (const [name, path] of Object.entries(programs)) symlinkSync(path, folder('bin', name));
   }
