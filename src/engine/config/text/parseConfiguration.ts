@@ -8,7 +8,7 @@ import { findMisspelling } from '../fields/fieldSpelling';
 import { consumerConfigOrder, streamConfigOrder, streamFields, withoutStreamFields } from '../fields/fieldOrder';
 import { parseJsonText, type ParsedJsonText } from './jsonText';
 import { findInvalidValue } from '../fields/findInvalidValue';
-import { commonFields } from './looksLikeConfiguration';
+import { commonFields, looksLikeConfiguration } from './looksLikeConfiguration';
 import { toServerSpelling } from './toServerSpelling';
 import { withoutNullFields } from '../fields/withoutNullFields';
 import { isObject } from '../../util/isObject';
@@ -45,7 +45,8 @@ export type ParsedConfiguration = {
 export function parseConfiguration(text: string, file: string): ParsedConfiguration {
   const written = parseJsonText(text, file);
   const respelled = toServerSpelling(text);
-  const json = respelled === text ? written : parseJsonText(respelled, file);
+  // Unrelated JSON can have a few of the fields too, in another letter case or in `config`.
+  const json = respelled === text || !looksLikeConfiguration(text) ? written : parseJsonText(respelled, file);
   const { value, lineOf } = json;
   if (isEnvelope(value)) {
     const opened = openEnvelope(json, file);
@@ -69,7 +70,7 @@ export function parseConfiguration(text: string, file: string): ParsedConfigurat
       'contains a list of streams or consumers',
       lineOf(['streams']) ?? lineOf(['consumers']),
     );
-  const isWrapped = isObject(config) && inferConfigKind(value) === undefined;
+  const isWrapped = isObject(config) && inferConfigKind(value) === undefined && looksLikeConfiguration(text);
   const form = isWrapped ? 'wrapped' : 'plain';
   const fields = isWrapped ? config : value;
   const lineOfField = isWrapped ? lineInConfig : lineOf;

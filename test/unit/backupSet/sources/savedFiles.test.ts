@@ -168,6 +168,9 @@ describe('configuration files as users save them', () => {
     write('f/server.conf', 'jetstream {\n  limits { duplicate_window: 600s }\n}\n');
     write('f/json-server.conf', { port: 4222, jetstream: { limits: { duplicate_window: '600s' } } });
     write('f/app/package.json', { name: 'app', config: { name: 'web' } });
+    write('f/api/package.json', { name: 'api', config: { backoff: [100], port: 80 } });
+    write('f/db.json', { config: { name: 'db', storage: 'memory', host: 'db', port: 1, user: 'app' } });
+    write('f/appsettings.json', { Name: 'shop', Storage: 'file', Logging: {}, Urls: '', AllowedHosts: '*' });
     write('f/Makefile', 'max_msgs:\n\techo\n');
     write('f/undo/pay.json', stream('B'));
     write('f/dist/empty.json', '');
