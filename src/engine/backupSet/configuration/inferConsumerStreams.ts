@@ -6,7 +6,6 @@ import { formatFirstNames } from '../../util/text/format';
 import { consumerStreamOptionName } from '../../util/userTerms';
 import type { CollectedFiles, ConfigurationProblem, StreamInference } from './configurationSource';
 import { KnownStreams } from './knownStreams';
-import { preferJsonFiles } from './preferJsonFiles';
 import { findNamedPrefix, unknownStreamError } from './resolveConsumerStreams';
 
 /** The user's choices for consumer files that do not name their stream. */
@@ -51,7 +50,7 @@ const maxNamedCandidates = 10;
 
 /**
  * Assigns a stream to each consumer file that `resolveConsumerStreams` could not resolve, if the evidence is
- * unambiguous. Any other such file remains a problem, which lists the candidates. Then applies {@link preferJsonFiles}.
+ * unambiguous. Any other such file remains a problem, which lists the candidates.
  *
  * @param readSurroundings Returns the files whose streams are considered. Default: the collected files.
  */
@@ -60,7 +59,7 @@ export async function inferConsumerStreams<Collected extends CollectedFiles>(
   hints: StreamHints,
   readSurroundings?: () => Promise<CollectedFiles>,
 ): Promise<Collected> {
-  if (!collected.problems.some(toConsumerFile)) return preferJsonFiles(collected);
+  if (!collected.problems.some(toConsumerFile)) return collected;
   const surroundings = (await readSurroundings?.()) ?? collected;
   const known = await KnownStreams.index(surroundings, (await hints.listServerStreams?.()) ?? []);
   const onServer = await hints.listServerConsumers?.();
@@ -85,7 +84,7 @@ export async function inferConsumerStreams<Collected extends CollectedFiles>(
     });
     return [];
   });
-  return preferJsonFiles({ ...collected, found, problems: problems.flat() });
+  return { ...collected, found, problems: problems.flat() };
 }
 
 /** Returns the consumer of a problem if its stream is unknown. The configuration of an invalid file is empty. */

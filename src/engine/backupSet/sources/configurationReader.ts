@@ -4,6 +4,7 @@ import type { ConfigurationProblem, SourceConfiguration } from '../configuration
 import { readIfConfiguration, type CandidateReadResult } from './readConfigurationFiles';
 import { listFolder } from '../layout/listFolder';
 import { inferConsumerStreams } from '../configuration/inferConsumerStreams';
+import { preferJsonFiles } from '../configuration/preferJsonFiles';
 import { deduplicateConfigurations } from '../configuration/deduplicateConfigurations';
 import { readFileFingerprint } from '../../disk/readFileFingerprint';
 import { ifExists } from '../../disk/readJson';
@@ -58,7 +59,9 @@ export class ConfigurationReader {
     visit?.(this.folder);
     const readFile = (file: string) => this.readFileCached(file, previousCache);
     const collected = await readFolderConfigurations(await listFolder(this.folder), { readFile, visit });
-    const resolved = await inferConsumerStreams(collected, { listServerStreams: () => Promise.resolve(serverStreams) });
+    const resolved = preferJsonFiles(
+      await inferConsumerStreams(collected, { listServerStreams: () => Promise.resolve(serverStreams) }),
+    );
     const { configurations, problems } = await deduplicateConfigurations(resolved.found);
     const files = new Set([...resolved.found, ...resolved.problems].map(({ file }) => basename(file)));
     return { folder: this.folder, configurations, problems: [...resolved.problems, ...problems], files };

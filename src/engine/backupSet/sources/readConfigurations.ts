@@ -12,6 +12,7 @@ import { formatFirstNames } from '../../util/text/format';
 import type { CollectedConfigurations, ConfigurationSource } from '../configuration/configurationSource';
 import { deduplicateConfigurations, isStandaloneFile } from '../configuration/deduplicateConfigurations';
 import { inferConsumerStreams, type StreamHints } from '../configuration/inferConsumerStreams';
+import { preferJsonFiles } from '../configuration/preferJsonFiles';
 import { configFolder, dataFolder, isSystemFolderName, manifestName } from '../layout/layout';
 import { hasSetManifest, isEmptyFolder, isStreamFolder, listFolder, type FolderListing } from '../layout/listFolder';
 import { locationOf } from '../location/locationOf';
@@ -78,10 +79,8 @@ function createRootReader(
 
 async function readFolderSource(listing: FolderListing, hints: StreamHints): Promise<ConfigurationSource> {
   const { path } = listing;
-  const collected = await inferConsumerStreams(
-    await readFolderConfigurations(listing),
-    hints,
-    createRootReader(path, hints),
+  const collected = preferJsonFiles(
+    await inferConsumerStreams(await readFolderConfigurations(listing), hints, createRootReader(path, hints)),
   );
   const { found, problems, archives } = collected;
   if (found.length + problems.length + archives.length === 0) throw noConfigurationError(listing, collected);

@@ -17,6 +17,7 @@ import { ifExists } from '../../disk/readJson';
 import { foldCase } from '../../util/text/foldCase';
 import type { ConfigurationProblem, SourceConfiguration } from '../../backupSet/configuration/configurationSource';
 import { inferConsumerStreams, type StreamHints } from '../../backupSet/configuration/inferConsumerStreams';
+import { preferJsonFiles } from '../../backupSet/configuration/preferJsonFiles';
 import { fileStemOf } from '../../backupSet/configuration/resolveConsumerStreams';
 
 const maxFileNameBytes = 255;
@@ -51,7 +52,7 @@ export class ExistingFiles {
     const listing = await listFolderIfExists(folder);
     if (listing === undefined) return existing;
     if ('problem' in listing) throw listing.problem;
-    const collected = await inferConsumerStreams(await readFolderConfigurations(listing), hints);
+    const collected = preferJsonFiles(await inferConsumerStreams(await readFolderConfigurations(listing), hints));
     const { found, problems, archives, sets = [] } = collected;
     const backups = new Set([...sets, ...archives.map(({ path }) => dirname(path))]);
     const isOutsideBackups = ({ file }: { file: string }) => !isInBackup(file, folder, backups);

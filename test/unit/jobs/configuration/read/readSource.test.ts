@@ -31,4 +31,12 @@ describe('readConfigurationSource with several sources', () => {
       /backup\.json.* defines stream B, which is also defined in .*stream_B\.json/,
     );
   });
+
+  it('reports a conflict between a .json file and a source with another extension', async () => {
+    writeFileSync(temp('a.json'), '{"name":"A","max_msgs":1}');
+    writeFileSync(temp('b.conf'), '{"name":"A","max_msgs":2}');
+    const request = { source: temp('a.json'), also: [{ source: temp('b.conf') }] };
+    const { problems } = await readConfigurationSource(request, createContext());
+    assert.match(problems[0]?.error.message ?? '', /also defined in/);
+  });
 });
