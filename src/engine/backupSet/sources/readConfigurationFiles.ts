@@ -31,6 +31,9 @@ const genericNamePattern = /^[^.]+$|\.(conf|config|cfg)$/i;
 /** Matches the start of JSON. That includes an object after comments or a code fence, which must be reported and not ignored. */
 const jsonStartPattern = /^\s*([{[]|((#|\/\/|```).*[\r\n]\s*)+\{\s*")/;
 
+/** Matches a name in a template, such as `$STREAM` or `{{name}}`. */
+const placeholderPattern = /[${]/;
+
 export type CandidateReadResult = ConfigurationReadResult & {
   /** Set for an empty JSON file that is not named like a configuration. */
   isEmpty?: true;
@@ -54,11 +57,25 @@ export async function readConfigurationFiles(
   });
   const read = await inParallel(candidates, maxConcurrentReads, (name) => readOne(joinPath(path, name)));
   for (const each of read) if (each?.warning) warn?.(each.warning);
-  const results = read
-    .filter((each) => each !== undefined)
-    .filter(({ jsonName = '', warning }) => !names.has(jsonName) && !warning);
+  const byName = new Map(candidates.map((name, index) => [name, read[index]]));
+  const isSuperseded = ({ jsonName = '', ...other }: CandidateReadResult) =>
+    names.has(jsonName) && !mayDefineOtherItem(other, byName.get(jsonName));
+  const results = read.filter((each) => each !== undefined).filter((each) => !isSuperseded(each) && !each.warning);
   // A failed export leaves an empty file. It has no contents to judge by, so it counts only next to a configuration.
   return results.every(({ isEmpty }) => isEmpty) ? [] : results;
+}
+
+/** Returns whether a file such as `orders.conf` may be more than a template or a copy of `orders.json`. */
+function mayDefineOtherItem(other: ConfigurationReadResult, json: ConfigurationReadResult | undefined): boolean {
+  const item = json && 'parsed' in json ? json.parsed : undefined;
+  if ('problem' in other) {
+    const { defines } = other.problem;
+    return defines !== undefined && item?.kind === (defines.consumer === undefined ? 'consumer' : 'stream');
+  }
+  const { parsed } = other;
+  if (placeholderPattern.test(parsed.name)) return false;
+  if (parsed.kind !== item?.kind || parsed.name !== item.name) return true;
+  return parsed.kind === 'consumer' && parsed.stream !== undefined && !placeholderPattern.test(parsed.stream);
 }
 
 /**
@@ -89,10 +106,7 @@ export async function readIfConfiguration(file: string, rootFolder?: string): Pr
   }
   if (read !== undefined) return read;
   const jsonName = toJsonFileName(name);
-  if (genericNamePattern.test(name)) {
-    const generic = await readConfigurationFile(file, rootFolder);
-    return 'parsed' in generic ? generic : { ...generic, jsonName };
-  }
+  if (genericNamePattern.test(name)) return { ...(await readConfigurationFile(file, rootFolder)), jsonName };
   const text =
     `looks like a stream or consumer configuration, but only JSON in .json, .conf and .cfg files is read. ` +
     `Save it as JSON in ${jsonName}, or move it out of this folder.`;

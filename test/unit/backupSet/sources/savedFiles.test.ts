@@ -147,6 +147,21 @@ describe('configuration files as users save them', () => {
     assert.deepEqual(await read(), { names: ['A', 'B', 'C', 'D'], problems: new Map() });
   });
 
+  it('ignores a template or an old copy that is named like its .json file', async () => {
+    write('f/a.json', stream('A'));
+    write('f/a.conf', stream('$STREAM'));
+    write('f/a.cfg', stream('B'));
+    write('f/new.json', { ...consumer, stream_name: 'A' });
+    write('f/new.conf', consumer);
+    assert.deepEqual(await read(), { names: ['A', 'A/NEW', 'B'], problems: new Map() });
+  });
+
+  it("reports an invalid consumer in a .cfg file that is named like its stream's file", async () => {
+    write('f/a.json', stream('A'));
+    write('f/a.cfg', { ...consumer, ack_wait: '30s' });
+    assert.deepEqual([...(await read()).problems.keys()], ['a.cfg']);
+  });
+
   it('does not fall back to a .conf file if the .json file of its stream is invalid', async () => {
     write('f/old.conf', stream('A'));
     write('f/a.json', { config: { ...stream('A'), max_age: '24h' } });
