@@ -219,23 +219,24 @@ describe('configuration folders', () => {
       await findLens('Apply to blue', file);
     });
 
-    it('gets the unsaved first file of one of several folders', async () => {
-      await setMapping({ blue: relative('blue'), green: relative('green') });
-      await writeOrders('blue/orders.json');
-      const mail = write('green/mail.json', {});
-      writeFileSync(mail.fsPath, '');
-      // In a browser, VS Code saves automatically after one second.
-      const files = workspace.getConfiguration('files');
-      await files.update('autoSave', 'off', ConfigurationTarget.Global);
-      try {
-        const editor = await window.showTextDocument(mail);
-        await editor.edit((edit) => edit.insert(editor.selection.start, '{ "name": "MAIL", "subjects": ["mail"] }'));
-        const row = { context: 'blue', source: path('blue'), otherSources: [path('green')] };
-        assert.match(await readAndCancelPlan('blue', prompts.run('restoreConfiguration', row)), /stream MAIL/);
-      } finally {
-        await files.update('autoSave', undefined, ConfigurationTarget.Global);
-      }
-    });
+    for (const name of ['mail.json', 'mail.conf'])
+      it(`gets the unsaved first file ${name} of one of several folders`, async () => {
+        await setMapping({ blue: relative('blue'), green: relative('green') });
+        await writeOrders('blue/orders.json');
+        const mail = write(`green/${name}`, {});
+        writeFileSync(mail.fsPath, '');
+        // In a browser, VS Code saves automatically after one second.
+        const files = workspace.getConfiguration('files');
+        await files.update('autoSave', 'off', ConfigurationTarget.Global);
+        try {
+          const editor = await window.showTextDocument(mail);
+          await editor.edit((edit) => edit.insert(editor.selection.start, '{ "name": "MAIL", "subjects": ["mail"] }'));
+          const row = { context: 'blue', source: path('blue'), otherSources: [path('green')] };
+          assert.match(await readAndCancelPlan('blue', prompts.run('restoreConfiguration', row)), /stream MAIL/);
+        } finally {
+          await files.update('autoSave', undefined, ConfigurationTarget.Global);
+        }
+      });
 
     it('is requested in a shared folder, even if only one of its contexts exists', async () => {
       await setMapping({ green: relative('shared'), absent: relative('shared') });

@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import { languages, type TextDocument } from 'vscode';
 import { detectConfigurationKind, looksLikeConfiguration } from '../../../engine';
 import { uriSchemes } from '../../ids';
@@ -37,8 +38,11 @@ export function isUserNamedConfiguration(
 
 /** Returns whether a document is a JSON file on disk whose text was meant as a configuration. */
 export function resemblesConfiguration(document: TextDocument, isMatch = looksLikeConfiguration): boolean {
-  if (document.uri.scheme !== 'file' || !/\.json$/i.test(document.fileName)) return false;
+  const name = basename(document.fileName);
+  if (document.uri.scheme !== 'file' || !/^[^.]+$|\.(json|conf|config|cfg)$/i.test(name)) return false;
   const text = document.getText();
+  // A server's own configuration has such a name too.
+  if (!/\.json$/i.test(name) && !/^\s*\{\s*"/.test(text)) return false;
   return text.length <= maxLength && isMatch(text);
 }
 
