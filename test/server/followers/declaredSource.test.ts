@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { cpSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { StoreCompression, type StreamConfig } from 'nats';
 import { readFollower } from '../../support/application/followers';
 import { useToolWithServer } from '../../support/cli/useConfigurationTool';
@@ -41,6 +43,20 @@ describe(`an application that declares its sourcing stream on nats-server ${vers
     assert.deepEqual(await publishAndCopy('new'), ['saved', 'bad', 'new']);
     await tool.run(0, 'backup');
     await tool.run(0, 'status');
+  });
+
+  it('gets the new messages after the replace of an origin that was rewound behind it', async () => {
+    const folderIn = (store: string) => join(store, 'jetstream', '$G', 'streams', 'ORDERS');
+    await create();
+    await tool.restart((store) => cpSync(folderIn(store), tool.folder('copy'), { recursive: true }));
+    await publishAndCopy('lost');
+    await tool.restart((store) => {
+      rmSync(folderIn(store), { recursive: true });
+      cpSync(tool.folder('copy'), folderIn(store), { recursive: true });
+    });
+    await tool.run(0, ...continued);
+    await withClient(tool.url(), (nc) => nc.jetstream().publish('ORDERS', 'new'));
+    assert.deepEqual(await publishAndCopy('last'), ['saved', 'lost', 'new', 'last']);
   });
 
   for (const [operation, command, config] of [

@@ -49,8 +49,9 @@ export function useToolWithServer(version = natsServerVersions.at(-1) ?? '') {
     tool.select(server.url);
   });
   afterEach(() => server.stop());
-  const restart = async () => {
+  const restart = async (changeStore?: (directory: string) => void) => {
     await server.end();
+    changeStore?.(server.storeDirectory);
     server = await server.restart();
   };
   return { ...tool, url: () => server.url, restart };

@@ -151,7 +151,7 @@ export async function planReplacement(
 function canKeepIdentity({ rules, clustered }: JetStreamApi, planned: UploadedStream, live: StreamInfo): boolean {
   const { config, source } = planned.upload;
   const isOwnBackup = planned.renamedFrom === undefined && source.manifestEntry?.sample?.['created'] === live.created;
-  const isContinued = planned.nextSequence !== undefined && config.mirror === undefined;
+  const isContinued = planned.nextSequence !== undefined && config.mirror === undefined && !planned.needsNewIdentity;
   return rules.identifiesSourcesByCreationTime && !clustered && isOwnBackup && isContinued && hasEquivalentV1(planned);
 }
 

@@ -215,6 +215,8 @@ export interface PlannedStream extends WarningFields {
   displacedConfig?: StreamConfig;
   /** Set if an existing stream mirrors or sources this one, even if the plan replaces that stream too. */
   isFollowed?: true;
+  /** Set if a sourcing stream has passed the end of this one, as after a rewind. Only a new identity moves it back. */
+  needsNewIdentity?: true;
   /** The lowest position of the existing mirrors, if one of them is behind the upload. */
   mirroredSeq?: bigint;
   /** Existing sourcing streams that get a start sequence, so that they do not copy the restored stream again. */

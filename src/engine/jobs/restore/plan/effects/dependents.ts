@@ -74,9 +74,13 @@ export async function planDependents(
     const isFollowed = existingDependents.some(({ config }) => readsFromOrigin(config, upload));
     const mayUpdate = original !== undefined || lost.has(each.name) || followsDeletion === true || isRepair === true;
     const continues = original && (nextSequence !== undefined || existing === 'merge' || isRecreation);
+    const mayKeepIdentity =
+      continues && each.merge === undefined && !isRecreation && !api.clustered && getsNewIdentity(api, upload.summary);
+    const needsNewIdentity = mayKeepIdentity && (await hasSourceAhead(api, { ...each, upload, original }, followers));
     const stream = {
       ...(each.outputs === 'inactive' ? each : await withFollowerWaits(api, each, continues ? followers : [])),
       ...(isFollowed && { isFollowed: true as const }),
+      ...(needsNewIdentity && { needsNewIdentity }),
       ...findMirroredSeq(followers, upload),
       ...(await planFollowers(api, upload, followers, mayUpdate)),
       upload: withIdentityNeed(api, upload, [...followers, ...restoredDependents]),
@@ -95,6 +99,19 @@ export async function planDependents(
     const nextSteps = [...(stream.nextSteps ?? []), ...liveWarnings];
     return { ...stream, warnings: [...liveWarnings, ...stream.warnings, ...warnings], nextSteps };
   });
+}
+
+async function hasSourceAhead(
+  api: JetStreamApi,
+  origin: PlannedOrigin,
+  readers: readonly StreamInfo[],
+): Promise<boolean> {
+  for (const reader of readers)
+    for (const source of findSourcesReadingOrigin(reader.config, origin.upload)) {
+      const position = await tryReadSourcePosition(api, reader, source, origin.upload);
+      if (position !== undefined && position > (await readPair(api, origin, reader)).end) return true;
+    }
+  return false;
 }
 
 function findMirroredSeq(
