@@ -27,6 +27,11 @@ export async function revisitMissedStreams(
     const listing = missed.size === 0 || signal.aborted ? undefined : await listUnlessWiped(run).catch(() => undefined);
     if (listing === undefined) return backups;
     for (const name of missed) if (listing.fences?.has(fenceNameOf(name))) missed.delete(name);
+    // A server that has lost its disk starts a stream again, with its creation time but without its messages.
+    for (const { config, created, state } of listing.streams) {
+      const before = missed.has(config.name) && run.streams.find((each) => each.config.name === config.name);
+      if (before && before.created === created && state.lastSeq < before.state.lastSeq) missed.delete(config.name);
+    }
     const present = listing.streams.filter(({ config }) => missed.has(config.name));
     if (present.length > 0 && retakes < maxRetakes) {
       for (const { config } of present)

@@ -8,7 +8,7 @@ export interface VanishedMessages {
   count: number;
   /** Whether they include a long run of consecutive messages. */
   hasLongRun: boolean;
-  /** Whether the stream's configuration makes it remove messages other than its oldest. */
+  /** Whether the stream's configuration makes it remove messages other than its oldest, and can explain the loss. */
   isRoutine: boolean;
 }
 
@@ -34,7 +34,9 @@ export function findVanishedMessages(
   if (count <= 0) return undefined;
   const run = Math.min(count, Math.max(summary.longestGap ?? 0, lostAtEnd));
   const hasLongRun = isLongRun(run, before);
-  const isRoutine = removesFromMiddle(config);
+  // No limit lowers the last sequence. Only the archive proves that, because a lagging replica can report the state.
+  const isRewound = lostAtEnd > 0 && isLongRun(Math.min(lostAtEnd, Number(before.lastSeq - summary.lastSeq)), before);
+  const isRoutine = removesFromMiddle(config) && !isRewound;
   return isRoutine && !hasLongRun ? undefined : { count, hasLongRun, isRoutine };
 }
 

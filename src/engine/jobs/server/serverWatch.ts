@@ -118,6 +118,11 @@ export class ServerWatch {
   async waitUntilReachable(description: string): Promise<void> {
     throwIfAborted(this.signal, description);
     await this.waitForResponse();
+    this.assertCanStart(description);
+  }
+
+  /** Throws like {@link waitUntilReachable}, but sends no ping. A queued task would otherwise wait for a timeout of its own. */
+  assertCanStart(description: string): void {
     throwIfAborted(this.signal, description);
     const { lostReason: lost } = this.connection;
     if (lost !== undefined) throw toNatsError(undefined, `${description} was not started`, lost);

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { assessBackup } from '../../../../src/engine/jobs/backup/assessBackup';
 import type { BackupRequest } from '../../../../src/engine/jobs/backup/backupRequest';
 import type { BackupResult } from '../../../../src/engine/results/runResults';
@@ -98,6 +100,32 @@ for (const version of natsServerVersions)
       });
       assert.match(result.streams[0]?.error?.message ?? '', /leads to another server/);
       assert.equal(result.directory, undefined);
+    });
+
+    it('reports an error for a stream that a restart has emptied, even if it has received a message since', async () => {
+      const { server } = await start();
+      await withClient(server.url, (_, jsm) => jsm.streams.update('BIG', { max_msgs_per_subject: 100 }));
+      let published: Promise<unknown> | undefined;
+      const relay = await link.connect(server.url, () => published);
+      const { result } = await backUp(relay, async () => {
+        await server.end();
+        rmSync(join(server.storeDirectory, 'jetstream', '$G', 'streams', 'BIG', 'msgs'), { recursive: true });
+        published = link.restart(server).then(({ url }) => withClient(url, (nc) => nc.jetstream().publish('big.new')));
+        await published;
+      });
+      assert.match(result.streams[0]?.error?.message ?? '', /missing 511 messages that vanished/);
+    });
+
+    it('ends within a minute if the link goes silent while small streams wait for it', async () => {
+      const { url } = await link.startServer();
+      for (let index = 0; index < 16; index += 1) await createBigStream(url, { name: `S${index}`, megabytes: 0.2 });
+      let isSilent = false;
+      const relay = await link.connect(url, (bytes) =>
+        (isSilent ||= bytes.includes('STREAM.SNAPSHOT.')) ? new Promise(() => undefined) : undefined,
+      );
+      const { result } = await runBackup(backupRequest(plainSettings(relay.url), folder()));
+      assert.equal(assessBackup(result).status, 'failed');
+      assert.ok(result.seconds < 60, `${result.seconds} s`);
     });
 
     it('stops after three retries', async () => {

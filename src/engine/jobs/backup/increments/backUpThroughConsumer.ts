@@ -49,12 +49,14 @@ export async function backUpThroughConsumer(
   read: StreamRead,
   run: DataBackupRun,
 ): Promise<{ saved: StreamBackup; after: number } | string> {
+  const what = `The backup of stream ${read.backup.info.config.name}`;
+  run.server.assertCanStart(what);
   const { connectionId } = run.reconnection;
   const outcome = await readAndAccept(read, run).catch(async (thrown: unknown) => {
     const error = toBackupError(thrown);
     if (endsBackupSet(error.code)) throw error;
     if (isOutage(error)) {
-      await run.server.waitUntilReachable(`The backup of stream ${read.backup.info.config.name}`);
+      await run.server.waitUntilReachable(what);
       // An outage is no reason for a full backup.
       if (isFailedDial(error) || run.reconnection.connectionId !== connectionId) throw error;
     }

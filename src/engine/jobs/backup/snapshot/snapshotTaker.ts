@@ -203,7 +203,10 @@ export class SnapshotTaker {
       this.run.server.recordActivity();
       this.run.emit({ kind: 'progress', progress: this.run.meter.report(value) });
     };
-    const receive = () => this.run.pool.run(task, progress, AbortSignal.any([this.run.signal, attempt.restartSignal]));
+    const receive = () => {
+      this.run.server.assertCanStart(`The backup of stream ${stream}`);
+      return this.run.pool.run(task, progress, AbortSignal.any([this.run.signal, attempt.restartSignal]));
+    };
     const transferredBytesOf = ({ summary }: BackupTaskResult) => summary.archiveBytes;
     const result = await (isSmallStream(info)
       ? this.inFlightLimiter.run(info.state.bytes, receive, transferredBytesOf)
