@@ -87,6 +87,8 @@ async function endFailedRestore(
   result: StreamRestoreResult,
   ctx: OperationContext,
 ): Promise<StreamRestoreResult> {
+  // During an outage, each step below waits for its own timeout.
+  ctx.slot?.release();
   const reason = findReasonToStayClosed(planned, result, guard);
   const staysClosed = reason !== undefined && !(await guard.isTakenOver());
   let { leftBehind } = result;

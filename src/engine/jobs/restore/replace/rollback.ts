@@ -9,7 +9,8 @@ import { undecryptableSafetyBackupError } from '../../safety/assertKeyAvailable'
 import { withDeleteLock } from '../../safety/deleteStreamIfUnchanged';
 import { unusableSafetyBackupError } from '../../safety/deletionErrors';
 import type { SwapGuard } from '../../safety/swapGuard';
-import { retryWhileUnavailable, type ServerTarget } from '../../server/withApi';
+import { isFailedDial } from '../../server/reconnection';
+import { retryWhileUnavailable, withApi, type ServerTarget } from '../../server/withApi';
 import { planRestore } from '../plan/planRestore';
 import type { EmptyOriginal, PlannedStream, PlannedUpload, RestoreRequest } from '../plan/restorePlan';
 import { autoNextSequence } from '../rewrite/nextSequence';
@@ -68,6 +69,8 @@ export async function rollBackStream(
   const uploadRequest = { ...restoreRequest, safetyFolder: request.safetyFolder };
   let unfinishedUpload = upload;
   const attempt = async () => {
+    // The rollbacks of a wave would otherwise wait for an unreachable server one after another.
+    if (ctx.slot) await withApi({ settings: request.settings }, neverAborted, () => Promise.resolve());
     await ctx.slot?.acquire();
     if (unfinishedUpload !== undefined) await removeLeftover(unfinishedUpload);
     unfinishedUpload = undefined;
@@ -93,7 +96,10 @@ export async function rollBackStream(
   return await retry(() => retryWhileUnavailable(request, `Stream ${stream} will be rolled back`, ctx.emit, attempt), {
     delayMs: 0,
     shouldRetry: (error) =>
-      unfinishedUpload !== undefined && toBackupError(error).code === 'timeout' && performance.now() < deadline,
+      unfinishedUpload !== undefined &&
+      toBackupError(error).code === 'timeout' &&
+      !isFailedDial(toBackupError(error)) &&
+      performance.now() < deadline,
   });
 }
 

@@ -7,6 +7,7 @@ import { findInterruptedUploads } from '../../journal/findOperations';
 import { InFlightLimiter, maxSmallStreamBytes } from '../../run/inFlightLimiter';
 import type { OperationContext, Wave } from '../../run/operationContext';
 import { omitStreamFromIdentity, type KnownServer } from '../../server/knownServer';
+import { isOutage } from '../../server/reconnection';
 import { ServerLock, type ServerLockHandle } from '../../server/serverLock';
 import { withApi } from '../../server/withApi';
 import { withConnectionReserve } from '../../server/withConnectionReserve';
@@ -34,7 +35,7 @@ interface AdmittedSwaps {
 
 /**
  * Runs swaps concurrently, so that they wait together. Their transfers take turns, unless they are small. Each keeps its own
- * safety backup, record and fence, and is opened as soon as it has been checked.
+ * safety backup, record and fence, and is opened as soon as it has been checked. No further swap starts after an outage.
  *
  * @param pending The streams that have not started, in order. The first one is a swap.
  * @returns The results of the swaps that ran. Empty, without a change to any stream, if the first one must run alone.
@@ -102,9 +103,17 @@ async function swapTogether(
   const limiter = new InFlightLimiter({ streams: maxWaveStreams, bytes: maxInFlightBytes });
   const running = new Semaphore(streams.length);
   const bytesOf = (planned: PlannedStream) => Math.max(planned.upload?.summary.archiveBytes ?? 0, liveBytesOf(planned));
+  let hasOutage = false;
   const run = async (planned: PlannedStream) => {
     const slot = limiter.createSlot(bytesOf(planned));
     let leave = await running.acquire();
+    // A missing stream acquires its slot only for the upload.
+    if (!planned.isClosed) await slot.acquire();
+    if (hasOutage) {
+      slot.release();
+      leave();
+      return [];
+    }
     // A swap that prompts the user continues last and alone, so that no closed stream of any run waits for the answer.
     const confirmDamaged = async (stream: string, copy: string) => {
       if (request.confirmDamaged === undefined) return false;
@@ -121,11 +130,12 @@ async function swapTogether(
     const result = await swap({ ...request, confirmDamaged }, planned, known, { ...ctx, wave, slot }).catch(
       (thrown: unknown) => createFailedResult(planned, thrown),
     );
+    hasOutage ||= result.error !== undefined && isOutage(result.error);
     slot.release({ hasArrived: result.actual !== undefined });
     leave();
     return result;
   };
   // A large stream between small ones would keep them from sharing the network.
   const isLarge = (planned: PlannedStream) => Number(bytesOf(planned) > maxSmallStreamBytes);
-  return await Promise.all(streams.toSorted((a, b) => isLarge(a) - isLarge(b)).map(run));
+  return (await Promise.all(streams.toSorted((a, b) => isLarge(a) - isLarge(b)).map(run))).flat();
 }
