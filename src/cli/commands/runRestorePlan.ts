@@ -125,6 +125,8 @@ function listRemainderSteps(
 ): NextStep[] {
   const isPlain = (existing === 'fail' || existing === 'skip') && flags['from-mirror'] === undefined;
   if (!isPlain || !result.streams.some(isMissingAfterOutage)) return [];
+  // No step completes the leftover of a renamed stream, and the same command would fail because of it.
+  if (flags['rename-to'] !== undefined && result.streams.some(({ leftBehind }) => leftBehind !== 'nothing')) return [];
   const backups = { ...(source && { source }), ...(flags.before && { before: flags.before }) };
   return [
     { kind: 'restore', ...backups, existing: 'skip', isAlternative: true, goal: 'restore the remaining streams' },

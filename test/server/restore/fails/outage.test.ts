@@ -114,6 +114,16 @@ for (const version of natsServerVersions.slice(-2))
         assert.ok(result.seconds < 60, `${result.seconds} s`);
       });
 
+    it('advises no repetition that the leftover of a renamed stream would fail', async () => {
+      await lose(await link.startServer());
+      const { out, log } = await interrupt(
+        relay,
+        () => relay.dropConnections(),
+        () => tool.run(1, ...restore, '--stream', 'BIG', '--rename-to', 'COPY'),
+      );
+      assert.deepEqual(listPrintedCommands(out + log), []);
+    });
+
     it('sends nothing to another server at the same address', async () => {
       await lose(await link.startServer());
       const other = await link.startServer();
