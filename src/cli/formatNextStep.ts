@@ -113,7 +113,11 @@ function joinResolutions(steps: readonly FormattedStep[]): FormattedStep[] {
     const [first] = group;
     if (first?.kind !== 'resolve' || group.length === 1) return group;
     const command = first.command.replace(flagOf(first), () => group.map(flagOf).join(' '));
-    return { ...first, command, goal: `${first.goal}, and ${countOf(group.length - 1, 'other operation')}` };
+    const goal =
+      first.resolution === 'dismiss'
+        ? 'dismiss the records, if you have already recovered all these streams in another way'
+        : `${first.goal}, and ${countOf(group.length - 1, 'other operation')}`;
+    return { ...first, command, goal };
   });
 }
 

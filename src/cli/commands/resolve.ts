@@ -50,7 +50,10 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
       : await dismiss(invocation, request, operations, ctx);
   if (operations.length === 0) return await reopenWithoutRecord(invocation, request, problems, ctx);
   const plans = await planAll({ ...request, resolution, nextSequence }, operations, problems, ctx);
-  const lines = plans.flatMap((plan) => describeResolution(plan, settings.servers));
+  const lines = plans
+    .flatMap((plan) => describeResolution(plan, settings.servers))
+    // The lines without indentation that several plans share apply to all of them.
+    .filter((line, index, all) => line.startsWith(' ') || all.indexOf(line) === index);
   const countText = countOf(plans.length, 'operation');
   const streamCount = new Set(operations.map(({ stream }) => stream)).size;
   if (invocation.flags['dry-run']) {
@@ -65,6 +68,7 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
   await approvePlan(invocation, { lines, question, destroyed }, ctx.signal);
 
   const otherLocations = [findBackupLocation(invocation)];
+  const startTime = performance.now();
   const outcomes = await resolveOperations({ ...request, otherLocations, confirmed: destroyed }, plans, ctx);
   // Once the server has changed, the user needs the result.
   if (outcomes.every((each) => 'error' in each)) throw outcomes[0]?.error;
@@ -72,7 +76,9 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
     stream: each.stream,
     ...('result' in each ? each.result : { isResolved: false, warnings: [messageOf(each.error)] }),
   }));
-  const reports = results.map((result) => assessResolution(settings.context, result));
+  const reports = joinRestores(results, (performance.now() - startTime) / 1000).map((result) =>
+    assessResolution(settings.context, result),
+  );
   const resolvedCount = results.filter(({ isResolved }) => isResolved).length;
   const isComplete = problems.length === 0 && reports.every(({ status }) => status === 'ok');
   return {
@@ -82,6 +88,18 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
     steps: collectSteps([...reports, ...results]),
     result: { operations: results },
   };
+}
+
+/** Joins the results that have restored a stream, so that they get one summary. */
+function joinRestores(results: readonly ResolutionResult[], seconds: number): ResolutionResult[] {
+  const restores = results.filter(({ restore }) => restore !== undefined);
+  if (restores.length < 2) return [...results];
+  const joined = {
+    isResolved: restores.every(({ isResolved }) => isResolved),
+    restore: { streams: restores.flatMap(({ restore }) => restore?.streams ?? []), seconds },
+    warnings: restores.flatMap(({ warnings = [] }) => warnings),
+  };
+  return [...results.filter(({ restore }) => restore === undefined), joined];
 }
 
 /** Plans the latest operation on each stream. Adds the others to `problems`, and throws only if none can be planned. */

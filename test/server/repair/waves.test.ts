@@ -260,7 +260,7 @@ describe('the replace of several small streams', () => {
     const [operation] = (await findOperations(site.tool.folder('sets'))).operations;
     rmSync(join(operation!.replacement!.source, 'data', 'S1'), { recursive: true });
     const { out } = await site.repair(3, undefined, ['restore', '--resolve', 'finish']);
-    assert.match(out, /Finished 3 of 4 operations/);
+    assert.match(out, /Restored 3 streams[^]*Finished 3 of 4 operations/);
     await site.repair(0, undefined, ['restore', '--resolve', 'roll-back']);
     await site.assertStreams((name) => (name === 'S1' ? ['new'] : saved));
   });

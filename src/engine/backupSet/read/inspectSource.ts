@@ -149,7 +149,7 @@ function describeContents(listing: FolderListing): string {
   if (newestSet !== undefined) {
     return (
       `it is the folder of a context. Choose one of its backup sets, such as ${newestSet}. On the command line, ` +
-      `--directory and --context select the newest set.`
+      `--directory and --context select the newest set for a restore.`
     );
   }
   if (folders.includes(dataFolder) && folders.includes(configFolder)) {

@@ -1,3 +1,4 @@
+import type { Emit } from '../../../progress';
 import { withWorkers } from '../../../transfer/threads/workerPool';
 import { Semaphore } from '../../../util/async/semaphore';
 import { groupBy } from '../../../util/groupBy';
@@ -38,16 +39,26 @@ export async function resolveOperations(
   ctx: OperationContext,
 ): Promise<ResolutionOutcome[]> {
   const transfers = new Semaphore(1);
+  let streamsDone = 0;
+  const emit: Emit = (event) => {
+    if (event.kind !== 'progress' || plans.length === 1) return ctx.emit(event);
+    const counts = { streamsDone, streamsTotal: plans.length, fraction: streamsDone / plans.length };
+    ctx.emit({ ...event, progress: { ...event.progress, ...counts } });
+  };
   const resolve = async (plan: ResolutionPlan, shared: OperationContext): Promise<ResolutionOutcome> => {
     const { stream } = plan.operation;
     const changingStreams = plans.map(({ operation }) => operation.stream).filter((name) => name !== stream);
     const slot = new TransferSlot((isUrgent) => transfers.acquire(1, isUrgent));
     await slot.acquire();
     try {
-      return { stream, result: await resolveOperation({ ...request, changingStreams }, plan, { ...shared, slot }) };
+      return {
+        stream,
+        result: await resolveOperation({ ...request, changingStreams }, plan, { ...shared, emit, slot }),
+      };
     } catch (error) {
       return { stream, error };
     } finally {
+      streamsDone += 1;
       slot.release();
     }
   };
