@@ -167,8 +167,12 @@ function describeSafetyBackups(streams: RestoreResult['streams']): string[] {
   const shown = (isInsideFolder(process.cwd(), path) && relative(process.cwd(), path)) || path;
   const setAside = sum(saved, ({ setAsideMessages }) => setAsideMessages);
   const contents = setAside === 0 ? '' : `, with up to ${countOf(setAside, 'removed message')},`;
+  const hasOthers = streams.some(({ replaced }) => replaced?.savedIn !== undefined && replaced.now !== 'replaced');
+  const owner = hasOthers ? ' of the restored stream' : '';
   return [
-    saved.length === 1 ? `The safety backup${contents} is ${shown}` : `The safety backups${contents} are in ${shown}`,
+    saved.length === 1
+      ? `The safety backup${owner}${contents} is ${shown}`
+      : `The safety backups${contents} are in ${shown}`,
   ];
 }
 

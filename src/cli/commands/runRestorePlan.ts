@@ -110,27 +110,32 @@ export async function runRestorePlan(
       ...plan.streams.filter((stream) => !changed.includes(stream)),
       { steps: repairSteps },
       report,
-      { steps: listRemainderSteps(invocation, request, result) },
+      { steps: listRemainderSteps(invocation, request, changed, result) },
       { steps },
     ]),
     result: { plan: summarizedPlan, ...result },
   };
 }
 
-/** Returns the step that continues a plain restore. The same command would fail for the streams that now exist. */
+/** Returns the step that continues a restore. The same command would fail for the restored streams, or replace them again. */
 function listRemainderSteps(
   { source, flags }: Invocation,
   { existing }: TargetRequest,
+  changed: readonly PlannedStream[],
   result: RestoreResult,
 ): NextStep[] {
-  const isPlain = (existing === 'fail' || existing === 'skip') && flags['from-mirror'] === undefined;
-  if (!isPlain || !result.streams.some(isMissingAfterOutage)) return [];
+  if (flags['from-mirror'] !== undefined || !result.streams.some(isMissingAfterOutage)) return [];
   // No step completes the leftover of a renamed stream, and the same command would fail because of it.
   if (flags['rename-to'] !== undefined && result.streams.some(({ leftBehind }) => leftBehind !== 'nothing')) return [];
   const backups = { ...(source && { source }), ...(flags.before && { before: flags.before }) };
-  return [
-    { kind: 'restore', ...backups, existing: 'skip', isAlternative: true, goal: 'restore the remaining streams' },
-  ];
+  const step = { kind: 'restore', ...backups, isAlternative: true, goal: 'restore the remaining streams' } as const;
+  if (existing === 'fail' || existing === 'skip') return [{ ...step, existing: 'skip' }];
+  const approved = new Set(changed.map(({ name }) => name));
+  // A stream with a step of its own, such as an unfinished rollback, needs that step first.
+  const streams = result.streams.flatMap(({ name, restoredAs, outcome, steps }) =>
+    outcome === 'failed' && steps === undefined && approved.has(restoredAs) ? name : [],
+  );
+  return streams.length === 0 ? [] : [{ ...step, existing, streams }];
 }
 
 function listMergedNames({ streams }: RestorePlan): string[] {

@@ -7,6 +7,7 @@ import { unavailableStreamError } from '../server/findAssignedStream';
 import { isFailedDial, isOutage, maxOutageRetries } from '../server/reconnection';
 import { awaitStreamLeader, isUnreachable, type StreamAvailability } from '../server/streamAvailability';
 import type { DataBackupRun } from './backupRequest';
+import { hasRewound, mayHaveLostMessages } from './vanishedMessages';
 
 /** Repeats the transfers of a backup that a dropped link or a restarting server has interrupted. */
 export class OutageRetries {
@@ -15,7 +16,7 @@ export class OutageRetries {
 
   constructor(private readonly run: DataBackupRun) {}
 
-  /** @throws BackupError of the last attempt; `streamNotFound` if the stream was deleted or recreated */
+  /** @throws BackupError of the last attempt; `streamNotFound` if the stream was deleted or recreated; `changedMeanwhile` */
   async transfer<T>(info: StreamInfo, take: (isRetry: boolean) => Promise<T>): Promise<T> {
     const { server, reconnection, request, set, emit, signal } = this.run;
     const { name } = info.config;
@@ -82,8 +83,12 @@ export class OutageRetries {
     if (found === undefined) return !mayBeLoading && api.connection.isConnected;
     if (found.kind === 'deleted' || (found.kind === 'available' && found.info.created !== info.created))
       throw new BackupError('streamNotFound', `Stream ${name} was deleted during the backup.`, { cause: error });
-    // A server that has lost its disk starts the stream again, without messages.
-    return found.kind === 'available' && (found.info.state.lastSeq > 0n || info.state.lastSeq === 0n);
+    if (found.kind !== 'available') return false;
+    const { state } = found.info;
+    // The next attempt reports a large loss itself, and saves the remaining messages.
+    if (!hasRewound(info.state, state) || (state.lastSeq > 0n && mayHaveLostMessages(info, state))) return true;
+    const text = `Stream ${name} lost messages in an outage during its backup. Check the server, and keep the earlier backups.`;
+    throw new BackupError('changedMeanwhile', text, { cause: error });
   }
 
   private async awaitLeader(stream: string, timeoutMs: number): Promise<StreamAvailability | undefined> {

@@ -4,6 +4,7 @@ import { isOutage } from '../server/reconnection';
 import type { DataBackupRun } from './backupRequest';
 import type { SelectedStreams } from './backupStreams';
 import type { StreamBackup } from './buildBackupManifest';
+import { hasRewound } from './vanishedMessages';
 
 /** Maximum number of times that a stream is taken again. An application may keep recreating it. */
 const maxRetakes = 2;
@@ -30,7 +31,7 @@ export async function revisitMissedStreams(
     // A server that has lost its disk starts a stream again, with its creation time but without its messages.
     for (const { config, created, state } of listing.streams) {
       const before = missed.has(config.name) && run.streams.find((each) => each.config.name === config.name);
-      if (before && before.created === created && state.lastSeq < before.state.lastSeq) missed.delete(config.name);
+      if (before && before.created === created && hasRewound(before.state, state)) missed.delete(config.name);
     }
     const present = listing.streams.filter(({ config }) => missed.has(config.name));
     if (present.length > 0 && retakes < maxRetakes) {

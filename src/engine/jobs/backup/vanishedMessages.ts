@@ -55,6 +55,16 @@ export function mayHaveLostMessages({ config, state: before }: StreamInfo, after
   return vanishedMessagesError(config.name, vanished) !== undefined;
 }
 
+/** Returns whether a stream has lost its last sequences, or has started again and reused them. */
+export function hasRewound(before: StreamState, after: StreamState): boolean {
+  if (after.lastSeq < before.lastSeq) return true;
+  if (before.messages === 0 || after.messages === 0) return false;
+  return (
+    after.firstSeq <= before.firstSeq &&
+    Date.parse(after.firstTime) > Math.max(Date.parse(before.firstTime), Date.parse(before.lastTime))
+  );
+}
+
 function countUnusedSequences({ firstSeq, lastSeq, messages }: StreamState): number {
   return messages === 0 ? 0 : Number(lastSeq - firstSeq) + 1 - messages;
 }

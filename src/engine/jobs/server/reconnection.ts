@@ -94,10 +94,16 @@ export class Reconnection {
    * @throws BackupError `changedMeanwhile` for another server; `cancelled`; the error of a server that stays away
    */
   async awaitSameServer(what: string): Promise<void> {
+    await this.awaitCheckedConnection(what, this.signal);
+    if (this.refusal !== undefined) throw toNatsError(undefined, what, this.refusal);
+  }
+
+  /** Like {@link awaitSameServer}, for a step that needs only the run's own connection. */
+  async awaitCheckedConnection(what: string, signal: AbortSignal): Promise<void> {
     const { connection } = this.api;
     await poll(() => Promise.resolve(connection.isConnected || connection.lostReason !== undefined), {
       delayMs: 100,
-      abort: { signal: this.signal, what },
+      abort: { signal, what },
       isDone: (isSettled) => isSettled,
     });
     if (connection.lostReason === undefined) {
@@ -105,7 +111,7 @@ export class Reconnection {
       if (serverId !== this.check.serverId) this.check = { serverId, done: this.closeIfDifferent(what) };
       await this.check.done;
     }
-    const reason = connection.lostReason ?? this.refusal;
+    const reason = connection.lostReason;
     if (reason !== undefined) throw toNatsError(undefined, what, reason);
   }
 

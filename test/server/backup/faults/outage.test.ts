@@ -116,6 +116,25 @@ for (const version of natsServerVersions)
       assert.match(result.streams[0]?.error?.message ?? '', /missing 511 messages that vanished/);
     });
 
+    for (const newer of [1, 8])
+      it(`fails a small stream that a restart has emptied, and that has reached sequence ${newer} since`, async () => {
+        const server = await link.startServer();
+        await createBigStream(server.url, { name: 'SMALL', megabytes: 0.1 });
+        const wipe = async () => {
+          await server.end();
+          rmSync(join(server.storeDirectory, 'jetstream', '$G', 'streams', 'SMALL', 'msgs'), { recursive: true });
+          await withClient((await link.restart(server)).url, async (nc) => {
+            for (let index = 0; index < newer; index += 1) await nc.jetstream().publish('small.new');
+          });
+        };
+        let wiped: Promise<void> | undefined;
+        const relay = await link.connect(server.url, (bytes) =>
+          bytes.includes('STREAM.SNAPSHOT.') ? (wiped ??= wipe()) : wiped,
+        );
+        const { result } = await runBackup(backupRequest(plainSettings(relay.url), folder()));
+        assert.match(result.streams[0]?.error?.message ?? '', /lost messages in an outage/);
+      });
+
     it('ends within a minute if the link goes silent while small streams wait for it', async () => {
       const { url } = await link.startServer();
       for (let index = 0; index < 16; index += 1) await createBigStream(url, { name: `S${index}`, megabytes: 0.2 });

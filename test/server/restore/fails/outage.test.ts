@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
+import { listCompletionSteps } from '../../../../src/engine/jobs/restore/upload/attempts/cleanUpFailedRestore';
+import { withApi } from '../../../../src/engine/jobs/server/withApi';
 import type { RestoreResult } from '../../../../src/engine/results/runResults';
+import { neverAborted } from '../../../../src/engine/util/async/abort';
 import { drainConsumer } from '../../../support/application/checkAftermath';
 import { listPrintedCommands, useConfigurationTool } from '../../../support/cli/useConfigurationTool';
+import { plainSettings } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';
 import type { Relay } from '../../../support/servers/network/relay';
 import { interrupt, useFlakyLink } from '../../../support/servers/network/useFlakyLink';
@@ -61,7 +65,8 @@ for (const version of natsServerVersions.slice(-2))
     for (const replicas of [1, 3])
       it(`uploads an R${replicas} stream to a cluster again after a dropped link @versions`, async () => {
         await lose(await link.startCluster(), { replicas });
-        assert.match((await run(0, () => relay.dropFor(3000))).log, /An outage interrupted the upload of stream BIG/);
+        const { log } = await run(0, () => relay.dropFor(3000));
+        assert.equal(log.match(/An outage interrupted the upload of stream BIG/g)?.length, 1, log);
         assert.deepEqual(await countMessages(), complete);
       });
 
@@ -113,6 +118,68 @@ for (const version of natsServerVersions.slice(-2))
         );
         assert.ok(result.seconds < 60, `${result.seconds} s`);
       });
+
+    it('prints a command that replaces only the stream that was rolled back', async () => {
+      await lose(await link.startServer());
+      await tool.run(0, ...restore);
+      await withClient(url, (nc) => nc.jetstream().publish('big.new'));
+      let fault: Promise<void> | undefined;
+      const flaky: Relay = await link.connect(url, (bytes) => {
+        if (/STREAM\.RESTORE\.BIG \S+ [1-9]/.test(bytes.toString('latin1')))
+          fault ??= flaky.waitForBytes(flaky.sent + flaky.received + 2e6).then(() => flaky.dropFor(3000));
+        return undefined;
+      });
+      tool.select(flaky.url);
+      const output = await tool.run(
+        3,
+        ...restore,
+        '--existing',
+        'replace',
+        ...names.flatMap((name) => ['--confirm', name]),
+      );
+      assert.match(output.out, /BIG was rolled back[^]*restore --stream BIG --existing replace/);
+      await followAdvice(output);
+      assert.deepEqual(await countMessages(), complete);
+    });
+
+    it('sets no limit back on another server that it reaches after the upload', async () => {
+      const [first, other] = [await link.startServer(), await link.startServer()];
+      for (const each of [first, other]) await createBigStream(each.url, { name: 'BIG', megabytes: 0.1 });
+      await withClient(first.url, (_, jsm) => jsm.streams.update('BIG', { max_msg_size: 100 }));
+      await withClient(other.url, (_, jsm) => jsm.streams.add({ name: 'OTHER' }));
+      let isRedirected = false;
+      const flaky: Relay = await link.connect(first.url, (bytes) => {
+        if (isRedirected || !/STREAM\.UPDATE\.BIG \S+ [1-9]/.test(bytes.toString('latin1'))) return undefined;
+        isRedirected = true;
+        flaky.redirect(new URL(other.url).host);
+        return void flaky.dropConnections();
+      });
+      tool.select(flaky.url);
+      await tool.run(0, 'backup');
+      await deleteStream(first.url, 'BIG');
+      assert.match((await tool.run(3, ...restore)).out, /leads to another server/);
+      assert.equal((await withClient(other.url, (_, jsm) => jsm.streams.info('BIG'))).config.max_msg_size, -1);
+    });
+
+    it('does not advise deleting a stream whose only server is down', async () => {
+      const cluster = await link.startCluster();
+      const config = { name: 'ONE', placement: { cluster: cluster.name, tags: ['n2'] } };
+      await withClient(cluster.url, (_, jsm) => jsm.streams.add(config));
+      await cluster.servers[1]!.end();
+      const upload = { config, summary: { format: 'v2' }, source: { archivePath: '/set/ONE/archive' } };
+      const plan = { source: '/set', backups: [] };
+      const failure = { step: 'last', error: { code: 'connectionLost', message: '' }, leftBehind: 'unknown' } as const;
+      const steps = await eventually(() =>
+        withApi({ settings: plainSettings(cluster.url) }, neverAborted, async (api) => {
+          assert.deepEqual((await api.listStreams()).missing, ['ONE']);
+          return await listCompletionSteps(api, plan as never, { name: 'ONE', upload } as never, failure);
+        }),
+      );
+      assert.deepEqual(
+        steps.map((step) => step.kind === 'restore' && [step.existing, step.assumeLost]),
+        [['merge', undefined]],
+      );
+    });
 
     it('advises no repetition that the leftover of a renamed stream would fail', async () => {
       await lose(await link.startServer());

@@ -86,10 +86,12 @@ export class SnapshotWindow {
         const isTooLarge = isAutomatic && isSlowNetworkError(error) && smallerSize !== undefined;
         if (isTooLarge) this.fallbackSize = Math.min(smallerSize, this.fallbackSize ?? Infinity);
         else if (!restart.signal.aborted) throw error;
-        const [change, speed] = isTooLarge ? ['smaller', 'slow'] : ['larger', 'fast enough'];
+        const [change, cause] = isTooLarge
+          ? ['smaller', 'an outage or a slow network interrupted it']
+          : ['larger', 'the network is fast enough'];
         const size = formatBytes(this.chooseWindowSize(isBehindLeafNode) ?? serverDefaultWindowSize);
         await prepareRetry(
-          `Restarting the backup of stream ${info.config.name} with a ${change} window (${size}), because the network is ${speed}.`,
+          `Restarting the backup of stream ${info.config.name} with a ${change} window (${size}), because ${cause}.`,
         );
       }
     }

@@ -184,7 +184,8 @@ function reportFailedDeletion(
   const isUnchanged = !isDeleted && unfinished === undefined;
   const sentences = [error.message];
   if (isDeleted) sentences.push(`Its safety backup is ${savedIn}`);
-  if (isUnchanged) sentences.push(`Stream ${planned.name} is unchanged.`);
+  const unchanged = `Stream ${planned.name} is unchanged`;
+  if (isUnchanged && !error.message.startsWith(unchanged)) sentences.push(`${unchanged}.`);
   emit({ kind: 'message', level: 'error', text: sentences.join(' ') });
   const replaced = buildReplacedReport(deletion, isUnchanged ? 'asItWas' : 'unknown');
   return { ...createFailedResult(planned, thrown), replaced, ...adviseResolution(deletion) };

@@ -8,7 +8,7 @@ import { neverAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
 import { countOf } from '../../../util/text/format';
 import { reportWait, type OperationContext } from '../../run/operationContext';
-import { retryRequest } from '../../server/retryRequest';
+import type { retryRequest } from '../../server/retryRequest';
 import { statisticsOfState } from '../../sets/verify/archiveStatistics';
 import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
 import { predictLimitRemovals } from '../checks/limitRemovals';
@@ -40,6 +40,7 @@ export class RestoreFinisher {
     private readonly querySignal: AbortSignal,
     private readonly cleanupSignal: AbortSignal,
     private readonly assertOwner: RestoreRequest['assertOwner'],
+    private readonly retry: typeof retryRequest,
   ) {}
 
   /** Checks a restored stream, and completes a KV bucket that is already open. */
@@ -53,6 +54,7 @@ export class RestoreFinisher {
       this.api,
       upload,
       upload.openConfig ? neverAborted : this.querySignal,
+      this.retry,
     );
     const result = await this.check(planned, advanced.upload, reply, temporary);
     if (advanced.nextSteps.length > 0) result.nextSteps = [...(result.nextSteps ?? []), ...advanced.nextSteps];
@@ -82,7 +84,7 @@ export class RestoreFinisher {
     };
     const isClosed = upload.openConfig !== undefined;
     const withRetries = <T>(description: string, sendRequest: () => Promise<T>) =>
-      retryRequest(
+      this.retry(
         this.api.connection,
         description,
         isClosed ? neverAborted : this.ctx.signal.aborted ? this.querySignal : this.ctx.signal,
@@ -95,7 +97,10 @@ export class RestoreFinisher {
     );
     // The consumers may need a relaxed `max_consumers`, and the limits are set back even if creating them fails.
     const notes = await recreating.catch(() => []);
-    const unreset = withAdvice(await temporary.reset(this.api, isClosed ? neverAborted : this.cleanupSignal), notes);
+    const unreset = withAdvice(
+      await temporary.reset(this.api, isClosed ? neverAborted : this.cleanupSignal, this.retry),
+      notes,
+    );
     try {
       await recreating;
       // The other notes are logged with the next steps of the result.

@@ -143,6 +143,7 @@ export async function advanceFollowerConsumers(
   api: JetStreamApi,
   upload: PlannedUpload,
   signal: AbortSignal,
+  retry: typeof retryRequest,
 ): Promise<{ upload: PlannedUpload; nextSteps: string[] }> {
   const { config, summary, followerPositions } = upload;
   const consumers: ConsumerSnapshot[] = [];
@@ -159,7 +160,7 @@ export async function advanceFollowerConsumers(
     };
     const isBehind = seq > position.ackFloor.stream && summary.messages > 0;
     const isMoved =
-      isBehind && (await retryRequest(api.connection, `Moving consumer ${name}`, signal, advance).catch(() => false));
+      isBehind && (await retry(api.connection, `Moving consumer ${name}`, signal, advance).catch(() => false));
     const delivered = { ...position.delivered, stream: maxBigint(seq, position.delivered.stream) };
     consumers.push(isMoved ? { ...consumer, position: { ...position, delivered } } : consumer);
     if (!isBehind || isMoved) continue;

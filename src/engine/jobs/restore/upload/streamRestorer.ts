@@ -23,7 +23,7 @@ import type { RunMeter } from '../../run/runMeter';
 import type { TransferSlot } from '../../run/transferSlot';
 import { stopCreatorAdvice } from '../../server/emptyStreams';
 import { findLiveStream } from '../../server/findAssignedStream';
-import type { KnownServer } from '../../server/knownServer';
+import { omitStreamFromIdentity, type KnownServer } from '../../server/knownServer';
 import { isFailedDial, isOutage, Reconnection } from '../../server/reconnection';
 import { retryRequest } from '../../server/retryRequest';
 import type { ServerLockHandle } from '../../server/serverLock';
@@ -55,6 +55,7 @@ import { removeUpload, type Cleanup } from './attempts/removeUpload';
 import { UploadAttempts } from './attempts/uploadAttempts';
 import { awaitFollowerStep } from './awaitFollowerStep';
 import type { RestoreSuccessReply } from './compareRestoredStream';
+import { createCheckedRetry } from './createCheckedRetry';
 import { RestoreFinisher } from './restoreFinisher';
 import { isSmallUpload } from './restoreScheduler';
 import { restoreWithFollowerStarts } from './resumeFollowers';
@@ -100,11 +101,14 @@ export class StreamRestorer {
   ) {
     this.querySignal = createDelayedSignal(ctx.signal, queryGraceMs);
     this.cleanupSignal = createDelayedSignal(ctx.signal, cleanupGraceMs);
-    this.finisher = new RestoreFinisher(api, pool, ctx, this.querySignal, this.cleanupSignal, request.assertOwner);
     this.disk = request.disk ?? { hasStalled: false };
     const names = plan.streams.map(({ name }) => name);
     if (!request.followsDeletion)
       this.reconnection = new Reconnection(api, request.server.created, ctx.signal, request.serverAwayMs, names);
+    const { assertOwner } = request;
+    const server = omitStreamFromIdentity(request.server, ...names);
+    const retry = createCheckedRetry(api, server, assertOwner ? undefined : this.reconnection);
+    this.finisher = new RestoreFinisher(api, pool, ctx, this.querySignal, this.cleanupSignal, assertOwner, retry);
   }
 
   /** Restores one stream. Never throws: failures are reported in the result. */
@@ -241,11 +245,10 @@ export class StreamRestorer {
         : await attempts.chooseAfterFailure(planned, failure));
     if (retry) {
       const text = `${describeFailure(name, failure)} ${retry.text}`;
-      // A worker dials once a second during an outage.
       const level = isFailedDial(failure.error)
         ? ({ level: 'info', brief: '' } as const)
         : ({ level: 'warning' } as const);
-      this.ctx.emit({ kind: 'message', ...level, text });
+      if (!retry.isAnnounced) this.ctx.emit({ kind: 'message', ...level, text });
       return await this.attempt(retry.attempt, attempts, permits);
     }
     const nextSteps = leftBehind === 'nothing' ? [] : temporary.limits.map((each) => describeLimitToReset(name, each));
@@ -259,7 +262,8 @@ export class StreamRestorer {
     const error = this.ctx.signal.aborted
       ? canceledError(name)
       : explainTakenName(name, mismatch ? toPlainError(mismatch) : failure.error);
-    const text = `${withFinalPeriod(error.message)} ${describeLeftBehind(name, leftBehind)}`;
+    const prefix = error.message.startsWith('Context ') ? `The restore of stream ${name}: ` : '';
+    const text = `${prefix}${withFinalPeriod(error.message)} ${describeLeftBehind(name, leftBehind)}`;
     this.ctx.emit({ kind: 'message', level: 'error', text });
     const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
     const isKept = leftBehind !== 'nothing' && !isSwap && mismatch === undefined;

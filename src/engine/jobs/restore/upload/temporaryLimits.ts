@@ -52,13 +52,14 @@ export class TemporaryLimits {
   async reset(
     api: JetStreamApi,
     signal: AbortSignal,
+    retry = retryRequest,
   ): Promise<Pick<StreamRestoreResult, 'differences' | 'nextSteps' | 'steps'>> {
     const { upload, limits } = this;
     const { config } = upload;
     if (limits.length === 0) return { differences: [] };
     try {
       if (limits.some(({ field }) => field === 'retention')) await assertConsumersExist(api, upload, signal);
-      await retryRequest(api.connection, `Updating stream ${config.name}`, signal, async () => {
+      await retry(api.connection, `Updating stream ${config.name}`, signal, async () => {
         // A client may have opened a closed upload. Closing it again would make it look as if it had accepted no message.
         const { subjects } = hasPlaceholderSubject(config) ? (await api.streamInfo(config.name)).config : config;
         await api.updateStream({ ...config, ...(subjects && { subjects }) });

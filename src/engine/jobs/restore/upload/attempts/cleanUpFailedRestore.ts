@@ -8,6 +8,7 @@ import { neverAborted } from '../../../../util/async/abort';
 import { isAssignedInCluster } from '../../../server/findAssignedStream';
 import { isOutage } from '../../../server/reconnection';
 import { retryRequest } from '../../../server/retryRequest';
+import { awaitStreamLeader } from '../../../server/streamAvailability';
 import { holdsOnlyArchiveData } from '../../plan/archiveData';
 import type { UploadedStream } from '../../plan/copyUpload';
 import { createCompletionStep } from '../../plan/partialStreams';
@@ -70,7 +71,9 @@ export async function listCompletionSteps(
 ): Promise<NextStep[]> {
   if (renamedFrom !== undefined || filtered !== undefined) return [];
   const { config, summary } = upload;
-  const isUnlisted = async () => (await api.listStreams().catch(() => undefined))?.missing.includes(name) === true;
+  // A listing also lacks a stream whose server is only down, and that stream may have received messages.
+  const isUnlisted = async () =>
+    (await awaitStreamLeader(api, name, neverAborted, 0).catch(() => undefined))?.kind === 'unlisted';
   // A cluster never starts the leftover of a single replica, so it can neither receive a message nor be backed up.
   const isStopped =
     api.clustered &&

@@ -17,6 +17,8 @@ import type { RewrittenArchive } from '../../rewrite/rewriteArchive';
 export interface Retry {
   attempt: UploadedStream;
   text: string;
+  /** True if an earlier retry has announced this upload. A worker dials once a second during an outage. */
+  isAnnounced?: boolean;
 }
 
 /** Chooses the archive format and the `max_bytes` for each upload of one stream. Call {@link dispose} after the last one. */
@@ -25,6 +27,7 @@ export class UploadAttempts {
   private hasStalled = false;
   private hasLostConsumers = false;
   private outages = 0;
+  private hasAnnouncedOutage = false;
 
   constructor(
     private readonly api: JetStreamApi,
@@ -78,7 +81,9 @@ export class UploadAttempts {
     // Silence takes long to detect, and recurs if the link is too slow, so it gets one retry.
     const isSilence = error.code === 'stalled' || error.code === 'timeout';
     if (!isFailedDial(error)) this.outages += isSilence ? maxOutageRetries - 1 : 1;
-    return this.outages > maxOutageRetries ? undefined : { attempt: failed, text: 'Uploading it again.' };
+    const isAnnounced = this.hasAnnouncedOutage && isFailedDial(error);
+    this.hasAnnouncedOutage = true;
+    return this.outages > maxOutageRetries ? undefined : { attempt: failed, text: 'Uploading it again.', isAnnounced };
   }
 
   /** Returns true for the first upload whose consumers a new cluster may have deleted. A server does that only once. */
