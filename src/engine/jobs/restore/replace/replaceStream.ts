@@ -184,8 +184,7 @@ function reportFailedDeletion(
   const isUnchanged = !isDeleted && unfinished === undefined;
   const sentences = [error.message];
   if (isDeleted) sentences.push(`Its safety backup is ${savedIn}`);
-  const unchanged = `Stream ${planned.name} is unchanged`;
-  if (isUnchanged && !error.message.startsWith(unchanged)) sentences.push(`${unchanged}.`);
+  if (isUnchanged) sentences.push(`Stream ${planned.name} is unchanged.`);
   emit({ kind: 'message', level: 'error', text: sentences.join(' ') });
   const replaced = buildReplacedReport(deletion, isUnchanged ? 'asItWas' : 'unknown');
   return { ...createFailedResult(planned, thrown), replaced, ...adviseResolution(deletion) };

@@ -262,7 +262,7 @@ export class StreamRestorer {
     const error = this.ctx.signal.aborted
       ? canceledError(name)
       : explainTakenName(name, mismatch ? toPlainError(mismatch) : failure.error);
-    const prefix = error.message.startsWith('Context ') ? `The restore of stream ${name}: ` : '';
+    const prefix = isFailedDial(error) ? `${name}: ` : '';
     const text = `${prefix}${withFinalPeriod(error.message)} ${describeLeftBehind(name, leftBehind)}`;
     this.ctx.emit({ kind: 'message', level: 'error', text });
     const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
