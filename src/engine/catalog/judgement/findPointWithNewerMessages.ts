@@ -26,6 +26,9 @@ export function findPointWithNewerMessages(
 
 function hasNewerMessages(sample: StreamSample, other: StreamSample): boolean {
   if (sample.messages === 0) return false;
+  // A replace can skip sequences, but keep both the creation time and the time of the last message.
+  if (sample.lastTime !== undefined && sample.lastTime === other.lastTime && sample.messages <= other.messages)
+    return false;
   const lead = Date.parse(sample.lastTime ?? '') - Date.parse(other.lastTime ?? other.created ?? '');
   const hasOtherCreationTime = Math.abs(Date.parse(sample.created ?? '') - Date.parse(other.created ?? '')) > 0;
   // The sequences of a stream that was recreated or restored in between are not comparable.
