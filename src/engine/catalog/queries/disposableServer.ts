@@ -2,10 +2,11 @@
 import { Catalog } from '../catalog';
 import { addLiveFindings, liveSampleOf, type LiveAccount } from '../liveState';
 import type { CatalogSet, RestorePoint } from '../restorePoint';
+import { describeForeignSet, describeNameChange } from './describeServerChange';
 import { findMismatches, findStraySets } from './findMismatches';
 
 /**
- * Returns the latest regular set that has messages and is good, whatever was lost before it.
+ * Returns the latest regular set that has messages and a good stream, whatever was lost before it.
  *
  * @param streams The streams that the set must have. Default: any.
  */
@@ -21,17 +22,25 @@ export async function findLatestSetWithMessages(
       !strays.has(set.directory) &&
       points.length >= (streams?.length ?? 0) &&
       points.some(({ sample }) => sample?.messages) &&
-      points.every((point) => catalog.isGood(point))
+      points.some((point) => catalog.isGood(point))
     );
   });
 }
 
-/** Returns whether the messages suggest that a server is not the one from which the sets in these directories were taken. */
+/**
+ * Returns whether a server's name, address, account or messages suggest that the sets in these directories were taken from
+ * another one. A set that the catalog lacks can be from any server.
+ */
 export async function looksLikeOtherServer(
   recorded: Catalog,
   live: LiveAccount,
   directories: readonly string[],
 ): Promise<boolean> {
+  const isForeign = (directory: string) => {
+    const set = recorded.input.sets.find((each) => each.directory === directory);
+    return !set || (describeForeignSet(set, live.deployment) ?? describeNameChange(set, live.deployment)) !== undefined;
+  };
+  if (directories.some(isForeign)) return true;
   const catalog = await addLiveFindings(recorded, live);
   const mismatches = await findMismatches(catalog, {
     stateOf: (name) => liveSampleOf(live, name),

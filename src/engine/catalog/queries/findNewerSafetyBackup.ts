@@ -1,5 +1,6 @@
 import type { Catalog } from '../catalog';
 import { isRestoreOf } from '../judgement/compareStates';
+import { mayBeSameDeployment } from '../judgement/deployment';
 import { findPointWithNewerMessages } from '../judgement/findPointWithNewerMessages';
 import type { StreamObservation } from '../judgement/records';
 import type { StreamHistory } from '../judgement/streamHistory';
@@ -25,7 +26,10 @@ function omitDiscarded(
   chosen: DataRestorePoint,
   endTime: number,
 ): DataRestorePoint[] {
-  const changes = listObservations(catalog, chosen.stream).filter(({ time }) => time < endTime);
+  const origin = chosen.set.verdict?.deployment ?? catalog.histories.get(chosen.stream)?.deployment;
+  const changes = listObservations(catalog, chosen.stream).filter(
+    ({ time, target }) => time < endTime && (target === undefined || mayBeSameDeployment(target, origin)),
+  );
   const endOf = ({ messages, lastTime = '' }: StreamSample) => (messages > 0 && Date.parse(lastTime)) || 0;
   // A replace records the state before it, its confirmed deletion and its result. It takes its safety backup first.
   const replace = changes.findLast(

@@ -279,7 +279,10 @@ export async function recommendSets(
   const [beforeLoss] = beforeLosses.sort((a, b) => b.started - a.started);
   if (beforeLoss !== undefined) return { notes, preselected: beforeLoss.directory };
   const [newest] = defaults.sort((a, b) => b.takenAt.localeCompare(a.takenAt));
-  const [deletion] = deletions.filter(({ set }) => !isDisposableContext(set.context)).sort((a, b) => b.time - a.time);
+  // Deleting streams is also a way to wipe a disposable context, so the default for all its streams is a regular backup.
+  const [deletion] = deletions
+    .filter(({ set }) => streams !== undefined || !isDisposableContext(set.context))
+    .sort((a, b) => b.time - a.time);
   if (newest !== undefined) {
     // A safety backup has only one stream.
     const followsDeletion =

@@ -43,9 +43,9 @@ export class ReviewBackups {
     const { streams, manifest } = await this.open(from).inspect();
     const contents = new Map(streams.map((each) => [each.name, each]));
     const backupStreams = new Set(contents.keys());
-    // The other backups of a disposable context have only what the user has discarded.
-    const catalog =
-      manifest && !this.isDisposable(manifest.context) ? await this.readCatalog(manifest.context) : undefined;
+    const catalog = manifest && (await this.readCatalog(manifest.context));
+    // The user wipes a disposable context on purpose.
+    const offersOtherLosses = manifest === undefined || !this.isDisposable(manifest.context);
     return {
       encryption: manifest?.encryption,
       describe: (stream, repair) => ({
@@ -55,7 +55,10 @@ export class ReviewBackups {
         offers:
           repair?.backup?.directory === from.source
             ? repair.offers
-            : catalog && listRepairOffers(catalog, stream, from.source),
+            : catalog &&
+              listRepairOffers(catalog, stream, from.source).filter(
+                ({ kind }) => offersOtherLosses || kind !== 'otherLoss',
+              ),
       }),
     };
   }
