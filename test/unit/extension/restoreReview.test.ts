@@ -149,6 +149,30 @@ describe('the restore review', () => {
       assert.deepEqual(await readActions(), ['replace', 'replace']);
     });
 
+    for (const isMissing of [true, false]) {
+      it(`replaces the followers of an origin that is ${isMissing ? 'missing' : 'replaced in its own row'}`, async () => {
+        const existing = ['C', 'B', 'OTHER', ...(isMissing ? [] : ['A'])];
+        const streams = ['A', { name: 'C', sources: [{ name: 'B' }] }, { name: 'B', mirror: { name: 'A' } }, 'OTHER'];
+        const { review, settled } = openReview(streams, { existing, unchanged: new Set(existing) });
+        review.apply({ kind: 'action', row: 'all', value: 'replace' });
+        await settled();
+        if (!isMissing) review.apply({ kind: 'action', row: 0, value: 'replace' });
+        assert.deepEqual(
+          review.choices.slice(1).map(({ action }) => action),
+          ['replace', 'replace', 'skip'],
+        );
+      });
+    }
+
+    it('reports no change if a comparison fails only once', async () => {
+      const { review, unchanged, settled } = await replaceAll();
+      unchanged.clear();
+      const confirmation = review.confirmUnchanged();
+      unchanged.add('B');
+      assert.equal(await confirmation, false);
+      assert.match((await settled()).notes[0]?.text ?? '', /failed temporarily/);
+    });
+
     it('withdraws its approval if a skipped stream has changed', async () => {
       const { review, unchanged, readActions } = await replaceAll();
       assert.ok(review.approve(review.revision));

@@ -7,7 +7,7 @@ import type { ArchiveSummary, ConnectionSettings, ConsumerSnapshot, SequencePair
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { canReadMessages } from '../../nats/api/leafNodeLimits';
 import { toStreamState } from '../../nats/api/replies';
-import { readLiveSequences, type LiveSequences } from '../../nats/messages/readLiveSequences';
+import { readLiveSequences, readStreamMoment, type LiveSequences } from '../../nats/messages/readLiveSequences';
 import { readNextMessage } from '../../nats/messages/storedMessages';
 import type { StoredMessage } from '../../results/messageResults';
 import { originalTimeHeader } from '../../transfer/entries/revisions';
@@ -71,7 +71,7 @@ async function findEqualStreams(
     const lookup = new ArchiveLookup(backup, pool, ctx);
     const compare = async (source: SourceStream) => {
       const live = await readLiveSequences(api.connection, source.name);
-      if (!mayBeEqual(api, live, source)) return undefined;
+      if (!mayBeEqual(api, live, source) || !(await isHealthy(api, source.name))) return undefined;
       const key = [source.archivePath, source.archiveBytes, source.backupJsonSha256].join();
       const saved = cache.get(key) ?? (await readContents(lookup, source));
       if (saved === undefined) return undefined;
@@ -83,6 +83,13 @@ async function findEqualStreams(
     const found = await inParallel(sources, maxConcurrentApiRequests, (each) => compare(each).catch(treatAsUnknown));
     return found.filter((each) => each !== undefined);
   });
+}
+
+/** Returns false if the server reports lost data, or if a replica may differ from the leader, which is the only one compared. */
+async function isHealthy(api: JetStreamApi, stream: string): Promise<boolean> {
+  // The server reports `lost` only together with the deleted sequences.
+  const { stateJson, cluster } = await readStreamMoment(api.connection, stream, { deleted_details: true });
+  return !stateJson['lost'] && (cluster?.replicas ?? []).every(({ current, offline }) => current && !offline);
 }
 
 /** Compares what is known without reading the archive. */

@@ -1,15 +1,21 @@
 import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { AckPolicy, type JetStreamManager, type NatsConnection } from 'nats';
 import { findUnchangedStreams } from '../../../../src/engine/jobs/restore/findUnchangedStreams';
 import { autoNextSequence } from '../../../../src/engine/jobs/restore/rewrite/nextSequence';
 import { openBackup } from '../../../../src/engine/jobs/source/openBackup';
 import { createBackup } from '../../../support/disk/backupSetFixtures';
+import { useCleanUp } from '../../../support/disk/cleanUp';
 import { flipBit } from '../../../support/disk/flipBit';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 import { planReplace, runReplace } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
+import { startCluster } from '../../../support/servers/cluster';
 import { eachServerTiered } from '../../../support/servers/eachServer';
+import { startNatsServer } from '../../../support/servers/natsServer';
+import { natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 type Change = (nc: NatsConnection, jsm: JetStreamManager) => Promise<unknown>;
@@ -29,14 +35,16 @@ const consume =
       if (acknowledged.includes(message.seq)) await message.ackAck();
   };
 
+async function findOn(url: string, source: string, streams = ['ORDERS']): Promise<string[]> {
+  const request = { settings: plainSettings(url), sources: [{ backup: openBackup(source), streams }] };
+  return (await finishRun((ctx) => findUnchangedStreams(request, ctx))).result.sort();
+}
+
 eachServerTiered('findUnchangedStreams', (server) => {
   const temp = useTempDir();
   const change = (body: Change) => withClient(server().url, body);
   const backUp = () => createBackup(server().url, 'test', temp('sets'));
-  const find = async (source: string, streams = ['ORDERS']) => {
-    const request = { settings: plainSettings(server().url), sources: [{ backup: openBackup(source), streams }] };
-    return (await finishRun((ctx) => findUnchangedStreams(request, ctx))).result.sort();
-  };
+  const find = (source: string, streams?: string[]) => findOn(server().url, source, streams);
   const goBack = async (source: string, stream = 'ORDERS') => {
     const options = { streams: [stream], nextSequence: autoNextSequence };
     const plan = await planReplace(server().url, stream, { source, safetyFolder: temp('safety') }, options);
@@ -128,5 +136,44 @@ eachServerTiered('findUnchangedStreams', (server) => {
     const source = await backUp();
     flipBit(source, 'ORDERS');
     assert.deepEqual(await find(source), []);
+  });
+});
+
+describe('findUnchangedStreams with an unhealthy stream', () => {
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+  const version = natsServerVersions.at(-1) ?? '';
+
+  it('counts it as changed if the server reports lost data', async () => {
+    const server = cleanUp(await startNatsServer({ version }), (each) => each.stop());
+    await withClient(server.url, createOrders);
+    await server.end();
+    const block = join(server.storeDirectory, 'jetstream/$G/streams/ORDERS/msgs/1.blk');
+    // This overwrites the checksum of the last message.
+    const bytes = readFileSync(block);
+    writeFileSync(block, bytes.fill(1, bytes.length - 8));
+    const { url } = cleanUp(await server.restart(), (each) => each.stop());
+    const source = await createBackup(url, 'test', temp('sets'));
+    const { state } = await withClient(url, (_, jsm) => jsm.streams.info('ORDERS', { deleted_details: true }));
+    assert.deepEqual([state.messages, 'lost' in state], [8, true]);
+    assert.deepEqual(await findOn(url, source), []);
+  });
+
+  it('counts it as changed if a replica is not current', async () => {
+    const cluster = cleanUp(await startCluster({ version }), (each) => each.stop());
+    const { url } = cluster;
+    await withClient(url, (_, jsm) => eventually(() => jsm.streams.add({ name: 'ORDERS', num_replicas: 3 })));
+    const source = await createBackup(url, 'test', temp('sets'));
+    await eventually(async () => assert.deepEqual(await findOn(url, source), ['ORDERS']));
+    // A new leader has not received any reply from the stopped one.
+    const { cluster: group } = await withClient(url, (_, jsm) => jsm.streams.info('ORDERS'));
+    const leader = cluster.servers.find((_, at) => `n${at + 1}` === group?.leader);
+    const survivor = cluster.servers.find((each) => each !== leader)?.url ?? '';
+    await leader?.end();
+    await eventually(async () => {
+      const info = await withClient(survivor, (_, jsm) => jsm.streams.info('ORDERS'));
+      assert.ok(info.cluster?.leader && info.cluster.replicas?.some(({ current }) => !current));
+    });
+    assert.deepEqual(await findOn(survivor, source), []);
   });
 });

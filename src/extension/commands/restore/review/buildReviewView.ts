@@ -99,12 +99,18 @@ export function buildReviewView(review: RestoreReview): ReviewView {
   };
 }
 
-function describeLateChanges({ lateChanges }: RestoreReview): Note[] {
-  const text = t(
-    'Nothing was restored yet, because {0} can no longer be skipped as unchanged. Review the new plan.',
-    formatFirstNames(lateChanges, maxNames),
-  );
-  return lateChanges.length === 0 ? [] : [createNote('warning', text)];
+function describeLateChanges({ lateChanges, unchangedRows, phase }: RestoreReview): Note[] {
+  if (lateChanges.length === 0 || phase !== 'editing') return [];
+  const skipped = new Set(unchangedRows.map(({ stream }) => stream));
+  const changed = lateChanges.filter((name) => !skipped.has(name));
+  const text =
+    changed.length === 0
+      ? t('Nothing was restored yet, because the comparison with the backup failed temporarily. Try again.')
+      : t(
+          'Nothing was restored yet, because {0} can no longer be skipped as unchanged. Review the new plan.',
+          formatFirstNames(changed, maxNames),
+        );
+  return [createNote('warning', text)];
 }
 
 /** Names the streams that a replace of all streams does not take back, because the backups lack them. */
@@ -200,7 +206,9 @@ function describeObstacle(review: RestoreReview): string | undefined {
     return t('There is no plan for {0}. Fix the error, then refresh.', formatStreamNameOrCount(failed));
   if (choices.some(({ action }) => action !== 'skip')) return undefined;
   if (review.unchangedRows.length === choices.length)
-    return t('There is nothing to restore, because the selected streams equal their backup.');
+    return t(
+      'There is nothing to restore, because the selected streams equal their backup. To replace a stream anyway, choose "Replace" in its row.',
+    );
   const existing = namesOf(({ name }) => target.streams.has(name));
   if (existing.length < choices.length) return t('Every stream is skipped. Choose an action.');
   return existing.length === 1

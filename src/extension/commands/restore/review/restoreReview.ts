@@ -1,5 +1,6 @@
 import {
   isOvertaken,
+  originStreamNamesOf,
   toBackupError,
   type BackupError,
   type PlannedStream,
@@ -12,6 +13,7 @@ import { readChoices, type RowChoice } from './readChoices';
 import { ReviewPlanner, type PlanningEngine, type RowPlan } from './reviewPlanner';
 import {
   actionOf,
+  configOf,
   isSkippedAsUnchanged,
   isUpload,
   listActions,
@@ -245,6 +247,13 @@ export class RestoreReview {
   private replan(delayMs: number): void {
     this.revision += 1;
     this.choices = readChoices(this.rows, this.target.streams, this.target.isStandalone);
+    // A follower must go back with its origin, whichever choice restores that origin.
+    const uploaded = new Set(this.choices.flatMap(({ action, name }) => (isUpload(action) ? name : [])));
+    const followers = this.unchangedRows.filter((row) =>
+      originStreamNamesOf(configOf(row)).some((origin) => uploaded.has(origin)),
+    );
+    for (const row of followers) row.isUnchanged = false;
+    if (followers.length > 0) return this.replan(delayMs);
     if (this.phase !== 'editing') return;
     const requests = this.choices.flatMap(({ request }) => request ?? []);
     this.planner.update(requests, delayMs, (planned) => !this.freesSubjects(planned));

@@ -132,7 +132,7 @@ export class ReviewScreen {
     try {
       while (isOpen) {
         const approved = await new Promise<ApprovedRestore | undefined>((resolve) => (settle = resolve));
-        if (approved === undefined || !(await review.confirmUnchanged())) continue;
+        if (approved === undefined || !(await review.confirmUnchanged()) || !isOpen) continue;
         const confirmation = await request.confirm(approved);
         // The prompt can stay open for a long time too.
         if (confirmation !== undefined && (await review.confirmUnchanged()) && isOpen) {
