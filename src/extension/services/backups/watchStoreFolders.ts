@@ -20,13 +20,11 @@ const maxStreamFiles = 1000;
 export function watchStoreFolders(log: Log): Disposable {
   const searches = new CoalescingRunner();
   const cancellation = new CancellationTokenSource();
+  const find = (glob: string) => workspace.findFiles(glob, excludedGlob, maxStreamFiles, cancellation.token);
   const search = async () => {
-    const files = await workspace.findFiles(
-      `{${streamFileGlob},${archiveGlobs}}`,
-      excludedGlob,
-      maxStreamFiles,
-      cancellation.token,
-    );
+    let files = await find(`{${streamFileGlob},${archiveGlobs}}`);
+    // One kind of file must not use up the limit of the other.
+    if (files.length >= maxStreamFiles) files = [...(await find(streamFileGlob)), ...(await find(`{${archiveGlobs}}`))];
     const isArchive = ({ path }: Uri) => extname(path) === '.s2';
     const stores = files.filter((file) => !isArchive(file)).flatMap(listFoldersAround);
     // The folder above that of a stream is the backup of an account.
