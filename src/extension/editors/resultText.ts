@@ -1,6 +1,6 @@
 import { describeFewerMessages, describeMissingMessages, findOriginal, type StreamRestoreResult } from '../../engine';
 import { escapeInvisible, groupDigits, mapYielding } from '../../engine/helpers';
-import type { RestoredStream } from '../services/documents/restoredStreams';
+import { isUnmatched, type RestoredStream } from '../services/documents/restoredStreams';
 import type { ResultPage } from '../services/documents/resultPages';
 import { countMerged, countOf, describeTime, formatStreamCount, withLocalTimes } from '../ui/format';
 import { alignLabels, renderStreamInformation, type LabeledLine } from '../ui/texts/informationText';
@@ -32,10 +32,7 @@ async function renderOverview({ streams, lacking }: ResultPage): Promise<PageLin
   const totalCount = restored.length + lacking.length;
   if (totalCount < 2) return [];
   const namesOf = (results: readonly StreamRestoreResult[]) => results.map(({ restoredAs }) => restoredAs).join(', ');
-  const unmatchedStreams = restored.filter(
-    ({ outcome, compared, changedConsumers }) =>
-      outcome !== 'restored' || compared !== 'equal' || changedConsumers !== undefined,
-  );
+  const unmatchedStreams = restored.filter(isUnmatched);
   const notRestoredLines = await mapYielding(lacking, ({ restoredAs, outcome, error }) =>
     styled(
       'error',

@@ -77,7 +77,7 @@ describe('The screens after a standalone server lost ten streams', () => {
       await review.waitFor(/worker0 is reset from ack floor 1 to 60/);
       await vscode.screenshot(`ten-details-${theme}`);
       await page.keyboard.press('ControlOrMeta+Enter');
-      await vscode.waitForInputPrompt(/10 streams will be deleted.*Type the name of the context/);
+      await vscode.waitForInputPrompt(/and 7 more streams will be deleted.*Type the name of the context/);
       await vscode.typeInput('shop');
       await vscode.waitForNotification(/Restored 10 streams.*set aside up to 65 messages/);
       await eventually(async () => assert.match(await vscode.editorText(), /AUDIT, with up to 2 messages/));

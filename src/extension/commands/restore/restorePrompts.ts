@@ -19,7 +19,7 @@ import { escapeInvisible, groupBy } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import { isDisposableContext } from '../../services/disposableContexts';
-import { countOf, formatStreamNameOrCount, joinNames, joinWithAnd } from '../../ui/format';
+import { formatStreamNameOrCount, joinFirstStreams, joinNames, joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createStepActions } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
@@ -268,14 +268,17 @@ function describeEffects(streams: readonly PlannedStream[], changed: readonly st
     group.length === 0
       ? []
       : describe(
-          group.length > maxNames ? countOf(group.length, 'stream') : joinWithAnd(group.map(({ name }) => name)),
+          joinFirstStreams(
+            group.map(({ name }) => name),
+            maxNames,
+          ),
         );
   return [
     changed.length === 0
       ? []
       : t(
           'More messages will be lost than the review shows, because new ones arrived in {0}.',
-          formatStreamNameOrCount(changed),
+          escapeInvisible(formatStreamNameOrCount(changed)),
         ),
     about(replaced.filter(lacksSafetyBackup), (names) =>
       t('{0} will be deleted without a backup and replaced.', names),
@@ -287,9 +290,7 @@ function describeEffects(streams: readonly PlannedStream[], changed: readonly st
     about(streams.filter(isOnlyMerged), (names) =>
       t('{0} will be paused, backed up and recreated with the merged messages.', names),
     ),
-  ]
-    .flat()
-    .map((text) => escapeInvisible(text));
+  ].flat();
 }
 
 /** Prompts the user whether to replace a stream whose safety backup failed. `copy` is the folder of its unverified copy. */

@@ -41,3 +41,8 @@ export async function readRestoredStreams(
     }
   });
 }
+
+/** Returns whether a stream differs from its backup, or was not compared with it. */
+export function isUnmatched({ outcome, compared, changedConsumers }: StreamRestoreResult): boolean {
+  return outcome !== 'restored' || compared !== 'equal' || changedConsumers !== undefined;
+}

@@ -4,7 +4,7 @@ import { uriSchemes } from '../../ids';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { LiveStream } from '../../ui/texts/informationText';
-import { readRestoredStreams, type RestoredStream } from './restoredStreams';
+import { isUnmatched, readRestoredStreams, type RestoredStream } from './restoredStreams';
 
 export interface ResultPage {
   uri: Uri;
@@ -56,7 +56,9 @@ export class ResultPages implements Disposable {
     this.store(page);
     const document = await workspace.openTextDocument(page.uri);
     await languages.setTextDocumentLanguage(document, 'jetstream-result');
-    await window.showTextDocument(document, { preview: true, preserveFocus: true });
+    // The next document replaces a preview, and no command opens the report again.
+    const hasProblems = unrestored.length > 0 || streams.some((each) => isUnmatched(each.result));
+    await window.showTextDocument(document, { preview: !hasProblems, preserveFocus: true });
   }
 
   dispose(): void {
