@@ -53,7 +53,7 @@ export function describeProgress(progress: RunProgress, idleSeconds = 0): string
     ? waitTexts[wait.reason](names, describeSeconds(wait.seconds + idleSeconds), describeSeconds(wait.usualSeconds))
     : describePhase(phase, names, idleSeconds);
   const parts = [
-    percent === undefined ? '' : `${percent} %`,
+    percent === undefined || wait ? '' : `${percent} %`,
     total > 0 ? t('{0} of {1}', formatBytes(bytes), formatBytes(total)) : '',
     bytesPerSecond > 0 ? `${formatBytes(bytesPerSecond)}/s` : '',
     secondsLeft === undefined ? '' : t('{0} left', describeSeconds(secondsLeft)),

@@ -19,7 +19,7 @@ describe('describeProgress', () => {
     const wait = { reason: 'replicas' as const, seconds: 12, usualSeconds: 25 };
     assert.equal(
       describeProgress({ ...createProgress('recover'), total: 0, active: ['A', 'B', 'C'], wait }),
-      '99 % · Waiting for the replicas of 3 streams: 12 s, usually up to 25 s',
+      'Waiting for the replicas of 3 streams: 12 s, usually up to 25 s',
     );
   });
 
