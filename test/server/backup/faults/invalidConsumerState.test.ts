@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
 import type { BackupResult, RestoreRequest } from '../../../../src/engine';
 import { assessBackup } from '../../../../src/engine/jobs/backup/assessBackup';
 import { PlainClient } from '../../../model/plainClient';
@@ -16,7 +17,7 @@ eachServer('a consumer whose ack floor has passed a pending message', (server, v
   });
 
   /** Creates a consumer that has not acknowledged the messages 4 and 5, and has not received 8. */
-  async function createConsumer(afterPublishing?: () => Promise<unknown>): Promise<void> {
+  async function createConsumer(afterPublishing?: () => Promise<unknown>, attempt = 1): Promise<void> {
     const client = await PlainClient.connect(server().url);
     await client.requestOrThrow('STREAM.CREATE.S', { name: 'S', subjects: ['s.*'] });
     const config = { durable_name: 'C', ack_policy: 'explicit' };
@@ -30,13 +31,20 @@ eachServer('a consumer whose ack floor has passed a pending message', (server, v
     const [next] = await client.fetch('S', 'C', 1);
     await client.acknowledge(next!, '+ACK');
     await client.close();
+    // The server's fault is a race. In about one of twenty runs, the ack floor correctly stays before message 4.
+    const { ack_floor: floor } = await withClient(server().url, (_, jsm) => jsm.consumers.info('S', 'C'));
+    if (floor.stream_seq >= 4) return;
+    assert.ok(attempt < 10, 'the server no longer has this fault');
+    await deleteStream(server().url, 'S');
+    rmSync(folder('sets'), { recursive: true, force: true });
+    await createConsumer(afterPublishing, attempt + 1);
   }
 
   afterEach(() => deleteStream(server().url, 'S'));
 
   async function backUp() {
     const options = { incremental: true, ignoresIncrementSize: true };
-    const { result } = await runBackup(backupRequest(plainSettings(server().url), folder(), options));
+    const { result } = await runBackup(backupRequest(plainSettings(server().url), folder('sets'), options));
     return result;
   }
 
