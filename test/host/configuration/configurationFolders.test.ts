@@ -226,15 +226,14 @@ describe('configuration folders', () => {
         const mail = write(`green/${name}`, {});
         writeFileSync(mail.fsPath, '');
         // In a browser, VS Code saves automatically after one second.
-        const files = workspace.getConfiguration('files');
-        await files.update('autoSave', 'off', ConfigurationTarget.Global);
+        await workspace.getConfiguration('files').update('autoSave', 'off', ConfigurationTarget.Global);
         try {
           const editor = await window.showTextDocument(mail);
           await editor.edit((edit) => edit.insert(editor.selection.start, '{ "name": "MAIL", "subjects": ["mail"] }'));
           const row = { context: 'blue', source: path('blue'), otherSources: [path('green')] };
           assert.match(await readAndCancelPlan('blue', prompts.run('restoreConfiguration', row)), /stream MAIL/);
         } finally {
-          await files.update('autoSave', undefined, ConfigurationTarget.Global);
+          await workspace.getConfiguration('files').update('autoSave', undefined, ConfigurationTarget.Global);
         }
       });
 

@@ -139,9 +139,10 @@ for (const version of natsServerVersions)
       const { url } = await link.startServer();
       for (let index = 0; index < 16; index += 1) await createBigStream(url, { name: `S${index}`, megabytes: 0.2 });
       let isSilent = false;
-      const relay = await link.connect(url, (bytes) =>
-        (isSilent ||= bytes.includes('STREAM.SNAPSHOT.')) ? new Promise(() => undefined) : undefined,
-      );
+      const relay = await link.connect(url, (bytes) => {
+        isSilent ||= bytes.includes('STREAM.SNAPSHOT.');
+        return isSilent ? new Promise(() => undefined) : undefined;
+      });
       const { result } = await runBackup(backupRequest(plainSettings(relay.url), folder()));
       assert.equal(assessBackup(result).status, 'failed');
       assert.ok(result.seconds < 60, `${result.seconds} s`);

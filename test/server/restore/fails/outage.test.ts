@@ -143,7 +143,8 @@ for (const version of natsServerVersions.slice(-2))
     });
 
     it('sets no limit back on another server that it reaches after the upload', async () => {
-      const [first, other] = [await link.startServer(), await link.startServer()];
+      const first = await link.startServer();
+      const other = await link.startServer();
       for (const each of [first, other]) await createBigStream(each.url, { name: 'BIG', megabytes: 0.1 });
       await withClient(first.url, (_, jsm) => jsm.streams.update('BIG', { max_msg_size: 100 }));
       await withClient(other.url, (_, jsm) => jsm.streams.add({ name: 'OTHER' }));

@@ -9,7 +9,8 @@ const createInfo = (name: string, lastSeq: bigint) =>
 
 describe('revisitMissedStreams', () => {
   it('keeps the failure of a stream that has returned with its creation time but without its messages', async () => {
-    const [info, survivor] = [createInfo('ORDERS', 500n), createInfo('OTHER', 5n)];
+    const info = createInfo('ORDERS', 500n);
+    const survivor = createInfo('OTHER', 5n);
     const listing = { streams: [createInfo('ORDERS', 0n), survivor], missing: [] };
     const run = {
       api: { clustered: true, listStreams: () => Promise.resolve(listing) },
