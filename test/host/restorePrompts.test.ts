@@ -146,6 +146,7 @@ describe('the prompts of a restore', () => {
     const { command, review } = await openReview('origin', streamRow(older, 'CACHE'));
     review.choose('CACHE', 'Replace');
     await review.press('Delete and Replace');
+    await prompts.typeInvalid(/CACHE will be deleted and replaced/, 'CA', /./);
     review.dispose();
     await prompts.type(/CACHE will be deleted and replaced/, 'CACHE');
     await command;

@@ -100,7 +100,7 @@ describe('the command-line tool with --as-of', () => {
 
   it('is rejected by every other command', async () => {
     const others = Object.keys(commandTable).filter(
-      (name) => !/^(list|verify|restore|repair|get|drill|copy)$/.test(name),
+      (name) => !/^(list|verify|restore|repair|get|messages|drill|copy)$/.test(name),
     );
     for (const command of others) await assertFails(await s3.newLocation(), [command, ...now()], 2, /--as-of/);
   });
