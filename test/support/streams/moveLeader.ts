@@ -18,7 +18,11 @@ export async function moveLeader(nc: NatsConnection, kind: 'STREAM' | 'CONSUMER'
   const before = await eventually(readGroup);
   if (before.replicas === undefined) return;
   await eventually(async () => {
-    if ((await readGroup()).leader !== before.leader) return;
+    const { leader, replicas = [] } = await readGroup();
+    if (leader !== before.leader) return;
+    // On 2.15.2, a step-down during the catch-up after a restore can leave the stream without a leader.
+    const isCaughtUp = replicas.every(({ current, offline }) => current || offline);
+    assert.ok(isCaughtUp, `the replicas of ${name} are not current`);
     await request('LEADER.STEPDOWN');
     assert.fail(`${before.leader} still leads ${name}`);
   });
