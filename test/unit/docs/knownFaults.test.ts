@@ -6,7 +6,7 @@ import { scriptModule } from '../../support/scriptModule';
 import { findRepeats, groupByCase, serverFileNameOf } from '../../support/serverMatrix';
 import { repositoryRoot } from '../../support/servers/tools';
 
-/** An entry of knownFaults.json. Its key is the bold name of a fault in docs/reference/known-faults.md, without the period. */
+/** An entry of knownFaults.json. Its key is the bold name of a fault on one of the pages, without the period. */
 interface FaultTest {
   suite: 'unit' | 'server';
   /** A regular expression that matches the full title of the test. */
@@ -19,14 +19,16 @@ interface FaultTest {
   toleratedOn?: string[];
 }
 
+const pages = ['docs/reference/known-faults.md', 'docs/development/workarounds.md'];
+
 const read = (path: string) => readFileSync(join(repositoryRoot, path), 'utf8');
 
-describe('docs/reference/known-faults.md', () => {
+describe('the documentation of NATS faults', () => {
   const faultTests = JSON.parse(read('test/unit/docs/knownFaults.json')) as Record<string, FaultTest>;
 
   it('lists the same faults as knownFaults.json', () => {
-    const names = read('docs/reference/known-faults.md')
-      .split('\n')
+    const names = pages
+      .flatMap((page) => read(page).split('\n'))
       .filter((line) => line.startsWith('|') && !/^\| (Fault|-+) +\|/.test(line))
       .map((row) => /^\| \*\*(.+?)\.\*\*/.exec(row)?.[1] ?? row);
     assert.ok(names.length > 0);
