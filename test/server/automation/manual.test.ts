@@ -73,11 +73,16 @@ describe('the shell examples of the task pages', () => {
   const version = natsServerVersions.at(-1) ?? '';
   let prod: NatsServer;
   let newCluster: NatsServer;
+  let local: NatsServer;
   /** Replaces the time after `--before` in an example. */
   let timeBeforeDamage = '';
 
   const startServer = async (options: Partial<NatsServerOptions> = {}) =>
     cleanUp(await startNatsServer({ version, ...options }), (server) => server.stop());
+  const startLocalServer = async () => {
+    local = await startServer();
+    writeContextFiles(folder(), { local: { url: local.url } });
+  };
   const backups = (...parts: string[]) => folder('mnt', 'backups', 'prod', ...parts);
   const findNewest = (path: string) =>
     readdirSync(path)
@@ -199,6 +204,10 @@ describe('the shell examples of the task pages', () => {
     'Restore streams': { answers: { '[y/N]': 'y' }, check: assertMigrated },
     'Replace an existing stream': { prepare: () => publishOrders(501, 530), check: () => assertOrders(500) },
     'Restore next to the original': { check: () => assertOrders(100, prod, 'ORDERS_EU') },
+    // Develop with a local server
+    'Pull a stream from production': { prepare: startLocalServer, check: () => assertOrders(500, local) },
+    'Go back after an experiment': { check: () => assertOrders(500, local) },
+    'Load a fixture': { prepare: startLocalServer, check: () => assertOrders(500, local) },
     // Recover a server
     'If all data is lost': {
       prepare: async () => {
