@@ -17,6 +17,8 @@ export interface NatsServerOptions {
   jetstream?: boolean;
   /** JetStream file storage limit in bytes. By default, the server derives it from the free disk space. */
   maxFileStore?: number;
+  /** Bytes that a leader sends ahead to the replicas that are catching up. Default: the server's own limit. */
+  maxCatchUpBytes?: number | undefined;
   /** JetStream domain. Default: none. */
   domain?: string;
   /** Encryption at rest. Default: none. */
@@ -106,7 +108,8 @@ async function startOnPort(options: NatsServerOptions, clientPort: number): Prom
   const { key, cipher } = options.encryption ?? {};
   const encryption = key === undefined ? '' : `, key: ${JSON.stringify(key)}, cipher: ${cipher}`;
   const sync = options.flushDelayMs === undefined ? '' : ', sync_interval: always';
-  const jetstreamBlock = `jetstream { store_dir: ${JSON.stringify(storeDirectory)}${domain}${fileStoreLimit}${encryption}${sync} }`;
+  const catchUp = options.maxCatchUpBytes === undefined ? '' : `, max_outstanding_catchup: ${options.maxCatchUpBytes}`;
+  const jetstreamBlock = `jetstream { store_dir: ${JSON.stringify(storeDirectory)}${domain}${fileStoreLimit}${encryption}${sync}${catchUp} }`;
   const jetstream = options.jetstream === false ? '' : jetstreamBlock;
   // Put the JetStream block last so that it takes precedence. Without store_dir, all servers would share one directory.
   writeFileSync(configFile, `${options.config ?? ''}\n${jetstream}\n`);

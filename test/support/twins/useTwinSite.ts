@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { useRecreationSite } from '../application/useRecreationSite';
 import { mergeCommand } from '../application/useSwapSite';
+import { eventually } from '../eventually';
 import { moveLeader } from '../streams/moveLeader';
 import { deleteStream, withClient } from '../streams/sampleStreams';
 
@@ -13,6 +14,16 @@ export function useTwinSite(version: string, replicas: number) {
   // A purge would also make the server forget which jobs have failed (`consumer.purge`).
   const deleteLastMessage = () =>
     connect(async (_, jsm) => jsm.streams.deleteMessage('ORDERS', (await site.readInfo()).state.last_seq, false));
+  /** Waits for the replicas of ORDERS. Only the logs show a stalled one, with which a step-down can leave the stream without a leader. */
+  async function awaitLoggedCatchUp(logStarts: readonly number[]): Promise<void> {
+    const { config, state } = await connect((_, jsm) => jsm.streams.info('ORDERS'));
+    if (config.num_replicas === 1 || state.messages === 0) return;
+    for (const [index, server] of site.servers().entries())
+      await eventually(() =>
+        assert.match(server.log().slice(logStarts[index]), /Catchup for stream '.* > ORDERS' complete/),
+      );
+  }
+
   return {
     ...site,
     connect,
@@ -35,7 +46,9 @@ export function useTwinSite(version: string, replicas: number) {
         replace: ['restore', '--existing', 'replace'],
         repair: ['repair'],
       };
+      const logStarts = site.servers().map((server) => server.log().length);
       const { out, log } = await site.run(0, ...commands[operation], '--verbose');
+      if (operation === 'restore' && version.startsWith('2.15.')) await awaitLoggedCatchUp(logStarts);
       return out + log;
     },
 

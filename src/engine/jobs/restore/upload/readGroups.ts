@@ -44,7 +44,7 @@ export function countCurrentReplicas({ cluster }: Group): number {
   return cluster?.leader === undefined ? 0 : 1 + cluster.replicas.filter(({ current }) => current).length;
 }
 
-function hasQuorum(group: Group): boolean {
+export function hasQuorum(group: Group): boolean {
   return countCurrentReplicas(group) > group.size / 2;
 }
 

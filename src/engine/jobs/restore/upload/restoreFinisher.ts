@@ -1,5 +1,5 @@
 import { toBackupError, type PlainError } from '../../../errors';
-import type { StreamState } from '../../../model';
+import type { StreamInfo, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { stepsFieldOf, type Advice } from '../../../nextStep';
 import type { Compared, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
@@ -14,12 +14,14 @@ import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
 import { predictLimitRemovals } from '../checks/limitRemovals';
 import { withChangedConsumers } from '../plan/effects/consumerRecreation';
 import { createFailedResult, type PlannedStream, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
+import { awaitCatchUp } from './awaitCatchUp';
 import { compareRestoredStream, type RestoreComparison, type RestoreSuccessReply } from './compareRestoredStream';
 import { fillLastSequence } from './fillLastSequence';
 import { recreateConsumers } from './recreateConsumers';
 import { estimateReplicationSeconds, rejectDisturbedUpload, replicateStream } from './replicateStream';
 import { advanceFollowerConsumers } from './resumeFollowers';
 import type { TemporaryLimits } from './temporaryLimits';
+import type { Shortfall } from './withShortfall';
 
 /** Maximum attempts to create a consumer if it starts at an earlier sequence than expected. */
 const maxConsumerAttempts = 5;
@@ -112,9 +114,12 @@ export class RestoreFinisher {
       const found = await this.compareAndReplicate(upload, () =>
         withRetries(`Comparing stream ${name}`, () => this.compareAndFixConsumers(planned, upload, reply)),
       );
-      const nextSteps = [...(unreset.nextSteps ?? []), ...found.nextSteps];
+      const lagging = await this.awaitUploadedReplicas(upload, () =>
+        withRetries(`Reading stream ${name}`, () => this.api.streamInfo(name)),
+      );
+      const nextSteps = [...(unreset.nextSteps ?? []), ...found.nextSteps, ...lagging.nextSteps];
       const { actual, explained, lost, notComparedBecause } = found;
-      const differences = [...unreset.differences, ...found.differences];
+      const differences = [...unreset.differences, ...found.differences, ...lagging.differences];
       const compared: Compared = differences.length === 0 ? 'equal' : 'differs';
       const result = {
         ...withChangedConsumers(
@@ -149,6 +154,17 @@ export class RestoreFinisher {
       const actual = statisticsOfState(reply.state);
       return { ...baseFields, ...unreset, actual, compared: 'notCompared', notComparedBecause, explained: [] };
     }
+  }
+
+  /** Waits for the replicas with which a stream was uploaded, if it has several. */
+  private async awaitUploadedReplicas(upload: PlannedUpload, readInfo: () => Promise<StreamInfo>): Promise<Shortfall> {
+    const { name, num_replicas: replicas = 1 } = upload.config;
+    if (replicas <= 1 || upload.summary.messages === 0) return { differences: [], nextSteps: [] };
+    return await reportWait(
+      this.ctx,
+      { stream: name, reason: 'replicas', usualSeconds: estimateReplicationSeconds(upload) },
+      awaitCatchUp({ name, replicas }, readInfo, this.ctx.signal),
+    );
   }
 
   /** Compares a stream. If it was uploaded with one replica, adds the others and compares again, because leaders can change. */
