@@ -101,7 +101,7 @@ function replaces(flagged: string, field: string): boolean {
   return flagged === 'token' ? field !== 'creds' : flagged !== 'password' && flagged !== 'user_seed';
 }
 
-/** Rewords an error about the fields of a context for settings that came from flags and variables. */
+/** Rewords a message about the fields of a context for settings that came from flags and variables. */
 export function describeFlagProblem(message: string): string {
   const rows: readonly (readonly [string, string, string])[] = [
     ['server', 'NATS_URL', 'url'],

@@ -111,7 +111,7 @@ export async function resolveOtherContext(
   const reference = parseContextReference(value, '--system-context');
   const file = await readContext(reference);
   return {
-    ...(await resolveFields({ name: reference.name, isContext: true }, file, invocation, signal)),
+    ...(await resolveFields({ name: reference.name, isContext: true, usesFlags: false }, file, invocation, signal)),
     readOnly: true,
   };
 }
@@ -166,19 +166,20 @@ function reportIgnoredCredentials(invocation: Invocation, { name, path }: Contex
 }
 
 async function resolveFields(
-  { name, isContext }: { name: string; isContext: boolean },
+  { name, isContext, usesFlags = true }: { name: string; isContext: boolean; usesFlags?: boolean },
   file: ContextFile,
   invocation: Invocation,
   signal: AbortSignal,
 ): Promise<ConnectionSettings> {
-  const { allowPrograms } = invocation;
-  const warn = (text: string) => warnOfResult(invocation, text);
+  const { allowPrograms, flags } = invocation;
+  const warn = (text: string) => warnOfResult(invocation, isContext ? text : describeFlagProblem(text));
   registerContextSecrets(name, file);
   try {
     return await resolveContext(name, file, {
       allowPrograms,
       allowPipes: true,
       allowRelativePaths: true,
+      allowTokenAlone: usesFlags && Boolean(flags.token ?? flags['token-file']) && flags.creds === undefined,
       signal,
       warn,
     });

@@ -1,4 +1,4 @@
-import { BackupError, ContextError } from '../errors';
+import { isCancelled, messageOf, BackupError, ContextError } from '../errors';
 import type { ConnectionSettings, Credentials, TlsSettings } from '../model';
 import { throwIfAborted } from '../util/async/abort';
 import { findMisplacedKeyProblem, findSubjectFieldProblem, findTlsProblem } from './checkContextFile';
@@ -22,6 +22,8 @@ interface ResolveOptions {
   allowPipes?: boolean;
   /** Whether a path may be relative to the working directory, as in the NATS CLI. */
   allowRelativePaths?: boolean;
+  /** Whether to continue with a warning if `creds` cannot be used, because the token may suffice. Default: false. */
+  allowTokenAlone?: boolean;
   /** Environment variables. Default: `process.env`. */
   env?: NodeJS.ProcessEnv;
   /** Folder that `~` expands to. Default: the user's home folder. */
@@ -44,7 +46,7 @@ export async function resolveContext(
   options: ResolveOptions = {},
 ): Promise<ConnectionSettings> {
   throwIfAborted(options.signal, `Reading context "${context}"`);
-  const secretOptions: SecretOptions = { ...options, env: options.env ?? process.env };
+  const secretOptions = { ...options, env: options.env ?? process.env };
   // The NATS CLI saves a certificate without its key, or the reverse, and then ignores it.
   const file = saved.cert && saved.key ? saved : { ...saved, cert: '', key: '' };
   rejectUnsupported(context, file);
@@ -68,6 +70,7 @@ export async function resolveContext(
   const credentials = withUrlCredentials(fileCredentials, usable);
   const credentialFiles = findCredentialFiles(withNsc, secretOptions);
   if (credentials.token !== fileCredentials.token) delete credentialFiles.token;
+  if (credentials.jwt === undefined) delete credentialFiles.creds;
   return {
     context,
     ...listServers(usable),
@@ -144,11 +147,20 @@ function nscCredsOverride(file: ContextFile, nsc: NscProfile | undefined): Conte
   return file.creds || nsc?.userCreds === undefined ? {} : { creds: `file://${nsc.userCreds}` };
 }
 
-async function readCredentials(context: string, file: ContextFile, secretOptions: SecretOptions): Promise<Credentials> {
+async function readCredentials(
+  context: string,
+  file: ContextFile,
+  options: ResolveOptions & SecretOptions,
+): Promise<Credentials> {
   const credentials: Credentials = file.user ? { user: file.user } : {};
   for (const field of selectCredentialFields(file)) {
-    const text = await readSecret(file[field] ?? '', { context, field }, secretOptions);
-    Object.assign(credentials, parseCredentials(context, field, text));
+    try {
+      const text = await readSecret(file[field] ?? '', { context, field }, options);
+      Object.assign(credentials, parseCredentials(context, field, text));
+    } catch (error) {
+      if (field !== 'creds' || !options.allowTokenAlone || isCancelled(error)) throw error;
+      options.warn?.(`Only the token is sent. ${messageOf(error)}`);
+    }
   }
   return credentials;
 }

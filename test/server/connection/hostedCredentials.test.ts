@@ -129,3 +129,32 @@ describe('the credentials of a hosted account', () => {
     assert.match((await tool.run(1, 'backup', ...flags, 'wrong-token', ...location())).log, /rejected/);
   });
 });
+
+describe('a token from a flag next to a credentials file that does not exist', () => {
+  const tool = useTool();
+  const cleanUp = useCleanUp();
+
+  it('is sent alone with a warning, unless --creds names the file', async () => {
+    const token = 's3cret-token';
+    const config = `authorization { token: "${token}" }`;
+    const { url } = cleanUp(await startNatsServer({ version: '2.15.2', config }), (each) => each.stop());
+    const nc = cleanUp(await connectTestClient({ servers: url, token }), (each) => each.close());
+    await (await nc.jetstreamManager()).streams.add({ name: 'ORDERS' });
+    const missing = (tool.env['NATS_CREDS'] = tool.folder('missing.creds'));
+    writeFileSync(tool.folder('token'), token);
+    const backup = ['backup', '--server', url, '--name', 'test', '--directory', tool.folder('sets')];
+    for (const flags of [
+      ['--token', token],
+      ['--token-file', tool.folder('token')],
+    ]) {
+      const { out, log } = await tool.run(0, ...backup, ...flags);
+      assert.match(out, /verified 1 stream/);
+      assert.match(
+        out + log,
+        /Only the token is sent\. .*NATS_CREDS cannot be used: the referenced file does not exist/,
+      );
+    }
+    await tool.run(2, ...backup, '--token', token, '--creds', missing);
+    await tool.run(2, ...backup);
+  });
+});
