@@ -56,26 +56,37 @@ export async function readConfigurationFiles(
     return [extensionPattern, genericNamePattern, terraformNamePattern].some((pattern) => pattern.test(name));
   });
   const read = await inParallel(candidates, maxConcurrentReads, (name) => readOne(joinPath(path, name)));
-  for (const each of read) if (each?.warning) warn?.(each.warning);
   const byName = new Map(candidates.map((name, index) => [name, read[index]]));
-  const isSuperseded = ({ jsonName = '', ...other }: CandidateReadResult) =>
-    names.has(jsonName) && !mayDefineOtherItem(other, byName.get(jsonName));
-  const results = read.filter((each) => each !== undefined).filter((each) => !isSuperseded(each) && !each.warning);
+  const kept = read.flatMap((each) => {
+    const { jsonName = '' } = each ?? {};
+    return (each && names.has(jsonName) ? yieldToJsonFile(each, byName.get(jsonName)) : each) ?? [];
+  });
+  for (const { warning } of kept) if (warning) warn?.(warning);
+  const results = kept.filter(({ warning }) => !warning);
   // A failed export leaves an empty file. It has no contents to judge by, so it counts only next to a configuration.
   return results.every(({ isEmpty }) => isEmpty) ? [] : results;
 }
 
-/** Returns whether a file such as `orders.conf` may be more than a template or a copy of `orders.json`. */
-function mayDefineOtherItem(other: ConfigurationReadResult, json: ConfigurationReadResult | undefined): boolean {
+/**
+ * Treats a file such as `orders.conf` as a template or a copy of `orders.json`, unless the two define different kinds of items.
+ * Returns undefined for such a file, or adds a warning if it may define another item.
+ */
+function yieldToJsonFile(
+  other: CandidateReadResult,
+  json: ConfigurationReadResult | undefined,
+): CandidateReadResult | undefined {
   const item = json && 'parsed' in json ? json.parsed : undefined;
   if ('problem' in other) {
     const { defines } = other.problem;
-    return defines !== undefined && item?.kind === (defines.consumer === undefined ? 'consumer' : 'stream');
+    return defines && item?.kind === (defines.consumer === undefined ? 'consumer' : 'stream') ? other : undefined;
   }
-  const { parsed } = other;
-  if (placeholderPattern.test(parsed.name)) return false;
-  if (parsed.kind !== item?.kind || parsed.name !== item.name) return true;
-  return parsed.kind === 'consumer' && parsed.stream !== undefined && !placeholderPattern.test(parsed.stream);
+  const { file, parsed } = other;
+  const [stream, jsonStream] = [parsed, item].map((each) => (each?.kind === 'consumer' ? each.stream : undefined));
+  if (placeholderPattern.test(parsed.name + (stream ?? ''))) return undefined;
+  if (parsed.kind !== item?.kind) return other;
+  if (parsed.name === item.name && (stream === undefined || stream === jsonStream)) return undefined;
+  const text = `${file} is not read, because it is named like ${other.jsonName}. If it is not a template or an old copy, rename it.`;
+  return { ...other, warning: { text } };
 }
 
 /**

@@ -150,10 +150,14 @@ describe('configuration files as users save them', () => {
   it('ignores a template or an old copy that is named like its .json file', async () => {
     write('f/a.json', stream('A'));
     write('f/a.conf', stream('$STREAM'));
-    write('f/a.cfg', stream('B'));
+    write('f/a.cfg', stream('__STREAM__'));
+    write('f/a.config', { ...consumer, durable_name: 'OTHER' });
     write('f/new.json', { ...consumer, stream_name: 'A' });
     write('f/new.conf', consumer);
-    assert.deepEqual(await read(), { names: ['A', 'A/NEW', 'B'], problems: new Map() });
+    assert.deepEqual(await read(), { names: ['A', 'A/NEW', 'A/OTHER'], problems: new Map() });
+    const { warnings } = await readConfigurations(temp('f'));
+    assert.equal(warnings?.length, 1);
+    assert.match(JSON.stringify(warnings), /a\.cfg is not read, because it is named like a\.json/);
   });
 
   it("reports an invalid consumer in a .cfg file that is named like its stream's file", async () => {
