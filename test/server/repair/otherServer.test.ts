@@ -279,19 +279,25 @@ describe('a context that leads to another server', () => {
         const site = await startDomains();
         if (!isEmpty) await site.create('SENSORS', 5);
         await site.backUp('--js-domain', 'hub');
-        const repair = () => site.run(3, ...repairAll, '--js-domain', 'leaf');
-        const refusal = await repair();
         const reports = [
           (await site.startTool('backup', '--js-domain', 'leaf').ended).output,
           await site.run(7, 'status'),
         ];
-        for (const output of [refusal, ...reports, await repair()])
+        const refusal = await site.run(3, ...repairAll, '--js-domain', 'leaf');
+        for (const output of [...reports, refusal])
           assert.match(output, /another server: the JetStream domain leaf instead of the JetStream domain hub.*--name/);
         assert.doesNotMatch(refusal + reports.join(), /lost data|jetstream-backup repair|instead of 127/);
         assert.deepEqual(await site.countMessages(), isEmpty ? {} : { SENSORS: 5 });
         await site.backUp('--js-domain', 'hub');
         await site.run(0, 'status');
       });
+
+    it('fails over to a domain that has no backups under this name', async () => {
+      const site = await startDomains();
+      await site.backUp('--js-domain', 'hub');
+      assert.match(await site.run(0, ...repairAll, '--js-domain', 'leaf'), /came from the JetStream domain hub/);
+      assert.deepEqual(await site.countMessages(), { ORDERS: 30 });
+    });
 
     it('does not hold back the streams that were backed up from the same domain', async () => {
       const site = await startDomains();

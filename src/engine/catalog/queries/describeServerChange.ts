@@ -26,7 +26,7 @@ export function describeServerChange(
 export function describeForeignSet(set: CatalogSet | undefined, live: Deployment | undefined): string | undefined {
   const origin = set?.verdict?.deployment;
   if (origin === undefined || live === undefined || mayBeSameDeployment(origin, live)) return undefined;
-  if (isOtherDomain(origin, live)) return undefined;
+  if (isOtherDomain(origin, live)) return `The backup came from ${describeDomain(origin)}.`;
   return `The backup came from another server or account: ${describe(origin)}.`;
 }
 

@@ -25,7 +25,7 @@ type StateLookup = (stream: string) => StreamSample | undefined;
 interface LiveServer {
   stateOf: StateLookup;
   deployment: Deployment;
-  /** Whether the run plans a repair. Another address is then the user's choice, as in a failover. Default: false. */
+  /** Whether the run plans a repair. Another address or a new domain is then the user's choice, as in a failover. Default: false. */
   isRepairTarget?: boolean;
 }
 
@@ -36,8 +36,9 @@ interface LiveServer {
  * @param live Default: the server and the states that the latest backups found.
  */
 export async function findMismatches(catalog: Catalog, live?: LiveServer): Promise<Map<string, StreamMismatch>> {
+  const isFailover = live?.isRepairTarget && hasOnlyOtherDomains(catalog, live.deployment);
   const changes = await mapYielding(catalog.histories, ([name, history]) => {
-    const mismatch = findDomainChange(history, live);
+    const mismatch = !isFailover && findDomainChange(history, live);
     return mismatch ? [[name, mismatch] as const] : [];
   });
   const inOtherDomain = new Map(changes.flat());
@@ -96,6 +97,15 @@ function createServerMismatch(evidence: string, live: LiveServer | undefined): S
 
 function selectLatest(points: readonly RestorePoint[]): RestorePoint {
   return points.reduce((a, b) => (b.time > a.time ? b : a));
+}
+
+/** Returns whether all backups from a deployment's address were taken from other domains. */
+function hasOnlyOtherDomains({ regularSets, histories }: Catalog, live: Deployment): boolean {
+  // The backup of an empty domain writes no set.
+  const sources = [...regularSets.flatMap(({ verdict }) => verdict ?? []), ...histories.values()];
+  return sources.every(
+    ({ deployment }) => !deployment || !mayShareAddress(deployment, live) || isOtherDomain(deployment, live),
+  );
 }
 
 /** Returns a mismatch if a stream would be repaired from a backup of another domain at the same address. */

@@ -88,7 +88,7 @@ function toStreamRepair(
   const { name, history, presence, choice, remedy, restraint, loss, isFresh, overlap } = decision;
   const info = live?.streams.get(name);
   const mismatch = restraint?.reason === 'mismatch' ? mismatches.get(name) : undefined;
-  const foreignSet = describeForeignSet(choice.base?.set, live?.deployment);
+  const foreignSet = mismatch?.isOtherDomain ? undefined : describeForeignSet(choice.base?.set, live?.deployment);
   const isHeldBack = restraint !== undefined && !isNamed;
   const advice = isHeldBack && remedy.action !== 'none' ? 'It is repaired only if you select it by name.' : remedy.why;
   const isConfirmable = canConfirm?.(name) ?? true;
