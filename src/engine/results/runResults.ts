@@ -329,7 +329,7 @@ export interface StreamRestoreResult {
   /**
    * Warnings from the restore plan for a stream that was restored, for example that a copy still has active push
    * consumers, `republish` or message schedules. For a skipped stream, a warning if it is empty although its backup has
-   * messages. Absent if there are none.
+   * messages, or if it has only a part of them. Absent if there are none.
    */
   warnings?: string[];
   /** Actions that the user must still take, such as restarting the server for an MQTT stream. Absent if there are none. */

@@ -469,7 +469,8 @@ export function createNotRestoredResult(planned: PlannedStream): StreamRestoreRe
     differences: [],
     explained: [],
     leftBehind: 'nothing',
-    ...(planned.shortfall ?? (planned.skipWarning !== undefined && { warnings: [planned.skipWarning] })),
+    ...(planned.skipWarning !== undefined && { warnings: [planned.skipWarning] }),
+    ...planned.shortfall,
     ...(planned.error === undefined ? {} : { error: planned.error }),
   };
 }
