@@ -29,6 +29,7 @@ export { isServerSideEncryption } from './storage/s3Settings';
 export { onAbort } from './util/async/abort';
 export { CoalescingRunner } from './util/async/coalescingRunner';
 export { inParallel } from './util/async/inParallel';
+export { poll } from './util/async/retry';
 export { EventLoopYielder, mapYielding } from './util/async/eventLoopYielder';
 export { bucketOf, bucketSubjectsOf, entryNounOf, streamNameOf } from './util/bucketNames';
 export { dayMs } from './util/dayMs';

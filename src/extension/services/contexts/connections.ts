@@ -52,6 +52,7 @@ export class Connections implements Disposable {
    * @throws BackupError if the server is unreachable, and anything that `request` throws.
    */
   async use<T>(context: string, request: (api: JetStreamApi) => Promise<T>): Promise<T> {
+    if (this.stateOf(context).kind === 'disconnected') await this.getOrCreateConnection(context).awaitReconnect();
     return await this.runRequest(context, request, () => undefined);
   }
 

@@ -8,6 +8,10 @@ import {
   type ConnectionStatus,
   type ServerConnection,
 } from '../../../engine';
+import { poll } from '../../../engine/helpers';
+
+/** Time within which the client has tried to reconnect. It waits 2 seconds between attempts, and up to 1 more with TLS. */
+const reconnectTimeoutMs = 3500;
 
 /** State of a context's connection. */
 export type ConnectionState =
@@ -58,6 +62,13 @@ export class SharedConnection {
       this.holdCount -= 1;
       if (this.holdCount === 0) this.idleTimer = setTimeout(() => void this.close(), this.options.idleMs);
     };
+  }
+
+  /** Waits for the next attempt to restore a lost connection, because the server may already be available again. */
+  async awaitReconnect(): Promise<void> {
+    const deadline = performance.now() + reconnectTimeoutMs;
+    const isDone = ({ kind }: ConnectionState) => kind !== 'disconnected' || performance.now() > deadline;
+    await poll(() => Promise.resolve(this.state), { delayMs: 50, isDone });
   }
 
   /**
