@@ -200,6 +200,8 @@ export interface ArchiveSummary {
    * none.
    */
   expiring?: number;
+  /** Earliest time at which a per-message TTL passes, in milliseconds since the Unix epoch (V2 only). Absent if none ever does. */
+  firstExpiryTime?: number;
   /**
    * Number of messages with headers or a subject that no client library would send. Absent if there are none. Servers
    * accept and store such messages, but they can also indicate that the boundaries between a message's parts were

@@ -21,8 +21,8 @@ for (const replicas of [1, 3])
     const drill = (exitCode: number) =>
       site.tool.run(exitCode, 'drill', ...site.location(), '--server-binary', natsServerPath(version));
 
-    /** Creates ORDERS with messages that have expired in its origin. */
-    async function create(config: Partial<StreamConfig>): Promise<void> {
+    /** Creates ORDERS with messages that have a TTL. By default, waits until they have expired in its origin. */
+    async function create(config: Partial<StreamConfig>, longTtl?: string): Promise<void> {
       await site.connect(async (nc, jsm) => {
         const origin = { name: 'ORIGIN', allow_msg_ttl: true };
         await jsm.streams.add(origin);
@@ -31,10 +31,10 @@ for (const replicas of [1, 3])
         await eventually(() => nc.jetstream().publish('ORIGIN', 'first', { msgID: 'first' }));
         await awaitPayloads('ORDERS', ['first']);
         const ttl = headers();
-        ttl.set('Nats-TTL', '2s');
+        ttl.set('Nats-TTL', longTtl ?? '2s');
         for (const payload of payloads) await nc.jetstream().publish('ORIGIN', payload, { headers: ttl });
       });
-      await awaitPayloads('ORIGIN', ['first']);
+      await (longTtl ? awaitPayloads('ORDERS', ['first', ...payloads]) : awaitPayloads('ORIGIN', ['first']));
     }
 
     for (const [title, config, operation] of [
@@ -54,6 +54,23 @@ for (const replicas of [1, 3])
     }
 
     if (replicas > 1) return;
+
+    for (const [ttl, config, operation] of [
+      ['720h', { storage: StorageType.Memory }, 'recreation'],
+      ['never', { storage: StorageType.Memory }, 'merge'],
+      ['720h', { compression: StoreCompression.S2 }, 'restore'],
+    ] as const)
+      it(`needs no V1 copy for a ${operation} with the TTL ${ttl}`, async () => {
+        await create({ ...sourcing, ...config }, ttl);
+        assert.doesNotMatch(await site.undergo(operation), /Nats-TTL|uncompressed/);
+        await awaitPayloads('ORDERS', ['first', ...payloads]);
+      });
+
+    it('is not recreated in memory if a TTL is about to pass', async () => {
+      await create({ ...sourcing, storage: StorageType.Memory }, '10m');
+      await assert.rejects(site.undergo('recreation'), /loses up to 50 messages/);
+      await awaitPayloads('ORDERS', ['first', ...payloads]);
+    });
 
     it('has all its messages compared in a drill', async () => {
       await create(mirror);

@@ -24,15 +24,10 @@ export function readTtlHeader(bytes: Uint8Array, start: number, end: number): st
 }
 
 /**
- * Checks whether a server can parse a `Nats-TTL` header value. Valid values are an empty string, "never", a whole
- * number of seconds, or a Go duration of at least one second. Only a stream without `allow_msg_ttl` accepts messages
- * with other values.
+ * Returns a TTL in whole seconds, 0 for none, `Infinity` for "never", or undefined if a server cannot parse it. Valid values are an
+ * empty string, "never", a whole number of seconds, or a Go duration of at least one second. Only a stream without `allow_msg_ttl`
+ * accepts messages with other values.
  */
-export function isValidTtl(ttl: string): boolean {
-  return parseTtlSeconds(ttl) !== undefined;
-}
-
-/** Returns a TTL in whole seconds, 0 for none, `Infinity` for "never", or undefined if the value is invalid. */
 export function parseTtlSeconds(ttl: string): number | undefined {
   if (ttl === '') return 0;
   if (ttl.toLowerCase() === 'never') return Infinity;

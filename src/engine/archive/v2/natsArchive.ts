@@ -266,19 +266,20 @@ export class NatsArchiveReader {
     this.bytes += size;
     this.rejectionRisks.trackSize(high, low, headersSize + payloadSize);
     if ((flags & messageFlags.hasOddForm) !== 0) this.oddMessages++;
+    // The timestamp is zigzag-encoded and assumed to be after 1970, so halving decodes it.
+    const time = (resultWords[5]! * highHalfMultiplier + resultWords[4]!) / 2;
     if ((flags & messageFlags.hasTtl) !== 0) {
       this.ttlMessageCount++;
       this.rejectionRisks.trackTtl(
         high,
         low,
         readTtlHeader(bytes, start + headersOffset, start + headersOffset + headersSize) ?? '',
+        time,
       );
     }
     const { spread, sources, observer } = this;
     if (shouldInspectHeaders)
       sources?.add(this.messages, bytes, start + headersOffset, start + headersOffset + headersSize);
-    // The timestamp is zigzag-encoded and assumed to be after 1970, so halving decodes it.
-    const time = (resultWords[5]! * highHalfMultiplier + resultWords[4]!) / 2;
     if (
       shouldInspectHeaders &&
       spread !== undefined &&

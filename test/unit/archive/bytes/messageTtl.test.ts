@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
-import { isValidTtl, readTtlHeader } from '../../../../src/engine/archive/bytes/messageTtl';
+import { parseTtlSeconds, readTtlHeader } from '../../../../src/engine/archive/bytes/messageTtl';
+
+const isValidTtl = (ttl: string) => parseTtlSeconds(ttl) !== undefined;
 
 describe('per-message TTL', () => {
   it('extracts the raw value from the message headers', () => {

@@ -89,7 +89,7 @@ export async function compareRestoredStream(
     summary,
     sent,
     consumers,
-    canExpireByTtl: sent['allow_msg_ttl'] === true || (summary.format === 'v2' && !mayDropByTtl(upload)),
+    canExpireByTtl: sent['allow_msg_ttl'] === true || (summary.format === 'v2' && upload.source.config['allow_msg_ttl'] === true),
     now: Date.now() + reply.clockAhead,
     rules: api.rules,
     relaxedLimits: reply.limits ?? [],
@@ -103,11 +103,12 @@ export async function compareRestoredStream(
   if (compare().differences.length > 0 && state.lastSeq > summary.lastSeq)
     stream.rollups = await findRollup(api, info, summary.lastSeq);
   const dueCount = expected.messages + Math.max(0, Number(state.lastSeq - summary.lastSeq));
-  const hasDropped = mayDropByTtl(upload) ? compare().differences.length > 0 : (consumed?.unneeded ?? 0) > 0;
-  const loss = hasDropped && state.messages < dueCount ? describeUploadLoss(upload) : undefined;
+  const mayHaveExpired = mayDropByTtl(upload, stream.now);
+  const hasDropped = mayHaveExpired ? compare().differences.length > 0 : (consumed?.unneeded ?? 0) > 0;
+  const loss = hasDropped && state.messages < dueCount ? describeUploadLoss(upload, stream.now) : undefined;
   // A rollback would lose such messages too, so they get a difference of their own, which does not fail the upload.
   const dropped = loss === undefined ? [] : diffValues('droppedMessages', 'messages', dueCount, state.messages);
-  stream.canExpireByTtl ||= mayDropByTtl(upload);
+  stream.canExpireByTtl ||= mayHaveExpired;
   const messages = compare();
   const comparison: RestoreComparison = {
     ...messages,

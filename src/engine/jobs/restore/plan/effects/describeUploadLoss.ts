@@ -3,24 +3,33 @@ import { countOf, joinFirstNames } from '../../../../util/text/format';
 import { hasInactiveTtls } from '../../checks/limitRemovals';
 import type { PlannedUpload } from '../restorePlan';
 
+/** Allowance for the steps before an upload, and for a server's clock that is ahead of this machine's. */
+const expiryGraceMs = 3_600_000;
+/** Throughput of a slow upload, during which more TTLs pass. */
+const minBytesPerMs = 1000;
+
 /**
- * Returns whether the server may drop messages that the original stream kept. A V2 restore applies every `Nats-TTL` header,
- * whatever the configuration is (`RestoreStreamV2`).
+ * Returns whether the server may drop messages that the original stream kept. A V2 restore skips each message whose `Nats-TTL` has
+ * passed when it arrives, whatever the configuration is (`RestoreStreamV2`). Without `allow_msg_ttl`, the others never expire by it.
+ *
+ * @param now Current time in milliseconds since the Unix epoch: the server's time if known, otherwise this machine's.
  */
-export function mayDropByTtl({ source, config, summary }: PlannedUpload): boolean {
-  return summary.format === 'v2' && hasInactiveTtls(summary, config) && hasInactiveTtls(summary, source.config);
+export function mayDropByTtl({ source, config, summary }: PlannedUpload, now = Date.now()): boolean {
+  const { firstExpiryTime = Infinity, bytes } = summary;
+  const isDue = firstExpiryTime < now + expiryGraceMs + bytes / minBytesPerMs;
+  return isDue && hasInactiveTtls(summary, config) && hasInactiveTtls(summary, source.config);
 }
 
 /** Returns which messages the server drops if it receives an upload as it is, and how to keep them. Undefined if it drops none. */
-export function describeUploadLoss(upload: PlannedUpload): string | undefined {
+export function describeUploadLoss(upload: PlannedUpload, now = Date.now()): string | undefined {
   const { config, summary, rewritten } = upload;
-  if (mayDropByTtl(upload)) {
+  if (mayDropByTtl(upload, now)) {
     const remedy =
       config.storage === 'memory'
         ? 'restore the stream with storage "file"'
         : 'make room for a V1 copy in the temporary folder and on the server, and restore the stream again';
     return (
-      `${config.name} loses up to ${countOf(summary.expiring ?? 0, 'message')} whose Nats-TTL has passed, because the server ` +
+      `${config.name} loses up to ${countOf(summary.expiring ?? 0, 'message')} whose Nats-TTL has passed by the time of the upload, because the server ` +
       `drops them from a V2 archive even without allow_msg_ttl. To keep them, ${remedy}.`
     );
   }
