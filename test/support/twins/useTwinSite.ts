@@ -8,8 +8,8 @@ import { deleteStream, withClient } from '../streams/sampleStreams';
 export const twinOperations = ['restore', 'merge', 'recreation', 'replace', 'repair'] as const;
 
 /** Like `useRecreationSite`, with the operations after which ORDERS must have all its messages. */
-export function useTwinSite(version: string, replicas: number) {
-  const site = useRecreationSite(version, replicas);
+export function useTwinSite(version: string, replicas: number, serverConfig = '') {
+  const site = useRecreationSite(version, replicas, serverConfig);
   const connect = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(site.url(), body);
   // A purge would also make the server forget which jobs have failed (`consumer.purge`).
   const deleteLastMessage = () =>

@@ -22,6 +22,8 @@ export interface RemovalCounts {
   finished: number;
   /** Number of the missing messages that no consumer was owed in the backup. Failed jobs are among them. */
   unneeded: number;
+  /** Number of the unneeded messages that the archive marks as failed jobs. */
+  failed: number;
   /** Number of deliveries that remain for newer messages. */
   unusedDeliveries: number;
 }
@@ -42,6 +44,8 @@ export class QueueRemovals {
   private readonly findMatching: (message: MessageRecord) => readonly ReaderTally[];
   private passedCount = 0;
   private unneededCount = 0;
+  private failedCount = 0;
+  private readonly redelivered: ReadonlySet<number>;
 
   constructor(
     private readonly isWorkQueue: boolean,
@@ -53,6 +57,7 @@ export class QueueRemovals {
       ...reader,
       pending: new Set(states.get(reader.name)?.pending.map(({ seq }) => Number(seq))),
     }));
+    this.redelivered = new Set(archived.flatMap(({ state }) => state.redelivered.map(({ seq }) => Number(seq))));
     this.findMatching = indexByFilter(this.readers, ({ subjects }) => subjects);
   }
 
@@ -63,6 +68,7 @@ export class QueueRemovals {
     return {
       finished: Math.max(0, this.passedCount - deficit),
       unneeded: this.unneededCount,
+      failed: this.failedCount,
       unusedDeliveries: this.readers.reduce((sum, each) => sum + Math.max(0, each.deliveries), 0),
     };
   }
@@ -79,6 +85,7 @@ export class QueueRemovals {
     if (owed === undefined || owed.some(({ reachedSeq }) => reachedSeq < seq)) return;
     this.passedCount++;
     if (owed.length === 0) this.unneededCount++;
+    if (owed.length === 0 && this.redelivered.has(seq)) this.failedCount++;
     for (const reader of owed) {
       reader.acknowledgments--;
       if (seq > reader.savedSeq) reader.deliveries--;

@@ -97,7 +97,7 @@ function describeLateMessageRisk(stream: string, reason: string): string {
  * cannot. The update has another stream name in its body, so that it cannot take effect. This tests both the user's
  * permission and the configuration: 2.9 rejects the update for most streams with `republish`.
  */
-async function probeSubjectSwap(
+export async function probeSubjectSwap(
   api: JetStreamApi,
   config: StreamConfig,
 ): Promise<{ code: string | number } | undefined> {

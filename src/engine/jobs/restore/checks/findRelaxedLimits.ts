@@ -22,7 +22,7 @@ export const subjectLimitReason =
  * consumers if a limit is lowered, but a restore applies the limit to them. `listUploadVariants` decides on `max_bytes`.
  */
 export function findRelaxedLimits(
-  { config, summary, missingConsumers }: Omit<StreamToRestore, 'state'>,
+  { config, summary, missingConsumers, keepsRetention }: Omit<StreamToRestore, 'state'>,
   { rules, clustered }: Pick<TargetServer, 'rules' | 'clustered'>,
 ): RelaxedLimit[] {
   const limits: RelaxedLimit[] = [];
@@ -46,7 +46,8 @@ export function findRelaxedLimits(
   }
   if (exceedsTotalBeforeSubjectLimit('max_msgs', { summary, sent: config, rules }))
     limits.push({ field: 'max_msgs', relaxed: -1, planned: config.max_msgs ?? -1, reason: subjectLimitReason });
-  const reason = config.retention === 'interest' && !clustered && findInterestRisk(config, summary, rules);
+  const reason =
+    config.retention === 'interest' && !clustered && !keepsRetention && findInterestRisk(config, summary, rules);
   if (reason) limits.push({ field: 'retention', relaxed: 'limits', planned: 'interest', reason });
   return limits;
 }

@@ -27,6 +27,8 @@ export interface StreamToRestore {
   missingConsumers: readonly ConsumerSnapshot[];
   /** Whether the archive holds the live stream's own messages. The plan of the edit counts what its limits remove. */
   isRecreation?: boolean;
+  /** See `PlannedUpload.keepsRetention`. */
+  keepsRetention?: boolean | undefined;
   isRepair?: boolean | undefined;
 }
 

@@ -55,6 +55,8 @@ export function withCopy(planned: UploadedStream, archive: RewrittenArchive): Up
   delete upload.download;
   const { source, summary, rewritten: earlier } = upload;
   const { path, remove, copy, state } = archive;
+  // `listV1Variants` allows the conversion of an interest stream only because of the temporary retention.
+  if (copy.summary.format !== summary.format) delete upload.keepsRetention;
   // The plan's summary has the configurations that the consumers get during the upload.
   const configs = new Map(summary.consumers.map((each) => [each.name, each.config]));
   const archived = copy.summary.consumers.map((each) => ({ ...each, config: configs.get(each.name) ?? each.config }));

@@ -51,6 +51,7 @@ import { checkEarlierUpload, checkSkippedStream } from './partialStreams';
 import { listRepeatedRestores, planClosedSwaps, withoutClosedUploads } from './planClosedSwap';
 import { prepareUpload, raiseToOriginLimits, type PreparedStream, type PreparedUpload } from './prepareUpload';
 import { probeReplacements } from './probeReplacements';
+import { probeRetention } from './probeRetention';
 import { readTarget } from './readTarget';
 import { Declarations, withRepairDetails } from './freshStreams';
 import { partitionReplacedStreams, planReplacement, subtractStreamUsage } from './replacement';
@@ -192,11 +193,14 @@ async function createPlan(
       now: new Date(),
     };
     const isOwnBackup = manifest?.context === request.settings.context;
+    const uploads = await mapYielding(verified, (each) =>
+      prepareUpload(each, { names, declared, isOwnBackup }, request, server),
+    );
     const preparedStreams = raiseToOriginLimits(
       [
         ...merges.archives.map((each) => prepareMergedUpload(each, server)),
-        ...(await mapYielding(verified, (each) =>
-          prepareUpload(each, { names, declared, isOwnBackup }, request, server),
+        ...(await inParallel(uploads, maxConcurrentApiRequests, async (each) =>
+          request.isRecreation || listed.has(each.name) ? each : await probeRetention(api, each),
         )),
       ],
       server,
@@ -378,6 +382,7 @@ async function planStream(
       summary,
       state: toStreamState(source.state),
       missingConsumers,
+      keepsRetention: upload.keepsRetention,
       isRepair: request.isRepair,
     };
     const check = await checkAgainstServer({ ...toRestore, isRecreation: request.isRecreation === true }, server);

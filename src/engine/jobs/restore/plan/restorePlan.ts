@@ -348,6 +348,8 @@ export interface PlannedUpload {
   rewritten?: RewrittenUpload;
   /** A V1 copy that was written before the stream was paused. It may end at an earlier sequence. */
   preparedV1?: RewrittenArchive | undefined;
+  /** Set if an interest stream is uploaded with its own retention, because the user could not set a temporary one back. */
+  keepsRetention?: true;
   /** See `splitIntoSmallBlocks`. */
   usesSmallBlocks?: true;
 }

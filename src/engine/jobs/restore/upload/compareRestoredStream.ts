@@ -14,7 +14,7 @@ import { countRemovedMessages, hasLostLastSequence } from '../../source/announce
 import type { RelaxedLimit } from '../checks/findRelaxedLimits';
 import { predictLimitRemovals } from '../checks/limitRemovals';
 import type { ChangedConsumer } from '../plan/effects/consumerRecreation';
-import { describeUploadLoss, mayDropByTtl } from '../plan/effects/describeUploadLoss';
+import { describeRetentionLoss, describeUploadLoss, mayDropByTtl } from '../plan/effects/describeUploadLoss';
 import type { PlannedUpload } from '../plan/restorePlan';
 import {
   compareConsumers,
@@ -95,17 +95,22 @@ export async function compareRestoredStream(
     relaxedLimits: reply.limits ?? [],
   };
   const compare = () => compareMessages(stream, expected, reply.state, state);
-  const consumed =
-    compare().differences.length > 0 && removesAckedMessages(sent) && consumers !== undefined
-      ? await countConsumedMessages(upload, { state, ranges, consumers }, runTask)
-      : undefined;
-  stream.consumed = consumed;
+  // If the consumers cannot be listed, the archived ones still identify the failed jobs, but explain no removal.
+  const shouldCount = consumers
+    ? compare().differences.length > 0 && removesAckedMessages(sent)
+    : upload.keepsRetention && compare().notComparedBecause !== undefined;
+  const consumed = shouldCount
+    ? await countConsumedMessages(upload, { state, ranges, consumers: consumers ?? summary.consumers }, runTask)
+    : undefined;
+  stream.consumed = consumers && consumed;
   if (compare().differences.length > 0 && state.lastSeq > summary.lastSeq)
     stream.rollups = await findRollup(api, info, summary.lastSeq);
   const dueCount = expected.messages + Math.max(0, Number(state.lastSeq - summary.lastSeq));
   const mayHaveExpired = mayDropByTtl(upload, stream.now);
   const hasDropped = mayHaveExpired ? compare().differences.length > 0 : (consumed?.unneeded ?? 0) > 0;
-  const loss = hasDropped && state.messages < dueCount ? describeUploadLoss(upload, stream.now) : undefined;
+  const loss =
+    describeRetentionLoss(upload, consumed?.failed) ??
+    (hasDropped && state.messages < dueCount ? describeUploadLoss(upload, stream.now) : undefined);
   // A rollback would lose such messages too, so they get a difference of their own, which does not fail the upload.
   const dropped = loss === undefined ? [] : diffValues('droppedMessages', 'messages', dueCount, state.messages);
   stream.canExpireByTtl ||= mayHaveExpired;

@@ -35,14 +35,14 @@ export async function countConsumedMessages(
   upload: PlannedUpload,
   { state, ranges: present = [], consumers }: QueueReading,
   runTask: RunRemovalsTask,
-): Promise<(RemovalCause & Pick<RemovalCounts, 'unneeded'>) | undefined> {
+): Promise<(RemovalCause & Pick<RemovalCounts, 'unneeded' | 'failed'>) | undefined> {
   const { config, source, summary } = upload;
   const isWorkQueue = config.retention === 'workqueue';
   const readers = listReaders(upload, consumers, isWorkQueue);
   const archive = { archivePath: archivePathOf(upload), stream: source.name, anyStream: true };
   // An interest stream without consumers needs no message, but its messages are the reason for the restore.
   if (readers.length === 0) return undefined;
-  const { finished, unneeded, unusedDeliveries } = await runTask({
+  const { finished, unneeded, failed, unusedDeliveries } = await runTask({
     kind: 'queueRemovals',
     ...archive,
     isWorkQueue,
@@ -55,6 +55,7 @@ export async function countConsumedMessages(
     countSequences(clipRanges(present, Number(summary.lastSeq) + 1));
   return {
     unneeded,
+    failed,
     maxRemoved: finished + Math.min(unusedDeliveries, newerMissingCount),
     cause: isUsed ? 'messages have been consumed since the restore' : 'no consumer needs the removed messages',
   };

@@ -155,9 +155,9 @@ export class StreamRestorer {
     permits: UploadPermits,
   ): Promise<StreamRestoreResult> {
     const { name, upload, variants: [variant] = [] } = planned;
-    const { config, summary, source } = upload;
+    const { summary, source } = upload;
     const limits = [
-      ...findRelaxedLimits({ config, summary, missingConsumers: source.missingConsumers }, this.api),
+      ...findRelaxedLimits({ ...upload, missingConsumers: source.missingConsumers }, this.api),
       ...(variant?.limits ?? []),
     ];
     const temporary = new TemporaryLimits(upload, limits);

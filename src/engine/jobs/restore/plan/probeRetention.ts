@@ -1,0 +1,20 @@
+import { isSourcingConsumer } from '../../../config/names/serverOwned';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { probeSubjectSwap } from '../../safety/intakeWarnings';
+import { findRelaxedLimits } from '../checks/findRelaxedLimits';
+import type { PreparedStream } from './prepareUpload';
+
+/**
+ * Keeps the retention of an interest stream for its upload if the user may not update the stream. The temporary retention is a
+ * precaution, which would otherwise become permanent. The comparison reports any message that it would have saved.
+ */
+export async function probeRetention(api: JetStreamApi, prepared: PreparedStream): Promise<PreparedStream> {
+  if (!('upload' in prepared)) return prepared;
+  const { config, summary } = prepared.upload;
+  const limits = findRelaxedLimits({ config, summary, missingConsumers: [] }, api);
+  if (!limits.some(({ field }) => field === 'retention')) return prepared;
+  // Such an upload would lose messages that its consumers have not received yet.
+  if (summary.format === 'v1' && summary.consumers.some((each) => isSourcingConsumer(each.config))) return prepared;
+  const isDenied = (await probeSubjectSwap(api, config))?.code === 'permissionDenied';
+  return isDenied ? { ...prepared, upload: { ...prepared.upload, keepsRetention: true } } : prepared;
+}
