@@ -15,7 +15,6 @@ export interface Release {
   /** Abbreviated commit hash. */
   commit: string;
   engine: Pick<typeof Engine, CommonOperation> & Partial<typeof Engine>;
-  supportsEncryption: boolean;
   toolVersion: string;
 }
 
@@ -52,5 +51,5 @@ export async function buildRelease(revision: string, folder: string): Promise<Re
   const { version } = JSON.parse(readFileSync(join(source, 'package.json'), 'utf8')) as { version: string };
   const built = createRequire(__filename)(join(outdir, 'index.js')) as BuiltEngine;
   const engine = adaptEngine(built, join(outdir, 'worker.js')) as Release['engine'];
-  return { commit, engine, supportsEncryption: 'generateKey' in built, toolVersion: version };
+  return { commit, engine, toolVersion: version };
 }

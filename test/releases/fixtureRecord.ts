@@ -75,6 +75,26 @@ export interface StoredRepair {
   recordedAt: number;
 }
 
+/**
+ * A location with two sets of the stream ORDERS. In the second, it has a limit per subject, a gap and the last sequence 5.
+ * The stream was then rewound to the first, grew past that sequence, and was repaired before any backup saw the loss. The
+ * backups named the server's JetStream domain, and the repair did not.
+ */
+export interface StoredRewind {
+  path: string;
+  /** Folder names of the two sets, oldest first. */
+  sets: [string, string];
+  /** Time shortly after the repair, in Unix milliseconds. */
+  recordedAt: number;
+}
+
+/** A location with a backup of the stream ORDERS and of COPY, whose source got a marked start when both were restored. */
+export interface StoredAddedStart {
+  path: string;
+  /** Configurations of the restored streams. */
+  configurations: Configurations;
+}
+
 /** A location with a backup of the stream ORDERS, and a later set from a store in which message 5 was damaged. */
 export interface StoredSalvage {
   path: string;
@@ -99,6 +119,8 @@ export interface StoredOperation {
   uploadConfig?: Configurations[string];
   /** Configurations of the fence and its consumer. Absent if the operation had no fence. */
   fence?: Record<'config' | 'consumer', Configurations[string]>;
+  /** Names of the streams that were replaced together, each with its own record. Absent for a single operation. */
+  wave?: string[];
   /** Contents of the server after each possible value of `--resolve`. */
   outcomes: Record<string, ServerContents>;
 }
@@ -114,6 +136,8 @@ export interface FixtureRecord extends ServerContents {
   reset?: StoredReset;
   loss?: StoredLoss;
   repair?: StoredRepair;
+  rewind?: StoredRewind;
+  addedStart?: StoredAddedStart;
   salvage?: StoredSalvage;
   operations?: StoredOperation[];
 }

@@ -18,14 +18,13 @@ export async function writeSet(run: FixtureRun, streams: string[]): Promise<Writ
   return { title, kind: 'set', path: result.directory, streams, configurations: run.configurations };
 }
 
-/** Backs up the account with encryption to the test key, if the release supports that. */
-export async function writeEncryptedSet(run: FixtureRun, streams: string[]): Promise<WrittenItem[]> {
-  if (!run.release.supportsEncryption) return [];
+/** Backs up the account with encryption to the test key. */
+export async function writeEncryptedSet(run: FixtureRun, streams: string[]): Promise<WrittenItem> {
   const recipients = () => Promise.resolve([testKey.recipient]);
   const identities = () => Promise.resolve([]);
   setKeyring({ ...createKeyring(), recipients, identities });
   try {
-    return [{ ...(await writeSet(run, streams)), title: 'encrypted set' }];
+    return { ...(await writeSet(run, streams)), title: 'encrypted set' };
   } finally {
     setKeyring(undefined);
   }

@@ -13,7 +13,7 @@ import { readServerConfigurations } from './serverConfigurations';
 import { writeEncryptedSet, writeIncrement, writeSafetyBackup, writeSet, writeTgz } from './writeBackups';
 import { writeConfigurationFolder, writeUndoFolders } from './writeConfigurations';
 import { writeAcceptedReset, writeEncryptedChain } from './writeHistories';
-import { writeOpenLoss, writeRepairedLoss, writeSalvage } from './writeIncidents';
+import { writeAddedStart, writeOpenLoss, writeRepairedLoss, writeRewind, writeSalvage } from './writeIncidents';
 import { writeOperations } from './writeOperations';
 import { writeScheduleState } from './writeScheduleState';
 
@@ -39,7 +39,7 @@ export async function writeFixture(release: Release, { url, version }: NatsServe
   const streams: FixtureRecord['streams'] = {};
   for (const name of names) streams[name] = await readStream(url, name);
   const set = await writeSet(run, names);
-  const written = [set, ...increments, ...(await writeEncryptedSet(run, names)), await writeConfigurationFolder(run)];
+  const written = [set, ...increments, await writeEncryptedSet(run, names), await writeConfigurationFolder(run)];
   const hasAllItems = version === versionWithAllItems;
   if (hasAllItems) written.push(await writeSet(run, []), ...(await writeTgz(run, set.path ?? '')));
   written.push(...(await writeUndoFolders(run)));
@@ -50,7 +50,8 @@ export async function writeFixture(release: Release, { url, version }: NatsServe
   const incidents = release.engine.salvageStore && {
     salvage: await writeSalvage(run, version),
     ...(hasAllItems && { loss: await writeOpenLoss(run, version), operations: await writeOperations(run, version) }),
-    ...(hasAllItems && { repair: await writeRepairedLoss(run, version) }),
+    ...(hasAllItems && { repair: await writeRepairedLoss(run, version), rewind: await writeRewind(run, version) }),
+    ...(hasArchiveV2(version) && { addedStart: await writeAddedStart(run, version) }),
   };
 
   const record: FixtureRecord = {

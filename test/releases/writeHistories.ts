@@ -13,7 +13,6 @@ const consumer = 'BILLING';
 
 /** Writes an encrypted base and two increments, with new messages, acks and a deletion between them. */
 export async function writeEncryptedChain(run: FixtureRun): Promise<WrittenItem[]> {
-  if (!run.release.supportsEncryption || run.release.engine.copyStandaloneSet === undefined) return [];
   const context = 'chain';
   setKeyring(createKeyring([testKey], [testKey]));
   try {

@@ -1,19 +1,23 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { backupRequest, finishRun, plainSettings } from '../support/engine/engineRun';
+import { finishRun } from '../support/engine/engineRun';
+import { eventually } from '../support/eventually';
 import { withNatsServer } from '../support/servers/natsServer';
 import { damageStoredText } from '../support/streams/damageMessage';
 import { deleteStream, readStream, withClient } from '../support/streams/sampleStreams';
-import type { Release } from './buildRelease';
 import {
   incidentContext,
   incidentsFolderName,
+  type StoredAddedStart,
   type StoredLoss,
   type StoredRepair,
+  type StoredRewind,
   type StoredSalvage,
 } from './fixtureRecord';
 import type { FixtureRun } from './fixtureRun';
+import { appendMessages, backUp, createRewoundStream, repair, restore } from './incidentSteps';
+import { readServerConfigurations } from './serverConfigurations';
 
 /** Number of sets from which a release writes an index. */
 const indexedSets = 8;
@@ -62,6 +66,45 @@ export async function writeRepairedLoss({ release, folder }: FixtureRun, version
   });
 }
 
+/** Writes the history that {@link StoredRewind} describes. */
+export async function writeRewind({ release, folder }: FixtureRun, version: string): Promise<StoredRewind> {
+  const path = `${incidentsFolderName}/rewind`;
+  const location = join(folder, path);
+  return await withNatsServer({ version, domain: 'hub' }, async ({ url }) => {
+    const backUpDomain = () => backUp(release, url, location, '$JS.hub.API');
+    await appendMessages(url, 'ORDERS', 3);
+    const earlier = await backUpDomain();
+    await appendMessages(url, 'ORDERS', 2);
+    await withClient(url, async (_, jsm) => {
+      await jsm.streams.update('ORDERS', { max_msgs_per_subject: 100 });
+      await jsm.streams.deleteMessage('ORDERS', 2, false);
+    });
+    const later = await backUpDomain();
+    await deleteStream(url, 'ORDERS');
+    await createRewoundStream(url, earlier);
+    await repair(release, url, location, 2);
+    return { path, sets: [basename(earlier), basename(later)], recordedAt: Date.now() };
+  });
+}
+
+/** Writes the location that {@link StoredAddedStart} describes. Requires nats-server 2.15 or later. */
+export async function writeAddedStart({ release, folder }: FixtureRun, version: string): Promise<StoredAddedStart> {
+  const path = `${incidentsFolderName}/added-start`;
+  const location = join(folder, path);
+  const source = await withNatsServer({ version }, async ({ url }) => {
+    await appendMessages(url, 'ORDERS', 3);
+    await withClient(url, async (_, jsm) => {
+      await jsm.streams.add({ name: 'COPY', sources: [{ name: 'ORDERS', opt_start_seq: 2 }] });
+      await eventually(async () => assert.equal((await jsm.streams.info('COPY')).state.messages, 2));
+    });
+    return await backUp(release, url, location);
+  });
+  return await withNatsServer({ version }, async ({ url }) => {
+    await restore(release, url, location, source);
+    return { path, configurations: await readServerConfigurations(url) };
+  });
+}
+
 /** Writes the sets that {@link StoredSalvage} describes. */
 export async function writeSalvage({ release, folder }: FixtureRun, version: string): Promise<StoredSalvage> {
   const path = `${incidentsFolderName}/salvage`;
@@ -80,40 +123,4 @@ export async function writeSalvage({ release, folder }: FixtureRun, version: str
     const stream = { ...intact, messages: intact.messages.filter(({ seq }) => seq !== 5) };
     return { path, backup, salvaged, stream, recordedAt: Date.now() };
   });
-}
-
-/** Creates a stream unless it exists, and publishes messages whose bodies contain their sequences. */
-export async function appendMessages(url: string, name: string, count: number): Promise<void> {
-  await withClient(url, async (nc, jsm) => {
-    const { state } = await jsm.streams.add({ name });
-    for (let added = 1; added <= count; added += 1)
-      await nc.jetstream().publish(name, `message ${state.last_seq + added}`);
-  });
-}
-
-/** Backs up an account, and returns the folder of the set. */
-export async function backUp({ engine, toolVersion }: Release, url: string, location: string): Promise<string> {
-  const request = backupRequest(plainSettings(url, incidentContext), location, { toolVersion });
-  const { result } = await finishRun((ctx) => engine.backup(request, ctx));
-  return result.directory ?? assert.fail('The release wrote no set.');
-}
-
-/** Repairs an account, and checks how many messages the merge of its only stream has returned. */
-export async function repair(
-  { engine, toolVersion }: Release,
-  url: string,
-  location: string,
-  lostMessages: number,
-): Promise<void> {
-  const request = {
-    settings: plainSettings(url, incidentContext),
-    safetyFolder: location,
-    overrides: {},
-    parallel: 1,
-    toolVersion,
-    readBackups: () => engine.readLocation!(location, incidentContext, {}),
-    approve: () => Promise.resolve(),
-  };
-  const { result } = await finishRun((ctx) => engine.repair!(request, ctx));
-  assert.equal(result.streams[0]?.merged?.returned, lostMessages);
 }

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import type { RestoreRequest } from '../../src/engine';
 import { findOperations } from '../../src/engine/jobs/journal/findOperations';
 import { fenceNameOf } from '../../src/engine/util/fenceName';
-import { finishRun, plainSettings, restoreRequest } from '../support/engine/engineRun';
+import { finishRun, plainSettings } from '../support/engine/engineRun';
 import { withNatsServer } from '../support/servers/natsServer';
 import { startRelay } from '../support/servers/network/relay';
 import { deleteStream } from '../support/streams/sampleStreams';
 import type { Release } from './buildRelease';
 import { incidentContext, incidentsFolderName, type StoredOperation } from './fixtureRecord';
 import type { FixtureRun } from './fixtureRun';
+import { appendMessages, backUp, repair, restore } from './incidentSteps';
 import { readServerConfigurations, readServerContents, type Configurations } from './serverConfigurations';
-import { appendMessages, backUp, repair } from './writeIncidents';
 
 interface OperationSite {
   release: Release;
@@ -59,7 +59,7 @@ export async function writeOperations(run: FixtureRun, version: string): Promise
   const operations: StoredOperation[] = [];
   for (const scenario of scenarios)
     operations.push(await withNatsServer({ version }, ({ url }) => writeOperation(run, url, scenario)));
-  return operations;
+  return [...operations, await withNatsServer({ version }, ({ url }) => writeWave(run, url))];
 }
 
 /**
@@ -111,6 +111,36 @@ async function writeOperation(
   };
 }
 
+/**
+ * Replaces two streams together, and copies the record of each just before its upload. One copy of the location would
+ * catch the other stream at a random step.
+ */
+async function writeWave({ release, folder }: FixtureRun, url: string): Promise<StoredOperation> {
+  const path = `${incidentsFolderName}/replace-wave`;
+  const location = join(folder, 'scratch');
+  const wave = [stream, 'PAYMENTS'];
+  for (const name of wave) await appendMessages(url, name, 3);
+  const source = await backUp(release, url, location);
+  for (const name of wave) await appendMessages(url, name, 2);
+  const original = await readServerContents(url);
+
+  const copy = (from: string) => cpSync(from, join(folder, path, relative(location, from)), { recursive: true });
+  const copyOperation = async (name: string) => {
+    const record = (await findOperations(location)).operations.find((each) => each.stream === name && each.isDeleted);
+    if (record?.original?.savedIn !== undefined) [source, record.original.savedIn, record.folder].forEach(copy);
+  };
+  const relay = await startRelay({
+    target: new URL(url).host,
+    hold: (bytes) => Promise.all(wave.filter((name) => bytes.includes(`STREAM.RESTORE.${name} `)).map(copyOperation)),
+  });
+  await restoreWith({ confirmedDeletions: wave })({ release, url: relay.url, source, location }).finally(() =>
+    relay.cut(),
+  );
+  rmSync(location, { recursive: true });
+  const outcomes = { finish: await readServerContents(url), 'roll-back': original };
+  return { path, address: new URL(relay.url).host, wave, outcomes };
+}
+
 function targetOf({ release: { toolVersion }, url, location }: OperationSite) {
   return { settings: plainSettings(url, incidentContext), safetyFolder: location, parallel: 1, toolVersion };
 }
@@ -123,15 +153,8 @@ async function remove(site: OperationSite): Promise<void> {
 
 /** Returns an operation that restores the backup. By default, it replaces the stream. */
 function restoreWith(options: Partial<RestoreRequest>): Scenario['run'] {
-  return async (site) => {
-    const { engine } = site.release;
-    const target = targetOf(site);
-    const replace = restoreRequest(target.settings, site.source, { existing: 'replace', ...options });
-    const request = { ...replace, ...target, confirmedDeletions: [stream] };
-    const { result: plan } = await finishRun((ctx) => engine.planRestore!(request, ctx));
-    const { result } = await finishRun((ctx) => engine.restore!(request, plan, ctx));
-    assert.equal(result.streams[0]?.outcome, 'restored');
-  };
+  return ({ release, url, location, source }) =>
+    restore(release, url, location, source, { existing: 'replace', confirmedDeletions: [stream], ...options });
 }
 
 async function recreate(site: OperationSite): Promise<void> {

@@ -7,7 +7,7 @@ import { findBackups, type FoundBackup } from '../../../src/engine/backupSet/rea
 import { ScheduledBackup } from '../../../src/engine/jobs/unattended/schedule/scheduledBackup';
 import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
 import { hashFolder, readFixtures, storedFolderName, type StoredItem } from '../../releases/fixtureRecord';
-import { releasesFolder } from '../../releases/releaseArchives';
+import { releaseCommits, releasesFolder } from '../../releases/releaseArchives';
 import { testKey, useKeys } from '../../support/encryption/testKeys';
 import { finishRun } from '../../support/engine/engineRun';
 import { useSpareThread } from '../../support/engine/useSpareThread';
@@ -28,6 +28,19 @@ describe('release fixtures @quick', () => {
         kind,
       );
   });
+
+  // The generator skips a step if the engine no longer exports its function. Three earlier releases lack encrypted sets.
+  for (const commit of releaseCommits.slice(releaseCommits.indexOf('becf9bb') + 1)) {
+    it(`include for ${commit} every kind of item that an earlier release has`, () => {
+      const listKinds = (release: string) =>
+        fixtures
+          .filter(({ record }) => record.commit === release)
+          .flatMap(({ record }) => [...Object.keys(record), ...record.items.map(({ title }) => title)]);
+      const kinds = listKinds(commit);
+      const earlier = releaseCommits.slice(0, releaseCommits.indexOf(commit)).flatMap(listKinds);
+      assert.deepEqual(new Set(earlier.filter((kind) => !kinds.includes(kind))), new Set());
+    });
+  }
 
   it('include an operation that has left its fence', () => {
     assert.ok(fixtures.some(({ record }) => record.operations?.some(({ fence }) => fence !== undefined)));

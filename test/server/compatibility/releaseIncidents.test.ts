@@ -1,16 +1,25 @@
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { mock } from 'node:test';
 import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
-import { checkStatus, planPruning, verifyBackup } from '../../../src/engine';
+import { checkStatus, planPruning, readLocation, verifyBackup } from '../../../src/engine';
 import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import { summarizeManifest } from '../../../src/engine/backupSet/manifest/summarizeManifest';
 import { readCatalogSet } from '../../../src/engine/catalog/readCatalogSet';
 import { decodeCatalogSet, encodeCatalogSet, readSetIndex } from '../../../src/engine/catalog/setIndex';
 import { incidentContext as context, readFixtures, storedFolderName } from '../../releases/fixtureRecord';
+import { createRewoundStream } from '../../releases/incidentSteps';
 import { useTempDir } from '../../support/disk/tempDir';
-import { finishRun, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
+import {
+  backupRequest,
+  finishRun,
+  plainSettings,
+  restoreRequest,
+  runBackup,
+  runRestore,
+} from '../../support/engine/engineRun';
+import { mainLocation, useToolSite, type ToolSite } from '../../support/history/toolSite';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { readStream } from '../../support/streams/sampleStreams';
@@ -38,7 +47,7 @@ function useLocation(fixture: string, { path, recordedAt }: { path: string; reco
 }
 
 for (const { folder, record } of readFixtures()) {
-  const { commit, serverVersion: version, loss, repair, salvage } = record;
+  const { commit, serverVersion: version, loss, repair, rewind, addedStart, salvage } = record;
 
   if (loss !== undefined) {
     describe(`an open data loss recorded by ${commit} @quick`, () => {
@@ -108,6 +117,52 @@ for (const { folder, record } of readFixtures()) {
 
       it('keeps the set with the returned messages from being pruned before the next backup', async () => {
         assert.deepEqual((await listKeptSets()).slice(0, 2), repair.sets);
+      });
+    });
+  }
+
+  if (rewind !== undefined) {
+    describe(`a rewind that ${commit} repaired before any backup saw it @quick`, () => {
+      const { pathOf } = useLocation(folder, rewind);
+      const reason = 'it was rewound, and sequence 5 is now a different message';
+
+      // Only the observation's `loss` shows the rewind, and only the set's `domain` shows that it is about the same server.
+      it('is a repaired loss of the domain that was backed up', async () => {
+        const now = mock.method(Date, 'now', () => rewind.recordedAt);
+        const { catalog } = await readLocation(pathOf('..'), context, {}).finally(() => now.mock.restore());
+        const { resets, repairedResets = [] } = catalog.histories.get('ORDERS') ?? {};
+        assert.deepEqual([resets, repairedResets.map((each) => each.reason)], [[], [reason]]);
+      });
+
+      // Only the sample's `has_last_message` shows that sequence 5 was not the gap.
+      it(`is found by a new backup from the earlier sets alone ${tierOfRelease(commit)}`, async function () {
+        // A backup ignores a set whose date is in the future.
+        if (!natsServerVersions.includes(version) || Date.now() < rewind.recordedAt) this.skip();
+        for (const name of readdirSync(pathOf()))
+          if (!rewind.sets.includes(name)) rmSync(pathOf(name), { recursive: true });
+        await withNatsServer({ version }, async ({ url }) => {
+          await createRewoundStream(url, pathOf(rewind.sets[0]));
+          const { result } = await runBackup(backupRequest(plainSettings(url, context), pathOf('..')));
+          assert.deepEqual(
+            result.resets?.map((each) => each.reason),
+            [reason],
+          );
+        });
+      });
+    });
+  }
+
+  if (addedStart !== undefined) {
+    describe(`a start that ${commit} added to a source @full`, () => {
+      let site: ToolSite;
+      useToolSite((started) => (site = started), version);
+
+      it('is reported as drift only without its mark', async () => {
+        cpSync(join(folder, storedFolderName, addedStart.path), join(site.folder, mainLocation), { recursive: true });
+        for (const name of ['ORDERS', 'COPY']) await site.create(name, 0, addedStart.configurations[name]);
+        await site.run(0, 'drift', ...site.listSets());
+        await site.update('COPY', { metadata: {} });
+        assert.match(await site.run(5, 'drift', ...site.listSets()), /opt_start_seq/);
       });
     });
   }

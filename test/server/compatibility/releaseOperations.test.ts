@@ -4,6 +4,7 @@ import { cpSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } 
 import { join } from 'node:path';
 import { identifyProcess } from '../../../src/engine/disk/owner';
 import { findOperations } from '../../../src/engine/jobs/journal/findOperations';
+import { waveKeyOf } from '../../../src/engine/jobs/recovery/interrupted/resolveOperations';
 import { deleteSet } from '../../../src/engine/jobs/sets/prune/assessSetDeletion';
 import { readFixtures, storedFolderName, type StoredOperation } from '../../releases/fixtureRecord';
 import { readServerContents } from '../../releases/serverConfigurations';
@@ -25,6 +26,14 @@ for (const { folder, record } of readFixtures()) {
           await site.run(0, 'restore', '--resolve', resolution, '--confirm', 'ORDERS', '--yes');
           assert.deepEqual(await readServerContents(site.server.url), expected);
           assert.deepEqual(await findOperations(join(site.folder, mainLocation)), { operations: [], problems: [] });
+        });
+      }
+
+      if (operation.wave !== undefined) {
+        it('has records that belong to one wave', async () => {
+          const { operations } = await findOperations(join(site.folder, mainLocation));
+          assert.deepEqual(operations.map(({ stream }) => stream).sort(), operation.wave);
+          assert.equal(new Set(operations.map(waveKeyOf)).size, 1);
         });
       }
 

@@ -166,3 +166,10 @@ describe('the command line of release becf9bb', () => {
     'apply [source]': '--exclude-consumer=+ --check',
   });
 });
+
+// This release added no exit code.
+describe('the command line of release COMMIT', () => {
+  itKeepsFlags({
+    'messages source stream': `${storage} ${encryption} --verbose -v -q --output= --subject=+ --until= --identity=+ --as-of=`,
+  });
+});
