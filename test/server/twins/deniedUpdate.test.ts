@@ -43,7 +43,10 @@ describe('an interest stream that the user may not update on nats-server 2.15.2'
       await create(['ack'], 'audit');
       await site.connect(async (nc) => {
         const consumer = await nc.jetstream().consumers.get('ORDERS', 'worker');
-        const pulled = await nc.request('$JS.API.CONSUMER.MSG.NEXT.ORDERS.worker', '', { timeout: 30_000, noMux: true });
+        const pulled = await nc.request('$JS.API.CONSUMER.MSG.NEXT.ORDERS.worker', '', {
+          timeout: 30_000,
+          noMux: true,
+        });
         await nc.request(pulled.reply!, '-NAK', { timeout: 30_000 });
         assert.ok((await consumer.next())?.redelivered);
       });

@@ -89,7 +89,8 @@ export async function compareRestoredStream(
     summary,
     sent,
     consumers,
-    canExpireByTtl: sent['allow_msg_ttl'] === true || (summary.format === 'v2' && upload.source.config['allow_msg_ttl'] === true),
+    canExpireByTtl:
+      sent['allow_msg_ttl'] === true || (summary.format === 'v2' && upload.source.config['allow_msg_ttl'] === true),
     now: Date.now() + reply.clockAhead,
     rules: api.rules,
     relaxedLimits: reply.limits ?? [],
