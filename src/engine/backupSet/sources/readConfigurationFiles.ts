@@ -83,8 +83,8 @@ function yieldToJsonFile(
   const { file, parsed } = other;
   const [stream, jsonStream] = [parsed, item].map((each) => (each?.kind === 'consumer' ? each.stream : undefined));
   if (placeholderPattern.test(parsed.name + (stream ?? ''))) return undefined;
-  if (parsed.kind !== item?.kind) return other;
-  if (parsed.name === item.name && (stream === undefined || stream === jsonStream)) return undefined;
+  if (item && parsed.kind !== item.kind) return other;
+  if (parsed.name === item?.name && (stream === undefined || stream === jsonStream)) return undefined;
   const text = `${file} is not read, because it is named like ${other.jsonName}. If it is not a template or an old copy, rename it.`;
   return { ...other, warning: { text } };
 }

@@ -3,7 +3,7 @@ import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import { formatBytes } from '../../../util/text/format';
-import { hasInactiveTtls } from './limitRemovals';
+import { hasDueInactiveTtls } from './limitRemovals';
 import { listUploadVariants, reservedBytesOf, type UploadVariant } from './listUploadVariants';
 import { computeStoredBytes, estimateGapBytes, type SizedStream } from './storedBytes';
 import type { StreamToRestore, TargetServer } from './targetServer';
@@ -67,7 +67,7 @@ export function listV1Variants(stream: StreamToRestore, server: TargetServer): U
   const { config, summary } = stream;
   if (summary.format !== 'v2' || config.storage === 'memory') return [];
   // A standalone server starts a V1 upload before it has loaded all consumers, so it can remove the messages of the last ones.
-  if (config.retention === 'interest' && !server.clustered && !hasInactiveTtls(summary, config)) return [];
+  if (config.retention === 'interest' && !server.clustered && !hasDueInactiveTtls(summary, config)) return [];
   const uncompressedBytes =
     Math.max(summary.uncompressedBytes, summary.bytes) + estimateGapBytes(summary) + v1MetadataBytes;
   try {

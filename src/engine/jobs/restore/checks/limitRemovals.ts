@@ -136,6 +136,21 @@ export function hasInactiveTtls({ expiring }: Pick<ArchiveSummary, 'expiring'>, 
   return expiring !== undefined && config['allow_msg_ttl'] !== true;
 }
 
+/** Allowance for the steps before an upload, and for a server's clock that is ahead of this machine's. */
+const expiryGraceMs = 3_600_000;
+/** Throughput of a slow upload, during which more TTLs pass. */
+const minBytesPerMs = 1000;
+
+/** Returns whether a V2 archive has an inactive TTL that may pass before its upload ends. `now` is in Unix milliseconds. */
+export function hasDueInactiveTtls(
+  summary: Pick<ArchiveSummary, 'expiring' | 'firstExpiryTime' | 'bytes'>,
+  config: StreamConfig,
+  now = Date.now(),
+): boolean {
+  const { firstExpiryTime = Infinity, bytes } = summary;
+  return firstExpiryTime < now + expiryGraceMs + bytes / minBytesPerMs && hasInactiveTtls(summary, config);
+}
+
 /** Returns a warning if a server that loads the archive's files may remove messages with `Nats-TTL: never`. */
 export function describeIgnoredTtls(
   archive: ArchiveWithLimits & { summary: Pick<ArchiveSummary, 'format'> },

@@ -1,38 +1,51 @@
+import { messageOf } from '../../../errors';
 import type { StreamInfo } from '../../../model';
 import { poll } from '../../../util/async/retry';
+import { withFinalPeriod } from '../../../util/text/format';
 import { diffValues } from './diffValues';
-import { countCurrentReplicas, groupPollIntervalMs, hasQuorum, replicaStallTimeoutMs, type Group } from './readGroups';
+import { groupPollIntervalMs, hasQuorum, replicaStallTimeoutMs, type Group } from './readGroups';
 import type { Shortfall } from './withShortfall';
+
+/** Lowest average speed of a catch-up that is waited for. With publishers, a lag could otherwise rise and fall indefinitely. */
+const minBytesPerMs = 100;
 
 /**
  * Waits for a quorum of current replicas of a stream that was uploaded with all of them. The server confirms such a restore
- * while only the leader has the messages. Two readings in a row must agree, because a replica counts as current until it requests its catch-up.
+ * while only the leader has the messages. Never throws, so that the caller keeps the result of its comparison.
  *
  * @param signal Ends the wait without a difference, because the server continues on its own.
  */
 export async function awaitCatchUp(
-  { name, replicas }: { name: string; replicas: number },
+  { name, replicas, bytes }: { name: string; replicas: number; bytes: number },
   readInfo: () => Promise<Pick<StreamInfo, 'cluster'>>,
   signal: AbortSignal,
 ): Promise<Shortfall> {
+  const read = async () => ({ prefix: '', cluster: (await readInfo()).cluster, size: replicas });
+  const problem = await pollForQuorum(read, bytes, signal).then(
+    (group) => (hasQuorum(group) ? undefined : 'have not caught up.'),
+    (error: unknown) => `could not be checked. ${withFinalPeriod(messageOf(error))}`,
+  );
+  if (problem === undefined || signal.aborted) return { differences: [], nextSteps: [] };
+  return {
+    differences: diffValues('configuration', 'current replicas', replicas, 'unconfirmed'),
+    nextSteps: [`The replicas of stream ${name} ${problem} Check their servers before you restart its leader.`],
+  };
+}
+
+/** Requires a quorum in two readings in a row, because a replica counts as current until it requests its catch-up. */
+function pollForQuorum(read: () => Promise<Group>, bytes: number, signal: AbortSignal): Promise<Group> {
   const lags = new Map<string, number>();
-  let deadline = performance.now() + replicaStallTimeoutMs;
+  let lastProgressTime = performance.now();
+  const slowestEndTime = lastProgressTime + bytes / minBytesPerMs;
   let readingsWithQuorum = 0;
   const isDone = (group: Group) => {
-    for (const { name: server, lag } of group.cluster?.replicas ?? []) {
-      if (Number(lag) < (lags.get(server) ?? 0)) deadline = performance.now() + replicaStallTimeoutMs;
-      lags.set(server, Number(lag));
+    for (const { name, lag } of group.cluster?.replicas ?? []) {
+      if (Number(lag) < (lags.get(name) ?? 0)) lastProgressTime = performance.now();
+      lags.set(name, Number(lag));
     }
     readingsWithQuorum = hasQuorum(group) ? readingsWithQuorum + 1 : 0;
+    const deadline = Math.min(lastProgressTime, slowestEndTime) + replicaStallTimeoutMs;
     return readingsWithQuorum === 2 || signal.aborted || performance.now() > deadline;
   };
-  const read = async () => ({ prefix: '', cluster: (await readInfo()).cluster, size: replicas });
-  const group = await poll(read, { delayMs: groupPollIntervalMs, isDone });
-  if (hasQuorum(group) || signal.aborted) return { differences: [], nextSteps: [] };
-  return {
-    differences: diffValues('configuration', 'current replicas', replicas, countCurrentReplicas(group)),
-    nextSteps: [
-      `The replicas of stream ${name} have not caught up. Check their servers before you restart its leader.`,
-    ],
-  };
+  return poll(read, { delayMs: groupPollIntervalMs, isDone });
 }

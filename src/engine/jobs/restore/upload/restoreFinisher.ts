@@ -163,7 +163,7 @@ export class RestoreFinisher {
     return await reportWait(
       this.ctx,
       { stream: name, reason: 'replicas', usualSeconds: estimateReplicationSeconds(upload) },
-      awaitCatchUp({ name, replicas }, readInfo, this.ctx.signal),
+      awaitCatchUp({ name, replicas, bytes: upload.summary.bytes }, readInfo, this.ctx.signal),
     );
   }
 

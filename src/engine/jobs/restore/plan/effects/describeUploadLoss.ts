@@ -1,12 +1,7 @@
 import { mayLoseFailedJobs } from '../../../../archive/merge/failedJobs';
 import { countOf, joinFirstNames } from '../../../../util/text/format';
-import { hasInactiveTtls } from '../../checks/limitRemovals';
+import { hasDueInactiveTtls, hasInactiveTtls } from '../../checks/limitRemovals';
 import type { PlannedUpload } from '../restorePlan';
-
-/** Allowance for the steps before an upload, and for a server's clock that is ahead of this machine's. */
-const expiryGraceMs = 3_600_000;
-/** Throughput of a slow upload, during which more TTLs pass. */
-const minBytesPerMs = 1000;
 
 /**
  * Returns whether the server may drop messages that the original stream kept. A V2 restore skips each message whose `Nats-TTL` has
@@ -15,9 +10,7 @@ const minBytesPerMs = 1000;
  * @param now Current time in milliseconds since the Unix epoch: the server's time if known, otherwise this machine's.
  */
 export function mayDropByTtl({ source, config, summary }: PlannedUpload, now = Date.now()): boolean {
-  const { firstExpiryTime = Infinity, bytes } = summary;
-  const isDue = firstExpiryTime < now + expiryGraceMs + bytes / minBytesPerMs;
-  return isDue && hasInactiveTtls(summary, config) && hasInactiveTtls(summary, source.config);
+  return hasDueInactiveTtls(summary, config, now) && hasInactiveTtls(summary, source.config);
 }
 
 /** Returns which messages the server drops if it receives an upload as it is, and how to keep them. Undefined if it drops none. */
