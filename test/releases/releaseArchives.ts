@@ -18,6 +18,7 @@ export const releaseCommits: readonly string[] = [
   '20c65a5',
   'eed0a13',
   'becf9bb',
+  '306c0ab',
 ];
 
 export function archivePathOf(commit: string): string {

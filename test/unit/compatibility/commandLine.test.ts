@@ -168,7 +168,7 @@ describe('the command line of release becf9bb', () => {
 });
 
 // This release added no exit code.
-describe('the command line of release COMMIT', () => {
+describe('the command line of release 306c0ab', () => {
   itKeepsFlags({
     'messages source stream': `${storage} ${encryption} --verbose -v -q --output= --subject=+ --until= --identity=+ --as-of=`,
   });
