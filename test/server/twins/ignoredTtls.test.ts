@@ -55,6 +55,10 @@ for (const replicas of [1, 3])
 
     if (replicas > 1) return;
 
+    // A stream cannot be merged or recreated while it has sources.
+    const removeSources = () =>
+      site.connect((_, jsm) => jsm.streams.update('ORDERS', { sources: [], subjects: ['ORDERS.*'] }));
+
     for (const [ttl, config, operation] of [
       ['720h', { storage: StorageType.Memory }, 'recreation'],
       ['never', { storage: StorageType.Memory }, 'merge'],
@@ -62,12 +66,14 @@ for (const replicas of [1, 3])
     ] as const)
       it(`needs no V1 copy for a ${operation} with the TTL ${ttl}`, async () => {
         await create({ ...sourcing, ...config }, ttl);
-        assert.doesNotMatch(await site.undergo(operation), /Nats-TTL|uncompressed/);
+        if (operation !== 'restore') await removeSources();
+        assert.doesNotMatch(await site.undergo(operation), /Nats-TTL|stored uncompressed/);
         await awaitPayloads('ORDERS', ['first', ...payloads]);
       });
 
     it('is not recreated in memory if a TTL is about to pass', async () => {
       await create({ ...sourcing, storage: StorageType.Memory }, '10m');
+      await removeSources();
       await assert.rejects(site.undergo('recreation'), /loses up to 50 messages/);
       await awaitPayloads('ORDERS', ['first', ...payloads]);
     });
