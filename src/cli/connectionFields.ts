@@ -101,6 +101,11 @@ function replaces(flagged: string, field: string): boolean {
   return flagged === 'token' ? field !== 'creds' : flagged !== 'password' && flagged !== 'user_seed';
 }
 
+/** Returns whether merged settings have the credentials file that `NATS_CREDS` names. */
+export function hasCredsOfVariable({ creds }: ContextFile, env: NodeJS.ProcessEnv): boolean {
+  return creds === readFields([['creds', env['NATS_CREDS']]]).creds;
+}
+
 /** Rewords a message about the fields of a context for settings that came from flags and variables. */
 export function describeFlagProblem(message: string): string {
   const rows: readonly (readonly [string, string, string])[] = [

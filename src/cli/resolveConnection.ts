@@ -12,7 +12,12 @@ import {
 } from '../engine';
 import { joinNames } from '../engine/helpers';
 import { commandTable, type CommandSpec } from './commandTable';
-import { describeFlagProblem, findIgnoredCredentials, mergeConnectionFields } from './connectionFields';
+import {
+  describeFlagProblem,
+  findIgnoredCredentials,
+  hasCredsOfVariable,
+  mergeConnectionFields,
+} from './connectionFields';
 import { findContext, parseContextReference, readContext, type ContextReference } from './findContext';
 import { quote } from './formatFlags';
 import { printLog, warnOfResult } from './output';
@@ -172,14 +177,17 @@ async function resolveFields(
   signal: AbortSignal,
 ): Promise<ConnectionSettings> {
   const { allowPrograms, flags } = invocation;
-  const warn = (text: string) => warnOfResult(invocation, isContext ? text : describeFlagProblem(text));
+  const warn = (text: string) => warnOfResult(invocation, text);
+  const canSendTokenAlone = usesFlags && Boolean(flags.token ?? flags['token-file']) && flags.creds === undefined;
+  const onUnusableCreds = (problem: string) =>
+    warn(`Only the token is sent. ${hasCredsOfVariable(file, process.env) ? describeFlagProblem(problem) : problem}`);
   registerContextSecrets(name, file);
   try {
     return await resolveContext(name, file, {
       allowPrograms,
       allowPipes: true,
       allowRelativePaths: true,
-      allowTokenAlone: usesFlags && Boolean(flags.token ?? flags['token-file']) && flags.creds === undefined,
+      ...(canSendTokenAlone && { onUnusableCreds }),
       signal,
       warn,
     });

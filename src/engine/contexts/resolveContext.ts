@@ -22,8 +22,8 @@ interface ResolveOptions {
   allowPipes?: boolean;
   /** Whether a path may be relative to the working directory, as in the NATS CLI. */
   allowRelativePaths?: boolean;
-  /** Whether to continue with a warning if `creds` cannot be used, because the token may suffice. Default: false. */
-  allowTokenAlone?: boolean;
+  /** If set, `creds` is optional, and this receives the problem if it cannot be used. */
+  onUnusableCreds?: (problem: string) => void;
   /** Environment variables. Default: `process.env`. */
   env?: NodeJS.ProcessEnv;
   /** Folder that `~` expands to. Default: the user's home folder. */
@@ -158,8 +158,8 @@ async function readCredentials(
       const text = await readSecret(file[field] ?? '', { context, field }, options);
       Object.assign(credentials, parseCredentials(context, field, text));
     } catch (error) {
-      if (field !== 'creds' || !options.allowTokenAlone || isCancelled(error)) throw error;
-      options.warn?.(`Only the token is sent. ${messageOf(error)}`);
+      if (field !== 'creds' || !options.onUnusableCreds || isCancelled(error)) throw error;
+      options.onUnusableCreds(messageOf(error));
     }
   }
   return credentials;

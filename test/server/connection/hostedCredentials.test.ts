@@ -13,6 +13,7 @@ import { startNatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/network/relay';
 import { createOperatorSetup, type OperatorUser } from '../../support/servers/operator';
 import { connectTestClient } from '../../support/servers/testClient';
+import { writeContextFiles } from '../../support/vscode/contextFiles';
 
 const replace = ['restore', '--existing', 'replace', '--yes', '--confirm', 'ORDERS'];
 
@@ -153,6 +154,23 @@ describe('a token from a flag next to a credentials file that does not exist', (
         out + log,
         /Only the token is sent\. .*NATS_CREDS cannot be used: the referenced file does not exist/,
       );
+    }
+    for (const [creds, source] of [
+      ['', /NATS_CREDS cannot/],
+      [`${missing}2`, /"creds" in context "own" cannot/],
+    ] as const) {
+      writeContextFiles(tool.folder(), { own: { url, creds } });
+      const { out } = await tool.run(
+        0,
+        'backup',
+        '--context',
+        'own',
+        '--token',
+        token,
+        '--directory',
+        tool.folder('sets'),
+      );
+      assert.match(out, source);
     }
     await tool.run(2, ...backup, '--token', token, '--creds', missing);
     await tool.run(2, ...backup);

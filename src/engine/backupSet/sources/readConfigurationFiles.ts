@@ -85,7 +85,7 @@ function yieldToJsonFile(
   if (placeholderPattern.test(parsed.name + (stream ?? ''))) return undefined;
   if (item && parsed.kind !== item.kind) return other;
   if (parsed.name === item?.name && (stream === undefined || stream === jsonStream)) return undefined;
-  const text = `${file} is not read, because it is named like ${other.jsonName}. If it is not a template or an old copy, rename it.`;
+  const text = `${file} is not read, because it is named like ${other.jsonName}. To deploy it, give it another name. If it is a template, end its name with .template.`;
   return { ...other, warning: { text } };
 }
 
