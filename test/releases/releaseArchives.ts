@@ -18,6 +18,7 @@ export const releaseCommits: readonly string[] = [
   '20c65a5',
   'eed0a13',
   'becf9bb',
+  'f2fa8e2',
   '306c0ab',
 ];
 
