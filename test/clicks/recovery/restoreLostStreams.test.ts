@@ -38,6 +38,9 @@ describe('Restore Lost Streams in the workbench', () => {
         if (name === 'KV_settings') await eventually(() => nc.jetstream().views.kv('settings', { replicas }));
         else await eventually(() => jsm.streams.add({ name, subjects: [`${name}.*`], num_replicas: replicas }));
         const prefix = name === 'KV_settings' ? '$KV.settings' : name;
+        // The leader's subscription takes another route than its reply, so it can reach this server later. The probe stores nothing.
+        const probe = () => nc.jetstream().publish(`${prefix}.probe`, '', { expect: { streamName: 'OTHER' } });
+        await eventually(() => assert.rejects(probe, /expected stream/));
         for (let id = 0; id < count; id += 1) await nc.jetstream().publish(`${prefix}.${id}`, `${name} ${id}`);
       });
     /** Restarts every server with an empty data directory. */
