@@ -48,7 +48,7 @@ export function useTwinSite(version: string, replicas: number, serverConfig = ''
       };
       const logStarts = site.servers().map((server) => server.log().length);
       const { out, log } = await site.run(0, ...commands[operation], '--verbose');
-      if (operation === 'restore' && version.startsWith('2.15.')) await awaitLoggedCatchUp(logStarts);
+      if (operation === 'restore') await awaitLoggedCatchUp(logStarts);
       return out + log;
     },
 
