@@ -28,10 +28,16 @@ export class VscodePrompts extends VscodeWindow {
   /** Closes all editors, and opens the file of the workspace that has this name. */
   async openFile(name: string): Promise<void> {
     await this.runCommand('View: Close All Editors');
-    await this.runCommand('Go to File...');
-    await this.quickInput.locator('input.input').fill(name);
+    const row = this.quickInput.locator('.monaco-list-row.focused').filter({ hasText: name });
+    await retryInputUntil(
+      async () => {
+        await this.runCommand('Go to File...');
+        await this.quickInput.locator('input.input').fill(name, { timeout: inputTimeoutMs });
+        await row.waitFor();
+      },
+      () => row.isVisible(),
+    );
     // A click can be lost when the search results replace the rows of the recent files.
-    await this.quickInput.locator('.monaco-list-row.focused').filter({ hasText: name }).waitFor();
     await this.page.keyboard.press('Enter');
   }
 
