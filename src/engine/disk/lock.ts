@@ -29,7 +29,7 @@ const removalTimeoutMs = 30_000;
  * after its heartbeat has timed out.
  *
  * @param folder Absolute path of the lock folder, which must not be used for anything else.
- * @param onWait Called once if the lock is already held.
+ * @param onWait Called once if the lock is held by a process that may still be running.
  * @returns A function that releases the lock and never throws.
  * @throws BackupError `cancelled`, `fileAccess`; `diskFull` if no running process holds the lock and it cannot be created.
  */
@@ -42,11 +42,14 @@ export async function acquireLock(
   // Let a process that is already waiting go first.
   if (await hasLockWaiter(folder)) await delay(2 * pollIntervalMs);
   let hasWaited = false;
-  for (; !(await tryCreateLock(folder)); hasWaited = true) {
-    if (!hasWaited) onWait();
-    await markWaiting(folder).catch(ignoreDiskFull);
+  while (!(await tryCreateLock(folder))) {
     if (await isAbandoned(folder)) await removeAbandonedLock(folder);
-    else await delay(pollIntervalMs);
+    else {
+      if (!hasWaited) onWait();
+      hasWaited = true;
+      await markWaiting(folder).catch(ignoreDiskFull);
+      await delay(pollIntervalMs);
+    }
     throwIfAborted(signal, 'Waiting for a lock');
   }
   if (hasWaited) await rmdir(waiterMarkerOf(folder)).catch(() => undefined);

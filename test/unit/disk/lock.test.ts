@@ -26,13 +26,23 @@ describe('interprocess lock', () => {
     assert.deepEqual([maxHolders, done], [1, 6]);
   });
 
-  it('takes over the lock of a process that has exited', async () => {
+  async function createAbandonedLock() {
     const releaseOwnLock = await acquireLock(temp('own'), neverAborted, () => undefined);
     const owner = JSON.parse(readFileSync(temp('own', 'owner.json'), 'utf8')) as { host: string };
     await releaseOwnLock();
     const { pid } = spawnSync(process.execPath, ['--version']);
     mkdirSync(temp('left'));
     writeFileSync(temp('left', 'owner.json'), JSON.stringify({ ...owner, pid }));
+  }
+
+  it('reports no wait for the lock of a process that has exited', async () => {
+    await createAbandonedLock();
+    const release = await acquireLock(temp('left'), neverAborted, () => assert.fail('A wait was reported.'));
+    await release();
+  });
+
+  it('takes over the lock of a process that has exited', async () => {
+    await createAbandonedLock();
     const contenders = [1, 2, 3].map(async () => (await acquireLock(temp('left'), neverAborted, () => undefined))());
     await Promise.all(contenders);
   });

@@ -133,14 +133,14 @@ export class ServerLock {
   private async acquireMachineLock(description: string, onWait: () => void): Promise<HeldLock> {
     if (this.folder === undefined)
       return this.continueUnlocked(description, `this user has no home folder. ${cacheAdvice}`);
-    const info = this.readServerFacts();
+    const { serverId } = this.readServerFacts();
     const { settings } = this.api.connection;
     // Servers do not report a user's account, so all accounts share one lock.
-    const key = createHash('sha256').update(`${info.serverId} ${settings.apiPrefix}`).digest('hex').slice(0, 16);
+    const key = createHash('sha256').update(`${serverId} ${settings.apiPrefix}`).digest('hex').slice(0, 16);
     const folder = join(this.folder, key);
     try {
       const releaseLock = await acquireLock(folder, this.ctx.signal, () => {
-        const text = `${description} is waiting for another operation on this computer that is restoring, creating or deleting streams on ${info.serverName}.`;
+        const text = `${description} is waiting for another operation on this computer that is restoring, creating or deleting streams on the same server.`;
         this.ctx.emit({ kind: 'message', level: 'info', text });
         onWait();
       });
