@@ -101,17 +101,15 @@ function replaces(flagged: string, field: string): boolean {
   return flagged === 'token' ? field !== 'creds' : flagged !== 'password' && flagged !== 'user_seed';
 }
 
-/** Returns whether merged settings have the credentials file that `NATS_CREDS` names. */
-export function hasCredsOfVariable({ creds }: ContextFile, env: NodeJS.ProcessEnv): boolean {
-  return creds === readFields([['creds', env['NATS_CREDS']]]).creds;
-}
-
-/** Rewords a message about the fields of a context for settings that came from flags and variables. */
-export function describeFlagProblem(message: string): string {
-  const rows: readonly (readonly [string, string, string])[] = [
-    ['server', 'NATS_URL', 'url'],
-    ...Object.values(fieldGroups).flat(),
-  ];
+/**
+ * Rewords a message about a field of a context if the field's value came from a flag or a variable.
+ *
+ * @param saved The context before {@link mergeConnectionFields}. Undefined if there is no context.
+ */
+export function describeFieldProblem(message: string, merged: ContextFile, saved: ContextFile | undefined): string {
+  const rows = [['server', 'NATS_URL', 'url'] as const, ...Object.values(fieldGroups).flat()];
+  const subject = /^(?:Context "[^"]*": )?"(\w+)"/.exec(message)?.[1];
+  if (saved && !rows.some(([, , field]) => field === subject && merged[field] !== saved[field])) return message;
   return message
     .replace(/^Context "[^"]*": | in context "[^"]*"| Edit the context\.$/g, '')
     .replace(/"(\w+)"/g, (quoted, name) => {

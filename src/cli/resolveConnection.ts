@@ -12,16 +12,18 @@ import {
 } from '../engine';
 import { joinNames } from '../engine/helpers';
 import { commandTable, type CommandSpec } from './commandTable';
-import {
-  describeFlagProblem,
-  findIgnoredCredentials,
-  hasCredsOfVariable,
-  mergeConnectionFields,
-} from './connectionFields';
+import { describeFieldProblem, findIgnoredCredentials, mergeConnectionFields } from './connectionFields';
 import { findContext, parseContextReference, readContext, type ContextReference } from './findContext';
 import { quote } from './formatFlags';
 import { printLog, warnOfResult } from './output';
 import { usageError, type Invocation } from './readArguments';
+
+/** The fields of a connection, and those of its context before flags and variables were applied. */
+interface ConnectionFields {
+  merged: ContextFile;
+  /** Undefined if there is no context. */
+  saved: ContextFile | undefined;
+}
 
 /** Name of a server that has no context, for a command that stores nothing under the name. */
 export const unnamedServer = 'server';
@@ -73,10 +75,10 @@ export async function resolveReadOnlySettings(
   const context = reference?.name;
   const ignoredUrl = describeIgnoredUrl(invocation, context);
   if (ignoredUrl !== undefined) warnOfResult(invocation, `${ignoredUrl} To use it, pass --no-context.`);
-  const file = await readConnectionFields(invocation, reference);
+  const fields = await readConnectionFields(invocation, reference);
   const name = invocation.flags.name ?? context ?? defaultName ?? (await resolveBackupName(invocation));
   return {
-    ...(await resolveFields({ name: context ?? name, isContext: context !== undefined }, file, invocation, signal)),
+    ...(await resolveFields({ name: context ?? name }, fields, invocation, signal)),
     context: name,
     readOnly: true,
   };
@@ -101,9 +103,9 @@ export async function resolveWritableSettings(
     const advice = `Pass --context ${reference?.path ?? context} to write to the context's server, or --no-context to write to NATS_URL.`;
     throw new BackupError('invalidOption', `${ignoredUrl} ${advice}`);
   }
-  const file = await readConnectionFields(invocation, reference);
+  const fields = await readConnectionFields(invocation, reference);
   const name = context ?? invocation.flags.name ?? defaultName ?? (await resolveBackupName(invocation));
-  const settings = await resolveFields({ name, isContext: context !== undefined }, file, invocation, signal);
+  const settings = await resolveFields({ name }, fields, invocation, signal);
   return invocation.flags['dry-run'] ? { ...settings, readOnly: true } : settings;
 }
 
@@ -114,9 +116,9 @@ export async function resolveOtherContext(
   signal: AbortSignal,
 ): Promise<ConnectionSettings> {
   const reference = parseContextReference(value, '--system-context');
-  const file = await readContext(reference);
+  const saved = await readContext(reference);
   return {
-    ...(await resolveFields({ name: reference.name, isContext: true, usesFlags: false }, file, invocation, signal)),
+    ...(await resolveFields({ name: reference.name, usesFlags: false }, { merged: saved, saved }, invocation, signal)),
     readOnly: true,
   };
 }
@@ -130,7 +132,7 @@ function describeIgnoredUrl({ flags }: Invocation, context: string | undefined):
 async function readConnectionFields(
   invocation: Invocation,
   reference: ContextReference | undefined,
-): Promise<ContextFile> {
+): Promise<ConnectionFields> {
   const { flags } = invocation;
   const context = reference?.name;
   if (context === undefined && flags.server === undefined && !process.env['NATS_URL']) {
@@ -152,7 +154,7 @@ async function readConnectionFields(
       invocation,
       '--password-file is ignored, because no NATS user is set. To encrypt backups, use --recipient.',
     );
-  return fields;
+  return { merged: fields, saved: file };
 }
 
 /** @throws BackupError `invalidOption` if the command does not accept any doubt about the account. */
@@ -171,8 +173,8 @@ function reportIgnoredCredentials(invocation: Invocation, { name, path }: Contex
 }
 
 async function resolveFields(
-  { name, isContext, usesFlags = true }: { name: string; isContext: boolean; usesFlags?: boolean },
-  file: ContextFile,
+  { name, usesFlags = true }: { name: string; usesFlags?: boolean },
+  { merged, saved }: ConnectionFields,
   invocation: Invocation,
   signal: AbortSignal,
 ): Promise<ConnectionSettings> {
@@ -180,10 +182,10 @@ async function resolveFields(
   const warn = (text: string) => warnOfResult(invocation, text);
   const canSendTokenAlone = usesFlags && Boolean(flags.token ?? flags['token-file']) && flags.creds === undefined;
   const onUnusableCreds = (problem: string) =>
-    warn(`Only the token is sent. ${hasCredsOfVariable(file, process.env) ? describeFlagProblem(problem) : problem}`);
-  registerContextSecrets(name, file);
+    warn(`Only the token is sent. ${describeFieldProblem(problem, merged, saved)}`);
+  registerContextSecrets(name, merged);
   try {
-    return await resolveContext(name, file, {
+    return await resolveContext(name, merged, {
       allowPrograms,
       allowPipes: true,
       allowRelativePaths: true,
@@ -193,7 +195,10 @@ async function resolveFields(
     });
   } catch (error) {
     if (!isBackupError(error)) throw error;
-    if (!isContext && error.code === 'invalidContext') throw usageError(describeFlagProblem(error.message));
+    if (error.code === 'invalidContext') {
+      const text = describeFieldProblem(error.message, merged, saved);
+      throw saved === undefined ? usageError(text) : new BackupError(error.code, text, error);
+    }
     if (error.option !== 'allowPrograms') throw error;
     throw new BackupError('invalidOption', `${error.message} To allow it, pass --allow-programs.`, { cause: error });
   }

@@ -129,6 +129,17 @@ describe('the credentials of a hosted account', () => {
     assert.match((await tool.run(0, 'backup', ...flags, 's3cret-token', ...location())).out, /verified 1 stream/);
     assert.match((await tool.run(1, 'backup', ...flags, 'wrong-token', ...location())).log, /rejected/);
   });
+
+  it('are reported under their flag instead of the context if the file of a flag is missing', async () => {
+    const { url } = await start();
+    const missing = tool.folder('missing');
+    writeContextFiles(tool.folder(), { own: { url, creds: file() }, broken: { url, creds: missing } });
+    const backUp = async (context: string, ...flags: string[]) =>
+      (await tool.run(1, 'backup', '--context', context, '--directory', tool.folder('sets'), ...flags)).log;
+    assert.match(await backUp('own', '--creds', missing), /^--creds or NATS_CREDS cannot be used.*\[invalidContext]/m);
+    assert.match(await backUp('own', '--tlsca', missing), /^--tlsca or NATS_CA cannot be used/m);
+    assert.match(await backUp('broken', '--tlsca', missing), /^"creds" in context "broken" cannot be used/m);
+  });
 });
 
 describe('a token from a flag next to a credentials file that does not exist', () => {
