@@ -1,4 +1,5 @@
 import { stat, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { BackupError } from '../errors';
 import { withFileErrors } from './fileError';
 import { flush, privateFileMode } from './privateFile';
@@ -25,6 +26,10 @@ export async function saveToFile<T>(path: string, write: (file: PendingFile) => 
     // A rename would replace a device or a pipe instead of writing to it.
     if (existing?.isFile() === false)
       throw new BackupError('fileAccess', `Cannot save to ${path}, because it is not a regular file. Choose a file.`);
+    if ((await ifExists(stat(dirname(path)))) === undefined) {
+      const text = `Cannot save to ${path}, because its folder does not exist. Create the folder, or choose another path.`;
+      throw new BackupError('fileAccess', text);
+    }
     const target = existing === undefined ? path : await resolveLinks(path);
     const mode = (existing?.mode ?? privateFileMode) & 0o777;
     return await writeThenRename(target, (temporaryPath) => write({ path, temporaryPath, mode }));

@@ -38,6 +38,7 @@ eachServer('the get command', (server) => {
     assert.deepEqual([result.entry.size, result.path], [content.length, folder('saved')]);
     assert.ok(content.equals(readFileSync(result.path)));
     assert.match((await run(1, ...get, '--output', folder())).log, /not a regular file/);
+    assert.match((await run(1, ...get, '--output', folder('missing', 'saved'))).log, /its folder does not exist/);
     const { child, ended } = start(...get);
     child.stdout.once('data', () => child.stdout.destroy());
     await ended.catch(() => once(child, 'exit'));

@@ -115,6 +115,5 @@ export async function createSafetyBackup(
   if (saved?.compared === 'notCompared')
     throw unusableSafetyBackupError(stream, 'was not compared with the server', saved.notComparedBecause);
   if (directory !== undefined && saved?.outcome === 'backedUp' && saved.verified) return directory;
-  const text = `Stream ${stream} is unchanged, because its messages cannot be backed up.`;
-  throw new BackupError('notSupported', text);
+  throw new BackupError('notSupported', `The messages of stream ${stream} cannot be backed up.`);
 }

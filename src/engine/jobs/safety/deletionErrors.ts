@@ -38,7 +38,7 @@ export class MustNotWaitError extends BackupError {
 }
 
 export function unusableSafetyBackupError(stream: string, reason: string, details = ''): BackupError {
-  const text = `Stream ${stream} is unchanged, because its safety backup ${reason}. ${details}`;
+  const text = `The safety backup of stream ${stream} ${reason}. ${details}`;
   return new BackupError('notSupported', text.trimEnd());
 }
 

@@ -90,9 +90,11 @@ describe(`a single message that nats-server ${version} does not restore`, () => 
     };
     const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
     assert.equal(plan.streams[0]?.action, 'replace');
-    const [stream] = (await finishRun((ctx) => restore(request, plan, ctx))).result.streams;
+    const { result, messages } = await finishRun((ctx) => restore(request, plan, ctx));
+    const [stream] = result.streams;
     assert.equal(stream?.replaced?.now, 'asItWas');
-    assert.match(stream.error?.message ?? '', /is unchanged, because its safety backup would fail to restore/);
+    assert.match(stream.error?.message ?? '', /safety backup.* would fail to restore/);
+    assert.equal(messages.join('\n').match(/is unchanged/g)?.length, 1);
   }
 
   it('makes the plan reject a restore into memory if it exceeds max_payload', async () => {

@@ -46,6 +46,8 @@ describe('the restore result document', () => {
     const merged = { unit: 'message', returned: 100, kept: 1, omitted, redelivered: 0, gap } as const;
     const lines = await renderLines([createRestoredStream('A', { merged })]);
     assert.match(lines.join('\n'), /Sequences 101 to 120 are in neither .* up to 20 messages cannot return/);
+    const single = createRestoredStream('A', { merged: { ...merged, gap: { first: '101', last: '101' } } });
+    assert.match((await renderLines([single])).join('\n'), /Sequence 101 is in neither/);
   });
 
   it('starts with the number of streams that match the backup, and lists those that differ or were not restored', async () => {

@@ -51,12 +51,14 @@ function listOmissions(report: MergeReport): PlanWarning[] {
       Math.max(0, omitted.superseded - countSuperseded(report)),
       "that the bucket's history does not keep",
     ).map(toDetail),
-    ...(gap
-      ? [
-          `Sequences ${gap.first} to ${gap.last} are in neither the backup nor the stream, so up to ${countOf(Number(gap.last) - Number(gap.first) + 1, 'message')} cannot return.`,
-        ]
-      : []),
+    ...(gap ? [describeGap(gap)] : []),
   ];
+}
+
+function describeGap({ first, last }: NonNullable<MergeReport['gap']>): string {
+  if (first === last) return `Sequence ${first} is in neither the backup nor the stream, so its message cannot return.`;
+  const count = countOf(Number(last) - Number(first) + 1, 'message');
+  return `Sequences ${first} to ${last} are in neither the backup nor the stream, so up to ${count} cannot return.`;
 }
 
 function describeSuperseded(report: MergeReport): PlanNote[] {
