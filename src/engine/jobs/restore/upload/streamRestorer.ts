@@ -1,12 +1,11 @@
-import { withAddress } from '../../../backupSet/location/s3/downloadArchive';
 import { adaptConsumer } from '../../../config/fields/consumerSettings';
-import { BackupError, fromPlainError, toPlainError, type PlainError } from '../../../errors';
-import type { StreamInfo, StreamState } from '../../../model';
+import { BackupError, toPlainError } from '../../../errors';
+import type { StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { isStalledRestore, isTooLargeToPlace } from '../../../nats/api/serverTexts';
 import { stepsFieldOf } from '../../../nextStep';
 import type { Emit } from '../../../progress';
-import type { StreamFigures, StreamRestoreResult } from '../../../results/runResults';
+import type { StreamRestoreResult } from '../../../results/runResults';
 import type {
   RestoreTaskFailure,
   RestoreTaskResult,
@@ -16,12 +15,11 @@ import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { onAbort, throwIfAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
 import { Semaphore } from '../../../util/async/semaphore';
-import { countOf, formatBytes, withFinalPeriod } from '../../../util/text/format';
+import { formatBytes, withFinalPeriod } from '../../../util/text/format';
 import { TakenOverError } from '../../journal/takeover';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import type { RunMeter } from '../../run/runMeter';
 import type { TransferSlot } from '../../run/transferSlot';
-import { stopCreatorAdvice } from '../../server/emptyStreams';
 import { findLiveStream } from '../../server/findAssignedStream';
 import { omitStreamFromIdentity, type KnownServer } from '../../server/knownServer';
 import { isFailedDial, isOutage, Reconnection } from '../../server/reconnection';
@@ -53,6 +51,13 @@ import { convertUpload } from './attempts/convertUpload';
 import { FinalStateDetector } from './attempts/finalStateDetector';
 import { removeUpload, type Cleanup } from './attempts/removeUpload';
 import { UploadAttempts } from './attempts/uploadAttempts';
+import {
+  canceledError,
+  describeFailure,
+  explainTakenName,
+  loadedFromFilesError,
+  withSourceAddress,
+} from './attempts/uploadErrors';
 import { awaitFollowerStep } from './awaitFollowerStep';
 import type { RestoreSuccessReply } from './compareRestoredStream';
 import { createCheckedRetry } from './createCheckedRetry';
@@ -409,42 +414,4 @@ function createDelayedSignal(signal: AbortSignal, milliseconds: number): AbortSi
   const delayedController = new AbortController();
   onAbort(signal, () => void setTimeout(() => delayedController.abort(), milliseconds).unref());
   return delayedController.signal;
-}
-
-/** Returns why an upload failed, without the advice that a retry makes unnecessary. */
-function describeFailure(stream: string, { error }: RestoreTaskFailure): string {
-  if (isStalledRestore(error)) return `The server aborted the upload of stream ${stream}, because its disk is slow.`;
-  if (isOutage(error)) return `An outage interrupted the upload of stream ${stream}.`;
-  if (error.serverText === undefined) return withFinalPeriod(error.message);
-  return `The server rejected stream ${stream}: ${withFinalPeriod(error.serverText)}`;
-}
-
-/** Adds the cause and the remedy if the stream's name, which was free or freed for this restore, is in use. */
-function explainTakenName(stream: string, error: PlainError): PlainError {
-  if (error.code !== 'streamExists') return error;
-  const message = `Stream ${stream} already exists, because another client created it after the restore was planned. ${stopCreatorAdvice}`;
-  return { ...error, message };
-}
-
-function loadedFromFilesError({ config, state }: StreamInfo, expected: StreamFigures): PlainError {
-  const message =
-    `Stream ${config.name} was not restored, because the server still had files of a stream with that name and has now ` +
-    `loaded them. It may have skipped them at startup; check its log. The stream has ${countOf(state.messages, 'message')} ` +
-    `up to sequence ${state.lastSeq}, and the backup has ${expected.messages} up to ${expected.lastSeq}. The stream was kept, ` +
-    `but the restore has set its configuration and may have reset its consumers. If it has the messages that you need, keep it and back it up. Otherwise, replace ` +
-    `the stream, which takes a safety backup of it first.`;
-  return { code: 'streamExists', message };
-}
-
-function canceledError(stream: string): PlainError {
-  return { code: 'cancelled', message: `The restore of stream ${stream} was canceled.` };
-}
-
-/** Makes the error of an upload name the remote archive instead of its local copy. */
-function withSourceAddress(result: RestoreTaskResult, { source, download }: PlannedUpload): RestoreTaskResult {
-  if (result.error === undefined || download === undefined) return result;
-  return {
-    ...result,
-    error: toPlainError(withAddress(fromPlainError(result.error), download.path, source.archivePath)),
-  };
 }
