@@ -14,7 +14,7 @@ export function useTwinSite(version: string, replicas: number, serverConfig = ''
   // A purge would also make the server forget which jobs have failed (`consumer.purge`).
   const deleteLastMessage = () =>
     connect(async (_, jsm) => jsm.streams.deleteMessage('ORDERS', (await site.readInfo()).state.last_seq, false));
-  /** Waits for the replicas of ORDERS. Only the logs show a stalled one, with which a step-down can leave the stream without a leader. */
+  /** Waits for the replicas of ORDERS. Only the logs show a stalled one, on whose server a consumer has no pending messages. */
   async function awaitLoggedCatchUp(logStarts: readonly number[]): Promise<void> {
     const { config, state } = await connect((_, jsm) => jsm.streams.info('ORDERS'));
     if (config.num_replicas === 1 || state.messages === 0) return;
