@@ -151,13 +151,18 @@ eachServer('the comparison of a drill', (server, version) => {
   }
 
   /** Uploads the later archive, which lacks message 7, but compares the stream with the earlier one. */
-  async function drillWithLostMessage(summary: Partial<PlannedUpload['summary']> = {}, stream = 'LOG') {
+  async function drillWithLostMessage(summary: Partial<PlannedUpload['summary']> = {}, stream = 'LOG', config = {}) {
     const complete = (await inspectSource(set)).streams.find(({ name }) => name === stream);
     const change = (upload: PlannedUpload) => ({
       ...upload,
       summary: { ...upload.summary, ...summary },
       download: { path: upload.source.archivePath, sha256: upload.sha256 },
-      source: { ...upload.source, archivePath: complete?.archivePath ?? '', sha256: complete?.sha256 ?? '' },
+      source: {
+        ...upload.source,
+        config: { ...upload.source.config, ...config },
+        archivePath: complete?.archivePath ?? '',
+        sha256: complete?.sha256 ?? '',
+      },
     });
     return await drillChanged(laterSet, change, stream);
   }
@@ -177,6 +182,9 @@ eachServer('the comparison of a drill', (server, version) => {
   if (!hasArchiveV2(version)) return;
 
   it('does not attribute a lost message to the TTLs of other messages', async () => {
-    assert.deepEqual(await drillWithLostMessage({ messages: 599, expiring: 1 }), ['failed', 'message 7']);
+    const summary = { messages: 599, expiring: 1 };
+    assert.deepEqual(await drillWithLostMessage(summary), ['failed', 'messages']);
+    // If the stream applies TTLs, they explain the count, so only the comparison of the messages can find the loss.
+    assert.deepEqual(await drillWithLostMessage(summary, 'LOG', { allow_msg_ttl: true }), ['failed', 'message 7']);
   });
 });
