@@ -109,7 +109,7 @@ describe('the context form', () => {
     await vscode.answerDialog('Save Anyway');
     await vscode.waitForNotification('Context "local" was saved without a successful connection test.');
     assert.doesNotMatch(readFileSync(contextPath(), 'utf8'), /pa55/);
-    await vscode.openContainer('JetStream');
+    // The extension opens its view to reveal the new context. A click on the icon could close the view again.
     await vscode.expandTreeRow('Contexts', /^local/);
     await vscode.treeRow('Contexts', /^Connectprotected context/);
   });
