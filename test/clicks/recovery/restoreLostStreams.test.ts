@@ -9,6 +9,7 @@ import { eventually } from '../../support/eventually';
 import { startCluster } from '../../support/servers/cluster';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
+import { awaitListening } from '../../support/streams/awaitListening';
 import { withClient } from '../../support/streams/sampleStreams';
 import { openWithContexts } from '../../support/vscode/openWithContexts';
 import { HistoryPage } from '../../support/vscode/pages/historyPage';
@@ -38,9 +39,8 @@ describe('Restore Lost Streams in the workbench', () => {
         if (name === 'KV_settings') await eventually(() => nc.jetstream().views.kv('settings', { replicas }));
         else await eventually(() => jsm.streams.add({ name, subjects: [`${name}.*`], num_replicas: replicas }));
         const prefix = name === 'KV_settings' ? '$KV.settings' : name;
-        // The leader's subscription takes another route than its reply, so it can reach this server later. The probe stores nothing.
-        const probe = () => nc.jetstream().publish(`${prefix}.probe`, '', { expect: { streamName: 'OTHER' } });
-        await eventually(() => assert.rejects(probe, /expected stream/));
+        // The leader's subscription takes another route than its reply, so it can reach this server later.
+        await awaitListening(nc, `${prefix}.probe`);
         for (let id = 0; id < count; id += 1) await nc.jetstream().publish(`${prefix}.${id}`, `${name} ${id}`);
       });
     /** Restarts every server with an empty data directory. */

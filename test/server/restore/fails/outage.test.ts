@@ -11,6 +11,7 @@ import { eventually } from '../../../support/eventually';
 import type { Relay } from '../../../support/servers/network/relay';
 import { interrupt, useFlakyLink } from '../../../support/servers/network/useFlakyLink';
 import { natsServerVersions } from '../../../support/servers/tools';
+import { awaitListening } from '../../../support/streams/awaitListening';
 import { createBigStream } from '../../../support/streams/bigStream';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
@@ -219,8 +220,7 @@ for (const version of natsServerVersions.slice(-2))
         );
         const lacking = await withClient(url, async (nc, jsm) => {
           // The stream replies to publishers once the server has ended the upload.
-          const probe = () => nc.jetstream().publish('big.probe', '', { expect: { streamName: 'OTHER' } });
-          await eventually(() => assert.rejects(probe, /expected stream/));
+          await awaitListening(nc, 'big.probe');
           const { messages } = (await jsm.streams.info('BIG')).state;
           for (let index = 0; index < newer; index += 1) await nc.jetstream().publish('big.new');
           return 512 - messages;
