@@ -5,13 +5,10 @@ import type { JsonObject } from '../../../src/engine/model';
 import { parseReplyJson } from '../../../src/engine/util/json/losslessJson';
 import { eachServer } from '../../support/servers/eachServer';
 
-/** JSON members of a stream configuration, with spellings and duplicates that a parser could misread. */
-const jsonMemberVariants = [
+/** JSON members of a stream configuration, with spellings that a parser could misread. */
+const spellings = [
   '"max_msgs":7',
   '"MAX_MSGS":7',
-  '"max_msgs":-1,"MAX_MSGS":7',
-  '"MAX_MSGS":7,"max_msgs":-1',
-  '"max_msgs":-1,"max_msgs":7',
   '"max_m\u017fgs":7',
   '"max_m\\u017fgs":7',
   '"max_msg\u015f":7',
@@ -22,6 +19,12 @@ const jsonMemberVariants = [
   '"Republish":{"src":">","dest":"b.>"}',
   '"republish":{"src":">","dest":"b.>","Headers_Only":true}',
   '"metadata":{"a":"1","A":"2"}',
+];
+/** JSON members that set one field twice. */
+const duplicates = [
+  '"max_msgs":-1,"MAX_MSGS":7',
+  '"MAX_MSGS":7,"max_msgs":-1',
+  '"max_msgs":-1,"max_msgs":7',
   '"sources":[{"name":"X"},{"name":"Y","Name":"Z"}]',
 ];
 const comparedFields = ['max_msgs', 'no_ack', 'description', 'republish', 'sources'];
@@ -41,7 +44,7 @@ eachServer('configuration field names', (server) => {
   it('are accepted by the local parser only if the server interprets them the same way', async () => {
     const defaultConfig = (await parseOnServer('{"name":"NAMES"}')) ?? {};
     const accepted: string[] = [];
-    for (const members of jsonMemberVariants) {
+    for (const members of [...spellings, ...duplicates]) {
       const text = `{"name":"NAMES","max_bytes":-1,${members}}`;
       const config = await parseOnServer(text);
       let locallyParsedConfig: JsonObject;
@@ -56,9 +59,6 @@ eachServer('configuration field names', (server) => {
         assert.deepEqual(config[field], locallyParsedConfig[field] ?? defaultConfig[field], `${field} of ${members}`);
       }
     }
-    const harmlessVariants = jsonMemberVariants.filter((text) =>
-      /^"(max_msgs":7|max_msg\u015f|max-|DESCR\u0130|descr\u0131|metadata)/.test(text),
-    );
-    assert.deepEqual(accepted, harmlessVariants);
+    assert.deepEqual(accepted, spellings);
   });
 });
