@@ -74,7 +74,7 @@ export class RestoreSender {
       await source.fill();
       if (task.alone === true) releaseLock = await this.acquireRequestLock(task.stream, signal);
       upload.begin();
-      const { state, time } = await restoreStream(
+      const { config, state, time } = await restoreStream(
         connection,
         rules,
         task,
@@ -94,7 +94,7 @@ export class RestoreSender {
         },
         signal,
       );
-      return { state, clockAhead: time === '' ? 0 : Date.parse(time) - Date.now(), ...upload.statistics() };
+      return { config, state, clockAhead: time === '' ? 0 : Date.parse(time) - Date.now(), ...upload.statistics() };
     } finally {
       releaseLock();
       await chunks.return();

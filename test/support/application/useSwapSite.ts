@@ -4,7 +4,7 @@ import { findOperations } from '../../../src/engine/jobs/journal/findOperations'
 import { numbered } from '../engine/useMergeSite';
 import { useTool } from '../engine/useTool';
 import { eventually } from '../eventually';
-import { startCluster, type Cluster } from '../servers/cluster';
+import { startCluster, type Cluster, type ClusterOptions } from '../servers/cluster';
 import { startNatsServer, type NatsServer } from '../servers/natsServer';
 import { startRelay, type Relay } from '../servers/network/relay';
 import { useServerVersion } from '../servers/useServerVersion';
@@ -48,7 +48,7 @@ export const backlog = numbered('lost', 10);
 export const mergeCommand = ['restore', '--existing', 'merge'];
 
 /** Gives each test its own servers with the stream ORDERS, and the tool behind a relay. Call this inside a `describe`. */
-export function useSwapSite(version: string, replicas: number, serverConfig = '') {
+export function useSwapSite(version: string, replicas: number, serverConfig: ClusterOptions['config'] = '') {
   useServerVersion(version);
   const tool = useTool();
   let servers: NatsServer | Cluster;
@@ -58,8 +58,10 @@ export function useSwapSite(version: string, replicas: number, serverConfig = ''
   let declarations: Omit<Declarations, 'habit'>;
   let hold: ((bytes: Buffer) => Promise<unknown> | undefined) | undefined;
   beforeEach(async () => {
-    const options = { version, config: serverConfig };
-    servers = await (replicas > 1 ? startCluster(options) : startNatsServer(options));
+    const config = typeof serverConfig === 'string' ? () => serverConfig : serverConfig;
+    servers = await (replicas > 1
+      ? startCluster({ version, config })
+      : startNatsServer({ version, config: config('n1') }));
     relay = await startRelay({ target: new URL(servers.url).host, hold: (bytes) => hold?.(bytes) });
   });
   afterEach(async () => {

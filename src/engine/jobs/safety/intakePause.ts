@@ -8,6 +8,7 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { StreamFigures } from '../../results/runResults';
 import { poll, retry } from '../../util/async/retry';
 import type { ClosedStream } from '../journal/operationRecord';
+import { protectUpdatedStream } from '../server/crashProtection';
 import { findAssignedStream, leaderlessStreamError } from '../server/findAssignedStream';
 import { acceptsPublishes, buildCopiedMessageWarnings, describeSubjectSwapRejection } from './intakeWarnings';
 import { isSameConfig } from './streamFingerprint';
@@ -203,11 +204,13 @@ export async function restoreOriginalSubjects(
   original: StreamConfig,
   pausedSubject: string,
 ): Promise<boolean> {
-  return await retry(() => replacePlaceholder(api, original, pausedSubject), {
+  const wasClosed = await retry(() => replacePlaceholder(api, original, pausedSubject), {
     delayMs: openingRetryDelayMs,
     shouldRetry: (error, attempts) =>
       api.clustered && attempts < maxOpeningAttempts && toBackupError(error).serverCode === serverCodes.subjectsOverlap,
   });
+  await protectUpdatedStream(api, original.name);
+  return wasClosed;
 }
 
 async function replacePlaceholder(api: JetStreamApi, original: StreamConfig, pausedSubject: string): Promise<boolean> {

@@ -28,6 +28,16 @@ export interface ServerRules {
    */
   trustsSubjectFiles: boolean;
   /**
+   * Whether a server that has crashed treats the last change of its cluster's metadata as a new request (before 2.15.1). It
+   * records that a change was committed only with the next change, or with a periodic snapshot.
+   */
+  repeatsLastClusterChange: boolean;
+  /**
+   * Whether a server that has crashed may forget a stream that was created and then updated since its last snapshot of the
+   * cluster's metadata (2.11 to 2.12.2). It then deletes the stream as an orphan. 2.10 takes a snapshot after an update.
+   */
+  forgetsUpdatedNewStream: boolean;
+  /**
    * Whether a snapshot may end with a spurious `500` status without text, caused by a race on a closed error channel
    * (2.12.5 to 2.14).
    */
@@ -205,6 +215,8 @@ function buildRules(version: string): ServerRules {
     readsTombstones: isVersionAtLeast(10),
     snapshotSuspendsLimits: !isVersionAtLeast(10),
     trustsSubjectFiles: !isVersionAtLeast(10),
+    repeatsLastClusterChange: !isVersionAtLeast(15, 1),
+    forgetsUpdatedNewStream: isVersionAtLeast(11) && !isVersionAtLeast(12, 3),
     readsPastSequenceGaps: isVersionAtLeast(9, 21),
     keepsMessagesBeforeLateConsumer: isVersionAtLeast(15, 3),
     streamIndexVersion: indexVersionMinors.filter((minor) => isVersionAtLeast(minor)).length,

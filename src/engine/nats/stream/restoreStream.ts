@@ -1,5 +1,5 @@
 import { BackupError, isBackupError, toBackupError } from '../../errors';
-import type { JsonObject, StreamState } from '../../model';
+import type { JsonObject, StreamInfo } from '../../model';
 import { onAbort, withTimeout } from '../../util/async/abort';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { readReply } from '../api/apiRequest';
@@ -7,7 +7,7 @@ import { isStalledRestore, isUnknownArchiveFormat } from '../api/serverTexts';
 import { toNatsError } from '../connection/requestErrors';
 import type { ServerConnection } from '../connection/serverConnection';
 import { isApiReply } from '../connection/serverRequest';
-import { objectOf, textOf, toStreamState } from '../api/replies';
+import { textOf, toStreamInfo } from '../api/replies';
 import type { ServerRules } from '../api/serverRules';
 import { parseSnapshotSubject, type Subject } from '../connection/subject';
 import { UploadWindow } from './uploadWindow';
@@ -106,7 +106,7 @@ export async function restoreStream(
   source: UploadSource,
   listener: RestoreListener,
   signal?: AbortSignal,
-): Promise<{ state: StreamState; time: string }> {
+): Promise<StreamInfo & { time: string }> {
   const operation = `Restoring stream ${upload.stream}`;
   const failure = new FailureTracker(connection, operation, signal);
   const idleTimeoutMs = upload.idleTimeoutMs ?? defaultIdleTimeoutMs;
@@ -145,7 +145,7 @@ export async function restoreStream(
     reached('last');
     if (lastChunk !== undefined) await failure.race(window.send(subject, lastChunk.piece, lastChunk.acknowledged));
     const reply = readReply(await failure.race(window.sendEnd(subject, recoverTimeoutMs)), operation);
-    return { state: toStreamState(objectOf(reply['state'])), time: textOf(reply['ts']) };
+    return { ...toStreamInfo(reply), time: textOf(reply['ts']) };
   } catch (thrown) {
     const error = toBackupError(thrown);
     window.stop(error);

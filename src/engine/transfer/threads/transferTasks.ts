@@ -193,6 +193,7 @@ export interface RestoreTaskFailure {
 
 export interface RestoreTaskSuccess {
   error?: undefined;
+  config: StreamConfig;
   state: StreamState;
   /** Milliseconds by which the server's clock is ahead of the local clock. */
   clockAhead: number;

@@ -1,5 +1,5 @@
 import { isBackupError, type BackupError } from '../../../errors';
-import type { ConsumerInfo, ConsumerSnapshot, StreamInfo, StreamState } from '../../../model';
+import type { ConsumerInfo, ConsumerSnapshot, StreamConfig, StreamInfo, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import { toStreamState } from '../../../nats/api/replies';
@@ -37,6 +37,8 @@ const consumerSettleTimeoutMs = 10_000;
 
 /** The server's reply to a successful restore. */
 export interface RestoreSuccessReply {
+  /** The configuration with the server's defaults. Absent if the reply was lost. */
+  config?: StreamConfig;
   state: StreamState;
   /** Milliseconds by which the server's clock is ahead of this machine's. */
   clockAhead: number;

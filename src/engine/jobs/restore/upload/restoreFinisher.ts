@@ -8,6 +8,7 @@ import { neverAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
 import { countOf } from '../../../util/text/format';
 import { reportWait, type OperationContext } from '../../run/operationContext';
+import { protectRestoredStream } from '../../server/crashProtection';
 import type { retryRequest } from '../../server/retryRequest';
 import { statisticsOfState } from '../../sets/verify/archiveStatistics';
 import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
@@ -108,6 +109,11 @@ export class RestoreFinisher {
       // The other notes are logged with the next steps of the result.
       for (const { text, steps } of notes)
         if (steps === undefined) this.ctx.emit({ kind: 'message', level: 'warning', text, affectsResult: true });
+      // A closed stream is protected when it is opened.
+      if (!isClosed)
+        await withRetries(`Reading stream ${name}`, () =>
+          protectRestoredStream(this.api, reply.config ?? upload.config, upload.summary.format),
+        );
       const expired = await withRetries(`Reading stream ${name}`, () =>
         awaitExpiry(this.api, upload, Date.now() + reply.clockAhead),
       );

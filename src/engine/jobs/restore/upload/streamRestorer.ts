@@ -210,8 +210,8 @@ export class StreamRestorer {
     const endTime = performance.now();
     if (result.error === undefined) {
       this.reportUpload(name, result);
-      const { state, clockAhead, recoverSeconds } = result;
-      return { state, clockAhead, recoveryStartTime: endTime - 1000 * recoverSeconds };
+      const { config, state, clockAhead, recoverSeconds } = result;
+      return { config, state, clockAhead, recoveryStartTime: endTime - 1000 * recoverSeconds };
     }
     if (classifyLeftover(result, upload.summary.format, this.api.clustered) !== 'all') return result;
     const state = await this.awaitCompletedRestore(planned, upload, result);

@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import { AckPolicy, connect } from 'nats';
+import { describeServers, useSwapSite } from '../../../support/application/useSwapSite';
+import { eventually } from '../../../support/eventually';
+import { withNatsServer, type NatsServer } from '../../../support/servers/natsServer';
+import { hasArchiveV2 } from '../../../support/servers/tools';
+import { awaitListening } from '../../../support/streams/awaitListening';
+import { moveLeader } from '../../../support/streams/moveLeader';
+import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
+import { matrixUnless } from '../../../support/tiers';
+
+for (const version of ['2.9.10', '2.10.29', '2.11.17', '2.12.15', '2.14.9', '2.15.2']) {
+  describe(`a crash of the leader directly after a restore to ${describeServers(version, 3)} @versions`, () => {
+    let restarted: NatsServer | undefined;
+    afterEach(() => restarted?.stop());
+    const site = useSwapSite(version, 3, (name) => `server_tags: [${name}]`);
+
+    const publish = (url = site.url()) =>
+      withClient(url, async (nc) => {
+        await awaitListening(nc, 'ORDERS');
+        await nc.jetstream().publish('ORDERS');
+      });
+
+    async function create(url: string, replicas: number, consumer?: string): Promise<void> {
+      // The restored stream must be on the server that had the deleted one.
+      const placement = replicas === 1 && { placement: { cluster: '', tags: ['n2'] } };
+      await withClient(url, async (_, jsm) => {
+        await jsm.streams.add({ name: 'ORDERS', num_replicas: replicas, ...placement });
+        if (consumer) await jsm.consumers.add('ORDERS', { durable_name: consumer, ack_policy: AckPolicy.Explicit });
+      });
+      await publish(url);
+    }
+
+    async function assertSurvivesCrash(): Promise<void> {
+      await publish();
+      const { cluster: { leader = '' } = {}, state } = await site.readInfo();
+      const server = site.servers()[Number(leader.slice(1)) - 1] ?? assert.fail(leader);
+      server.signal('SIGKILL');
+      await server.end();
+      const current = (restarted = await server.restart());
+      // The server creates this stream only after it has applied all earlier changes of the cluster.
+      const later = JSON.stringify({ name: 'LATER', placement: { tags: [leader] } });
+      await eventually(async () => {
+        if (current.log().includes('panic:')) return;
+        const nc = await connect({ servers: current.url });
+        const reply = await nc.request('$JS.API.STREAM.CREATE.LATER', later).finally(() => nc.close());
+        assert.doesNotMatch(reply.string(), /"error"/);
+      });
+      assert.doesNotMatch(current.log(), /panic:/);
+      await eventually(site.readInfo);
+      await publish();
+      // Only a leader reports the state of its own replica.
+      while ((await site.readInfo()).cluster?.leader !== leader)
+        await withClient(site.url(), (nc) => moveLeader(nc, 'STREAM', 'ORDERS'));
+      const { messages, consumer_count } = (await site.readInfo()).state;
+      assert.deepEqual([messages, consumer_count], [3, state.consumer_count]);
+      await site.tool.run(0, 'backup', ...site.target());
+    }
+
+    for (const [title, replicas, consumer] of [
+      ['one replica', 1],
+      ['three replicas', 3],
+      ['a consumer', 1, 'worker'],
+    ] as const)
+      it(`loses no message of a stream with ${title}${matrixUnless(version === '2.14.9' || !consumer)}`, async () => {
+        await create(site.url(), replicas, consumer);
+        await site.tool.run(0, 'backup', ...site.target());
+        await deleteStream(site.url(), 'ORDERS');
+        await site.run(0, 'restore');
+        await assertSurvivesCrash();
+      });
+
+    it(`loses no message if another stream was created in between${matrixUnless(version === '2.11.17')}`, async () => {
+      await create(site.url(), 1);
+      await site.tool.run(0, 'backup', ...site.target());
+      await deleteStream(site.url(), 'ORDERS');
+      await site.run(0, 'restore');
+      await withClient(site.url(), (_, jsm) => jsm.streams.add({ name: 'OTHER' }));
+      await assertSurvivesCrash();
+    });
+
+    if (hasArchiveV2(version))
+      it('loses no message of a V1 archive from an older server', async () => {
+        await withNatsServer({ version: '2.14.9' }, async ({ url }) => {
+          await create(url, 1);
+          await site.tool.run(0, 'backup', '--server', url, ...site.location());
+        });
+        await create(site.url(), 1);
+        await deleteStream(site.url(), 'ORDERS');
+        await site.run(0, 'restore');
+        await assertSurvivesCrash();
+      });
+
+    it(`loses no message of a replaced stream${matrixUnless(['2.11.17', '2.14.9'].includes(version))}`, async () => {
+      await create(site.url(), 1, 'worker');
+      await site.tool.run(0, 'backup', ...site.target());
+      await publish();
+      await site.run(0, 'restore', '--existing', 'replace');
+      await assertSurvivesCrash();
+    });
+  });
+}
