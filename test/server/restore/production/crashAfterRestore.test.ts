@@ -2,18 +2,21 @@ import assert from 'node:assert/strict';
 import { AckPolicy, connect } from 'nats';
 import { describeServers, useSwapSite } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
-import { withNatsServer, type NatsServer } from '../../../support/servers/natsServer';
+import { startCluster } from '../../../support/servers/cluster';
+import type { NatsServer } from '../../../support/servers/natsServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { awaitListening } from '../../../support/streams/awaitListening';
 import { moveLeader } from '../../../support/streams/moveLeader';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 import { matrixUnless } from '../../../support/tiers';
 
+const tagServer = (name: string) => `server_tags: [${name}]`;
+
 for (const version of ['2.9.10', '2.10.29', '2.11.17', '2.12.15', '2.14.9', '2.15.2']) {
   describe(`a crash of the leader directly after a restore to ${describeServers(version, 3)} @versions`, () => {
     let restarted: NatsServer | undefined;
     afterEach(() => restarted?.stop());
-    const site = useSwapSite(version, 3, (name) => `server_tags: [${name}]`);
+    const site = useSwapSite(version, 3, tagServer);
 
     const publish = (url = site.url()) =>
       withClient(url, async (nc) => {
@@ -29,6 +32,22 @@ for (const version of ['2.9.10', '2.10.29', '2.11.17', '2.12.15', '2.14.9', '2.1
         if (consumer) await jsm.consumers.add('ORDERS', { durable_name: consumer, ack_policy: AckPolicy.Explicit });
       });
       await publish(url);
+    }
+
+    async function backUpAndDelete(replicas: number, consumer?: string): Promise<void> {
+      await create(site.url(), replicas, consumer);
+      await site.tool.run(0, 'backup', ...site.target());
+      await deleteStream(site.url(), 'ORDERS');
+    }
+
+    async function backUpElsewhere(otherVersion: string, replicas: number): Promise<void> {
+      const other = await startCluster({ version: otherVersion, config: tagServer });
+      try {
+        await create(other.url, replicas);
+        await site.tool.run(0, 'backup', '--server', other.url, ...site.location());
+      } finally {
+        await other.stop();
+      }
     }
 
     async function assertSurvivesCrash(): Promise<void> {
@@ -63,17 +82,15 @@ for (const version of ['2.9.10', '2.10.29', '2.11.17', '2.12.15', '2.14.9', '2.1
       ['a consumer', 1, 'worker'],
     ] as const)
       it(`loses no message of a stream with ${title}${matrixUnless(version === '2.14.9' || !consumer)}`, async () => {
-        await create(site.url(), replicas, consumer);
-        await site.tool.run(0, 'backup', ...site.target());
-        await deleteStream(site.url(), 'ORDERS');
+        // After a crash, 2.9.10 stops updating its replica of any stream that was just recreated, even without a restore.
+        if (version === '2.9.10' && replicas > 1) await backUpElsewhere(version, replicas);
+        else await backUpAndDelete(replicas, consumer);
         await site.run(0, 'restore');
         await assertSurvivesCrash();
       });
 
     it(`loses no message if another stream was created in between${matrixUnless(version === '2.11.17')}`, async () => {
-      await create(site.url(), 1);
-      await site.tool.run(0, 'backup', ...site.target());
-      await deleteStream(site.url(), 'ORDERS');
+      await backUpAndDelete(1);
       await site.run(0, 'restore');
       await withClient(site.url(), (_, jsm) => jsm.streams.add({ name: 'OTHER' }));
       await assertSurvivesCrash();
@@ -81,10 +98,7 @@ for (const version of ['2.9.10', '2.10.29', '2.11.17', '2.12.15', '2.14.9', '2.1
 
     if (hasArchiveV2(version))
       it('loses no message of a V1 archive from an older server', async () => {
-        await withNatsServer({ version: '2.14.9' }, async ({ url }) => {
-          await create(url, 1);
-          await site.tool.run(0, 'backup', '--server', url, ...site.location());
-        });
+        await backUpElsewhere('2.14.9', 1);
         await create(site.url(), 1);
         await deleteStream(site.url(), 'ORDERS');
         await site.run(0, 'restore');
