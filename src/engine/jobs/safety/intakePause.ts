@@ -8,7 +8,6 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { StreamFigures } from '../../results/runResults';
 import { poll, retry } from '../../util/async/retry';
 import type { ClosedStream } from '../journal/operationRecord';
-import { protectUpdatedStream } from '../server/crashProtection';
 import { findAssignedStream, leaderlessStreamError } from '../server/findAssignedStream';
 import { acceptsPublishes, buildCopiedMessageWarnings, describeSubjectSwapRejection } from './intakeWarnings';
 import { isSameConfig } from './streamFingerprint';
@@ -204,13 +203,11 @@ export async function restoreOriginalSubjects(
   original: StreamConfig,
   pausedSubject: string,
 ): Promise<boolean> {
-  const wasClosed = await retry(() => replacePlaceholder(api, original, pausedSubject), {
+  return await retry(() => replacePlaceholder(api, original, pausedSubject), {
     delayMs: openingRetryDelayMs,
     shouldRetry: (error, attempts) =>
       api.clustered && attempts < maxOpeningAttempts && toBackupError(error).serverCode === serverCodes.subjectsOverlap,
   });
-  await protectUpdatedStream(api, original.name);
-  return wasClosed;
 }
 
 async function replacePlaceholder(api: JetStreamApi, original: StreamConfig, pausedSubject: string): Promise<boolean> {

@@ -13,6 +13,7 @@ import type { ClosedStream, OperationRecord, Replacement } from '../journal/oper
 import { RecordedOperation } from '../journal/recordedOperation';
 import { TakenOverError } from '../journal/takeover';
 import type { OperationContext } from '../run/operationContext';
+import { protectUpdatedStream } from '../server/crashProtection';
 import type { KnownServer } from '../server/knownServer';
 import { retryWhileUnavailable, withApi } from '../server/withApi';
 import type { SafetyBackupRequest } from './createSafetyBackup';
@@ -191,6 +192,7 @@ export class SwapGuard {
       }
       // A client that declares the stream may open it first.
       if (!(await restoreOriginalSubjects(api, config, closed.pausedSubject))) await readVerifiedStream(api, closed);
+      await protectUpdatedStream(api, stream);
     };
     try {
       await retryWhileUnavailable(target, `Stream ${stream} will be opened`, this.ctx.emit, () =>

@@ -27,7 +27,7 @@ export async function protectRestoredStream(
   if (isDeepStrictEqual(config, withoutServerMetadata(restored))) await api.updateStream(config).catch(() => undefined);
 }
 
-/** Protects a stream that was updated after its restore. Never throws. */
+/** Protects a stream that was updated after its restore. No deletion may be pending, or it could return empty. Never throws. */
 export async function protectUpdatedStream(api: JetStreamApi, stream: string): Promise<void> {
   if (!api.clustered || !api.rules.forgetsUpdatedNewStream) return;
   const config = await readConfig(api, stream).catch(() => undefined);

@@ -110,6 +110,8 @@ for (const version of ['2.9.10', '2.10.29', '2.11.17', '2.12.15', '2.14.9', '2.1
       await site.tool.run(0, 'backup', ...site.target());
       await publish();
       await site.run(0, 'restore', '--existing', 'replace');
+      // The restart can change the creation time that this backup records, which must not raise an alarm.
+      await site.tool.run(0, 'backup', ...site.target());
       await assertSurvivesCrash();
     });
   });
