@@ -10,10 +10,13 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { eachCluster } from '../../support/servers/cluster';
+import { hasArchiveV2 } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
 // A real server does this for about a second, and its reply races with that of the cluster. The tests replay its reply.
-eachCluster('a restore while a returning server responds for the deleted stream', (cluster) => {
+eachCluster('a restore while a returning server responds for the deleted stream', (cluster, version) => {
+  /** The steps that read the stream, in order. */
+  const steps = ['the check of the name', ...(hasArchiveV2(version) ? [] : ['the crash protection']), 'the comparison'];
   const temp = useTempDir();
   afterEach(() => mock.restoreAll());
 
@@ -40,7 +43,7 @@ eachCluster('a restore while a returning server responds for the deleted stream'
     return { outdated, restore };
   }
 
-  for (const [index, step] of ['the check of the name', 'the comparison'].entries()) {
+  for (const [index, step] of steps.entries()) {
     it(`succeeds if that server responds to ${step}`, async () => {
       const { outdated, restore } = await prepareRestore(`ORDERS${index}`);
       const streamInfo = mock.method(JetStreamApi.prototype, 'streamInfo');
@@ -55,7 +58,7 @@ eachCluster('a restore while a returning server responds for the deleted stream'
     const grown = { ...outdated, state: { ...outdated.state, messages: 3, lastSeq: 3n } };
     const streamInfo = mock.method(JetStreamApi.prototype, 'streamInfo', () => Promise.resolve(grown));
     streamInfo.mock.mockImplementationOnce(() => Promise.reject(new BackupError('streamNotFound', 'Not found.')), 0);
-    streamInfo.mock.mockImplementationOnce(() => Promise.resolve(outdated), 1);
+    streamInfo.mock.mockImplementationOnce(() => Promise.resolve(outdated), steps.indexOf('the comparison'));
     const result = await restore();
     assert.deepEqual([result?.compared, result?.actual?.messages], ['differs', 1]);
   });
