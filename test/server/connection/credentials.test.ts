@@ -28,7 +28,7 @@ function writeSecretFile(name: string, text: string): string {
 interface CredentialCase {
   title: string;
   config: string;
-  /** A valid context. `HOST` is a placeholder for the server's host:port. */
+  /** A valid context. `<host>` stands for the server's host:port. No random seed, JWT or path contains it. */
   validContext: ContextFile;
   invalidContext: ContextFile;
   /** Expected error code for the invalid context. Default: `unauthorized`. */
@@ -75,88 +75,88 @@ const credentialCases: CredentialCase[] = [
   {
     title: 'user and password',
     config: 'authorization { user: anna, password: "p:w@/%" }',
-    validContext: { url: 'HOST', user: 'anna', password: 'p:w@/%' },
-    invalidContext: { url: 'HOST', user: 'anna', password: 'x' },
+    validContext: { url: '<host>', user: 'anna', password: 'p:w@/%' },
+    invalidContext: { url: '<host>', user: 'anna', password: 'x' },
     flags: ['--user', 'anna', '--password', 'p:w@/%'],
   },
   {
     title: 'user and password in the URL',
     config: 'authorization { user: anna, password: "p:w@/%" }',
-    validContext: { url: 'nats://anna:p%3Aw%40%2F%25@HOST' },
-    invalidContext: { url: 'nats://anna:x@HOST' },
-    flags: ['--server', 'nats://anna:p%3Aw%40%2F%25@HOST'],
+    validContext: { url: 'nats://anna:p%3Aw%40%2F%25@<host>' },
+    invalidContext: { url: 'nats://anna:x@<host>' },
+    flags: ['--server', 'nats://anna:p%3Aw%40%2F%25@<host>'],
   },
   {
     title: 'a token',
     config: 'authorization { token: t0ken }',
-    validContext: { url: 'HOST', token: 't0ken' },
-    invalidContext: { url: 'HOST', token: 'x' },
+    validContext: { url: '<host>', token: 't0ken' },
+    invalidContext: { url: '<host>', token: 'x' },
     // NATS CLI 0.5.1 drops --token when it saves a context, and treats a user without a password as a token.
     flags: ['--user', 't0ken'],
   },
   {
     title: 'a token in the URL',
     config: 'authorization { token: t0ken }',
-    validContext: { url: 'nats://t0ken@HOST' },
-    invalidContext: { url: 'HOST' },
-    flags: ['--server', 'nats://t0ken@HOST'],
+    validContext: { url: 'nats://t0ken@<host>' },
+    invalidContext: { url: '<host>' },
+    flags: ['--server', 'nats://t0ken@<host>'],
   },
   {
     title: 'an NKEY',
     config: `authorization { users: [ { nkey: ${userKeyPair.getPublicKey()} } ] }`,
-    validContext: { url: 'HOST', nkey: files.nkey },
-    invalidContext: { url: 'HOST', nkey: files.otherNkey },
+    validContext: { url: '<host>', nkey: files.nkey },
+    invalidContext: { url: '<host>', nkey: files.otherNkey },
     flags: ['--nkey', files.nkey],
   },
   {
     title: 'a credentials file',
     config: operator.config,
-    validContext: { url: 'HOST', creds: files.creds },
-    invalidContext: { url: 'HOST', creds: files.strangerCreds },
+    validContext: { url: '<host>', creds: files.creds },
+    invalidContext: { url: '<host>', creds: files.strangerCreds },
     flags: ['--creds', files.creds],
   },
   {
     title: 'a credentials file inside the context',
     config: operator.config,
-    validContext: { url: 'HOST', creds: `data:;base64,${Buffer.from(user.creds).toString('base64')}` },
-    invalidContext: { url: 'HOST', creds: files.expiredCreds },
+    validContext: { url: '<host>', creds: `data:;base64,${Buffer.from(user.creds).toString('base64')}` },
+    invalidContext: { url: '<host>', creds: files.expiredCreds },
     flags: ['--creds', files.creds, '--embed'],
   },
   {
     title: 'JWT and seed',
     config: operator.config,
-    validContext: { url: 'HOST', user_jwt: user.jwt, user_seed: user.seed },
-    invalidContext: { url: 'HOST', user_jwt: user.jwt, user_seed: untrustedUser.seed },
+    validContext: { url: '<host>', user_jwt: user.jwt, user_seed: user.seed },
+    invalidContext: { url: '<host>', user_jwt: user.jwt, user_seed: untrustedUser.seed },
     flags: ['--jwt', user.jwt, '--seed', user.seed],
   },
   {
     title: 'a bearer JWT alone',
     config: operator.config,
-    validContext: { url: 'HOST', user_jwt: bearer.jwt },
-    invalidContext: { url: 'HOST', user_jwt: user.jwt },
+    validContext: { url: '<host>', user_jwt: bearer.jwt },
+    invalidContext: { url: '<host>', user_jwt: user.jwt },
     flags: ['--jwt', bearer.jwt],
   },
   {
     title: 'TLS with a custom certificate authority',
     config: `tls { ${tls} }`,
-    validContext: { url: 'tls://HOST', ca: files.ca },
-    invalidContext: { url: 'tls://HOST', ca: files.strayCa },
+    validContext: { url: 'tls://<host>', ca: files.ca },
+    invalidContext: { url: 'tls://<host>', ca: files.strayCa },
     code: 'tlsFailed',
-    flags: ['--server', 'tls://HOST', '--tlsca', files.ca],
+    flags: ['--server', 'tls://<host>', '--tlsca', files.ca],
   },
   {
     title: 'a client certificate',
     config: `tls { ${mutualTlsOptions} }`,
-    validContext: { url: 'HOST', ca: files.ca, cert: files.cert, key: files.key },
-    invalidContext: { url: 'HOST', ca: files.ca, cert: files.strayCert, key: files.strayKey },
+    validContext: { url: '<host>', ca: files.ca, cert: files.cert, key: files.key },
+    invalidContext: { url: '<host>', ca: files.ca, cert: files.strayCert, key: files.strayKey },
     code: 'tlsFailed',
     flags: ['--tlsca', files.ca, '--tlscert', files.cert, '--tlskey', files.key],
   },
   {
     title: 'a client certificate that is mapped to a user',
     config: `tls { ${mutualTlsOptions}, verify_and_map: true }\nauthorization { users: [ { user: anna.example } ] }`,
-    validContext: { url: 'HOST', ca: files.ca, cert: files.cert, key: files.key },
-    invalidContext: { url: 'HOST', ca: files.ca },
+    validContext: { url: '<host>', ca: files.ca, cert: files.cert, key: files.key },
+    invalidContext: { url: '<host>', ca: files.ca },
     code: 'tlsFailed',
     flags: ['--tlsca', files.ca, '--tlscert', files.cert, '--tlskey', files.key],
   },
@@ -166,8 +166,8 @@ const credentialCases: CredentialCase[] = [
 const tlsFirstCase: CredentialCase = {
   title: 'TLS before the greeting',
   config: `tls { ${tls}, handshake_first: true, timeout: 0.5 }`,
-  validContext: { url: 'HOST', ca: files.ca, tls_first: true },
-  invalidContext: { url: 'HOST', ca: files.ca },
+  validContext: { url: '<host>', ca: files.ca, tls_first: true },
+  invalidContext: { url: '<host>', ca: files.ca },
   code: 'tlsFailed',
   flags: ['--tlsca', files.ca, '--tlsfirst'],
 };
@@ -184,7 +184,7 @@ function testCredential(kind: CredentialCase, version: string): void {
   let configHome: string;
   const substituteHost = (file: ContextFile): ContextFile => ({
     ...file,
-    url: file.url?.replace('HOST', hostPort()) ?? '',
+    url: file.url?.replace('<host>', hostPort()) ?? '',
   });
   const hostPort = () => `${runningServer.host}:${runningServer.port}`;
 
@@ -233,7 +233,7 @@ function testCredential(kind: CredentialCase, version: string): void {
   });
 
   it('works in the extension with a context saved by the NATS CLI @quick', async () => {
-    const flags = kind.flags.map((flag) => flag.replace('HOST', hostPort()));
+    const flags = kind.flags.map((flag) => flag.replace('<host>', hostPort()));
     const address = flags.includes('--server') ? [] : ['--server', `nats://${hostPort()}`];
     await runNatsCliOrThrow(['context', 'add', 'theirs', ...address, ...flags, '--select'], { configHome });
     const store = new ContextStore(configHome);
