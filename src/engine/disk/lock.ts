@@ -29,7 +29,7 @@ const removalTimeoutMs = 30_000;
  * after its heartbeat has timed out.
  *
  * @param folder Absolute path of the lock folder, which must not be used for anything else.
- * @param onWait Called once if the lock is held by a process that may still be running.
+ * @param onWait Called once if the lock is held, or is being taken over, by a process that may still be running.
  * @returns A function that releases the lock and never throws.
  * @throws BackupError `cancelled`, `fileAccess`; `diskFull` if no running process holds the lock and it cannot be created.
  */
@@ -43,8 +43,7 @@ export async function acquireLock(
   if (await hasLockWaiter(folder)) await delay(2 * pollIntervalMs);
   let hasWaited = false;
   while (!(await tryCreateLock(folder))) {
-    if (await isAbandoned(folder)) await removeAbandonedLock(folder);
-    else {
+    if (!(await tryRemoveAbandonedLock(folder))) {
       if (!hasWaited) onWait();
       hasWaited = true;
       await markWaiting(folder).catch(ignoreDiskFull);
@@ -59,7 +58,7 @@ export async function acquireLock(
 /** Acquires a lock like {@link acquireLock}, but returns undefined instead of waiting if it is held. */
 export async function tryAcquireLock(folder: string): Promise<(() => Promise<void>) | undefined> {
   await createPrivateFolder(dirname(folder));
-  if (await isAbandoned(folder)) await removeAbandonedLock(folder);
+  await tryRemoveAbandonedLock(folder);
   return (await tryCreateLock(folder)) ? await holdLock(folder) : undefined;
 }
 
@@ -130,18 +129,26 @@ async function tryCreate(action: string, path: string, create: () => Promise<unk
 /**
  * Removes an abandoned lock. A second lock serializes removals, and the abandonment check is repeated while that second
  * lock is held. Otherwise one process could remove a lock that another process has just acquired.
+ *
+ * @returns False if the caller must wait for another process.
  */
-async function removeAbandonedLock(folder: string): Promise<void> {
+async function tryRemoveAbandonedLock(folder: string): Promise<boolean> {
+  if (!(await isAbandoned(folder))) return false;
   const removalMarker = `${folder}.removal`;
   if (!(await tryCreateFolder(removalMarker))) {
-    const removalMarkerStats = await ifExists(stat(removalMarker));
-    if (removalMarkerStats !== undefined && Date.now() - removalMarkerStats.mtimeMs > removalTimeoutMs)
-      await rmdir(removalMarker).catch(() => undefined);
-    else await delay(pollIntervalMs);
-    return;
+    const marker = await ifExists(stat(removalMarker));
+    const isStale = marker !== undefined && Date.now() - marker.mtimeMs > removalTimeoutMs;
+    return (
+      isStale &&
+      (await rmdir(removalMarker).then(
+        () => true,
+        () => false,
+      ))
+    );
   }
   try {
     if (await isAbandoned(folder)) await removeWithRetry(folder, { recursive: true, force: true });
+    return true;
   } finally {
     await rmdir(removalMarker).catch(() => undefined);
   }

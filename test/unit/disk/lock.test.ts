@@ -41,6 +41,16 @@ describe('interprocess lock', () => {
     await release();
   });
 
+  it('reports a wait if another process has begun to remove an abandoned lock', async () => {
+    await createAbandonedLock();
+    mkdirSync(temp('left.removal'));
+    const cancel = new AbortController();
+    await assert.rejects(
+      acquireLock(temp('left'), cancel.signal, () => cancel.abort()),
+      { code: 'cancelled' },
+    );
+  });
+
   it('takes over the lock of a process that has exited', async () => {
     await createAbandonedLock();
     const contenders = [1, 2, 3].map(async () => (await acquireLock(temp('left'), neverAborted, () => undefined))());
