@@ -192,7 +192,7 @@ export class SwapGuard {
       }
       // A client that declares the stream may open it first.
       if (!(await restoreOriginalSubjects(api, config, closed.pausedSubject))) await readVerifiedStream(api, closed);
-      await protectUpdatedStream(api, stream);
+      await protectUpdatedStream(api, stream, this.ctx.emit);
     };
     try {
       await retryWhileUnavailable(target, `Stream ${stream} will be opened`, this.ctx.emit, () =>

@@ -1,19 +1,28 @@
 /**
  * After a crash, a server replays the recent changes of its cluster's metadata, and can lose a restored stream in doing so.
  * The requests in this file change no configuration, but make that replay harmless. The stream is complete without them,
- * so their failure is not an error.
+ * so their rejection is not an error.
  */
-import { isDeepStrictEqual } from 'node:util';
+import { diffConfigurations } from '../../config/fields/differences';
 import { withoutServerMetadata } from '../../config/text/canonicalJson';
+import { withStreamDefaults } from '../../config/verdict/streams/storedStream';
+import { messageOf, toBackupError } from '../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../model';
+import { serverCodes } from '../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { Emit } from '../../progress';
+import { neverAborted } from '../../util/async/abort';
+import { retryRequest } from './retryRequest';
+
+/** Maximum attempts without a reply. An election can lose a request, but a leaf node that denies it drops it every time. */
+const maxUnansweredAttempts = 2;
 
 /**
  * Updates a restored stream, so that the restore is not the cluster's last change. The update also stores the new creation
  * time. With the time of a V1 archive, 2.14 and later apply the deletion of the previous stream to the restored one.
  *
- * @param restored The configuration in the server's reply to the restore.
- * @throws BackupError if the stream cannot be read.
+ * @param restored The configuration in the server's reply to the restore, or the uploaded one if that reply was lost.
+ * @throws BackupError as {@link sendLiveConfig}
  */
 export async function protectRestoredStream(
   api: JetStreamApi,
@@ -21,27 +30,49 @@ export async function protectRestoredStream(
   format: ArchiveSummary['format'],
 ): Promise<void> {
   if (!api.clustered || (format === 'v2' && !api.rules.repeatsLastClusterChange)) return;
-  const config = await readConfig(api, restored.name);
-  if (api.rules.forgetsUpdatedNewStream) return await declareAgain(api, config);
-  // Another configuration is from a later update, or from a returning server that still has the previous stream.
-  if (isDeepStrictEqual(config, withoutServerMetadata(restored))) await api.updateStream(config).catch(() => undefined);
+  const normalize = (config: StreamConfig) => withStreamDefaults(withoutServerMetadata(config), api.rules.version);
+  await sendLiveConfig(api, restored.name, async (config) => {
+    if (api.rules.forgetsUpdatedNewStream) await declareAgain(api, config);
+    // Another configuration is from a later update, or from a returning server that still has the previous stream.
+    else if (diffConfigurations(normalize(config), normalize(restored)).length === 0) await api.updateStream(config);
+  });
 }
 
 /** Protects a stream that was updated after its restore. No deletion may be pending, or it could return empty. Never throws. */
-export async function protectUpdatedStream(api: JetStreamApi, stream: string): Promise<void> {
+export async function protectUpdatedStream(api: JetStreamApi, stream: string, emit: Emit): Promise<void> {
   if (!api.clustered || !api.rules.forgetsUpdatedNewStream) return;
-  const config = await readConfig(api, stream).catch(() => undefined);
-  if (config !== undefined) await declareAgain(api, config);
+  const protect = () => sendLiveConfig(api, stream, (config) => declareAgain(api, config));
+  try {
+    // The run closes the connection if the server stays unreachable.
+    await retryRequest(api.connection, `Reading stream ${stream}`, neverAborted, protect, Infinity);
+  } catch (error) {
+    const text =
+      `Stream ${stream} may be lost, because it became unavailable directly after its restore. ` +
+      `If it does not return with its messages, restore it again. ${messageOf(error)}`;
+    emit({ kind: 'message', level: 'warning', text, affectsResult: true });
+  }
 }
 
-async function readConfig(api: JetStreamApi, stream: string): Promise<StreamConfig> {
-  return withoutServerMetadata((await api.streamInfo(stream)).config);
+/**
+ * Passes a stream's current configuration to `send`, and ignores a rejection.
+ *
+ * @throws BackupError if the stream cannot be read, or if an outage interrupted the request. The caller should retry.
+ */
+async function sendLiveConfig(
+  api: JetStreamApi,
+  stream: string,
+  send: (config: StreamConfig) => Promise<void>,
+): Promise<void> {
+  for (let attempt = 1; attempt <= maxUnansweredAttempts; attempt += 1) {
+    const { config } = await api.streamInfo(stream);
+    const error = await send(withoutServerMetadata(config)).then(() => undefined, toBackupError);
+    if (error?.code === 'connectionLost' || error?.serverCode === serverCodes.noMetaLeader) throw error;
+    if (error?.code !== 'timeout') return;
+  }
 }
 
 /** Sends the creation twice, because a server replays the last change only after it has dropped the consumers of unknown streams. */
 async function declareAgain(api: JetStreamApi, config: StreamConfig): Promise<void> {
-  await api
-    .createStream(config)
-    .then(() => api.createStream(config))
-    .catch(() => undefined);
+  await api.createStream(config);
+  await api.createStream(config);
 }

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, connect } from 'nats';
-import { describeServers, useSwapSite } from '../../../support/application/useSwapSite';
+import { describeServers, swapSteps, useSwapSite } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
 import { startCluster } from '../../../support/servers/cluster';
 import type { NatsServer } from '../../../support/servers/natsServer';
+import { startRelay } from '../../../support/servers/network/relay';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { awaitListening } from '../../../support/streams/awaitListening';
 import { moveLeader } from '../../../support/streams/moveLeader';
@@ -48,6 +49,30 @@ for (const version of ['2.9.10', '2.10.29', '2.11.17', '2.12.15', '2.14.9', '2.1
       } finally {
         await other.stop();
       }
+    }
+
+    async function backUpAndPublish(): Promise<void> {
+      await create(site.url(), 1, 'worker');
+      await site.tool.run(0, 'backup', ...site.target());
+      await publish();
+    }
+
+    /** Restores through a link that breaks once, before it forwards the traffic that matches. */
+    async function restoreWithout(traffic: RegExp, ...flags: string[]): Promise<void> {
+      let hasBroken = false;
+      const relay = await startRelay({
+        target: new URL(site.url()).host,
+        hold: (bytes) => {
+          if (hasBroken || !traffic.test(bytes.toString('latin1'))) return undefined;
+          hasBroken = true;
+          relay.dropConnections();
+          return new Promise(() => undefined);
+        },
+      });
+      await site.tool
+        .run(0, 'restore', '--server', relay.url, ...site.location(), '--yes', ...flags)
+        .finally(() => relay.cut());
+      assert.ok(hasBroken);
     }
 
     async function assertSurvivesCrash(): Promise<void> {
@@ -96,6 +121,22 @@ for (const version of ['2.9.10', '2.10.29', '2.11.17', '2.12.15', '2.14.9', '2.1
       await assertSurvivesCrash();
     });
 
+    if (!hasArchiveV2(version))
+      it(`loses no message if the request that protects the stream was lost${matrixUnless(version === '2.14.9')}`, async () => {
+        await backUpAndDelete(1);
+        await restoreWithout(/STREAM\.(UPDATE|CREATE)\.ORDERS [^]*"name":"ORDERS"/);
+        await assertSurvivesCrash();
+      });
+
+    if (version === '2.14.9')
+      it('loses no message if the reply to the restore was lost and the server has added defaults', async () => {
+        await backUpElsewhere('2.9.10', 1);
+        await create(site.url(), 1);
+        await deleteStream(site.url(), 'ORDERS');
+        await restoreWithout(swapSteps['directly after the upload']);
+        await assertSurvivesCrash();
+      });
+
     if (hasArchiveV2(version))
       it('loses no message of a V1 archive from an older server', async () => {
         await backUpElsewhere('2.14.9', 1);
@@ -106,13 +147,32 @@ for (const version of ['2.9.10', '2.10.29', '2.11.17', '2.12.15', '2.14.9', '2.1
       });
 
     it(`loses no message of a replaced stream${matrixUnless(['2.11.17', '2.14.9'].includes(version))}`, async () => {
-      await create(site.url(), 1, 'worker');
-      await site.tool.run(0, 'backup', ...site.target());
-      await publish();
+      await backUpAndPublish();
       await site.run(0, 'restore', '--existing', 'replace');
       // The restart can change the creation time that this backup records, which must not raise an alarm.
       await site.tool.run(0, 'backup', ...site.target());
       await assertSurvivesCrash();
     });
+
+    // On the other versions, the update that opens an upload also protects it.
+    if (version !== '2.11.17') return;
+
+    it('loses no message of a replaced stream if the request that protects it was lost', async () => {
+      await backUpAndPublish();
+      await restoreWithout(/STREAM\.CREATE\.ORDERS /, '--existing', 'replace', '--confirm', 'ORDERS');
+      await assertSurvivesCrash();
+    });
+
+    for (const [evidence, folder] of [
+      ['record', 'sets'],
+      ['fence', 'elsewhere'],
+    ] as const)
+      it(`loses no message of a killed replace that was resolved from its ${evidence}`, async () => {
+        await backUpAndPublish();
+        await site.kill(['restore', '--existing', 'replace'], 'after the comparison');
+        const target = ['--server', site.url(), '--name', 'test', '--directory', site.tool.folder(folder)];
+        await site.tool.run(0, 'restore', '--resolve', 'finish', ...target, '--yes');
+        await assertSurvivesCrash();
+      });
   });
 }

@@ -1,21 +1,28 @@
 import assert from 'node:assert/strict';
-import { BackupError } from '../../../../src/engine/errors';
-import { protectRestoredStream } from '../../../../src/engine/jobs/server/crashProtection';
+import { BackupError, type ErrorCode } from '../../../../src/engine/errors';
+import { protectRestoredStream, protectUpdatedStream } from '../../../../src/engine/jobs/server/crashProtection';
 import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import { serverRules } from '../../../../src/engine/nats/api/serverRules';
 
 const restored = { name: 'ORDERS', max_msgs: -1 };
 
-/** Returns the changes that a server receives. It denies them all. */
-async function listChanges(version: string, { clustered = true, config = restored } = {}): Promise<string[]> {
+/** Returns the changes that a server receives. They all fail with `code`. */
+async function listChanges(
+  version: string,
+  {
+    clustered = true,
+    config = restored,
+    code = 'permissionDenied',
+  }: { clustered?: boolean; config?: object; code?: ErrorCode } = {},
+): Promise<string[]> {
   const changes: string[] = [];
-  const deny = (change: string) => () => {
+  const reject = (change: string) => () => {
     changes.push(change);
-    return Promise.reject(new BackupError('permissionDenied', 'Denied.'));
+    return Promise.reject(new BackupError(code, 'Failed.'));
   };
   const rules = serverRules(version);
   const streamInfo = () => Promise.resolve({ config });
-  const api = { clustered, rules, streamInfo, createStream: deny('create'), updateStream: deny('update') };
+  const api = { clustered, rules, streamInfo, createStream: reject('create'), updateStream: reject('update') };
   await protectRestoredStream(api as unknown as JetStreamApi, restored, rules.archiveFormat);
   return changes;
 }
@@ -25,12 +32,35 @@ describe('the protection of a restored stream from a crash', () => {
     for (const version of ['2.10.29', '2.12.3', '2.15.0']) assert.deepEqual(await listChanges(version), ['update']);
   });
 
+  it('does not fail if a repeated update receives no reply either', async () => {
+    assert.deepEqual(await listChanges('2.14.9', { code: 'timeout' }), ['update', 'update']);
+  });
+
+  it('does not repeat an update that the account does not import', async () => {
+    assert.deepEqual(await listChanges('2.14.9', { code: 'jetStreamNotEnabled' }), ['update']);
+  });
+
   it('sends no update to a server that would forget the stream', async () => {
     for (const version of ['2.11.0', '2.12.2']) assert.deepEqual(await listChanges(version), ['create']);
   });
 
   it('does not apply a configuration that may belong to the previous stream', async () => {
     assert.deepEqual(await listChanges('2.14.9', { config: { ...restored, max_msgs: 1 } }), []);
+  });
+
+  it('updates a stream to which the server has only added defaults', async () => {
+    assert.deepEqual(
+      await listChanges('2.14.9', { config: { ...restored, compression: 'none', consumer_limits: {} } }),
+      ['update'],
+    );
+  });
+
+  it('warns if a stream has disappeared since it was opened', async () => {
+    const streamInfo = () => Promise.reject(new BackupError('streamNotFound', 'Not found.'));
+    const api = { clustered: true, rules: serverRules('2.11.17'), streamInfo };
+    const events: unknown[] = [];
+    await protectUpdatedStream(api as unknown as JetStreamApi, 'ORDERS', (event) => events.push(event));
+    assert.match(JSON.stringify(events), /ORDERS may be lost.*"affectsResult":true/);
   });
 
   it('sends no change to a server without the fault', async () => {

@@ -14,6 +14,7 @@ import type { SafetyBackupRequest } from '../../safety/createSafetyBackup';
 import { Fence } from '../../safety/fence';
 import { describeFence, guardsUpload, isRaised, parseFence, type FoundFence } from '../../journal/fenceState';
 import { hasVerifiedState, restoreOriginalSubjects } from '../../safety/intakePause';
+import { protectUpdatedStream } from '../../server/crashProtection';
 import { unavailableStreamError } from '../../server/findAssignedStream';
 import { describeKnownServer, identifyServer } from '../../server/knownServer';
 import { awaitStreamLeader, isUnreachable } from '../../server/streamAvailability';
@@ -167,7 +168,10 @@ async function reopen(
         await restoreOriginalSubjects(api, closed.config, closed.pausedSubject);
       });
     }
-    if (phase === 'verified' && plan.action !== 'discard') await endBucketWithMessage(target, stream, ctx.emit);
+    if (phase === 'verified' && plan.action !== 'discard') {
+      await withApi(target, neverAborted, (api) => protectUpdatedStream(api, stream, ctx.emit));
+      await endBucketWithMessage(target, stream, ctx.emit);
+    }
     const warning = await fence.remove();
     if (warning !== undefined) return { outcome: 'closed', text: warning };
     const contents = phase === 'verified' ? 'had restored and verified it' : 'had not deleted it';

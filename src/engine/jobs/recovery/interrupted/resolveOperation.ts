@@ -17,6 +17,7 @@ import type { OperationContext } from '../../run/operationContext';
 import { recordStreamChanges, type SafetyBackupRequest } from '../../safety/createSafetyBackup';
 import { findFenceOrDeleteLost } from '../../safety/fence';
 import { readVerifiedStream, restoreOriginalSubjects } from '../../safety/intakePause';
+import { protectUpdatedStream } from '../../server/crashProtection';
 import { omitStreamFromIdentity } from '../../server/knownServer';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import { takeOverOperation } from './abandonedOperation';
@@ -128,6 +129,7 @@ async function releaseStream(
           ? listPausedStreams(operation)
           : [])
         await restoreOriginalSubjects(api, config, pausedSubject);
+      if (verified) await protectUpdatedStream(api, operation.stream, ctx.emit);
     });
   } catch (error) {
     await fence?.abandon();
