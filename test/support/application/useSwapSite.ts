@@ -131,7 +131,11 @@ export function useSwapSite(version: string, replicas: number, serverConfig: Clu
     async loseBacklog(config?: Partial<StreamConfig>, consumerConfig?: Partial<ConsumerConfig>) {
       await site.createBacklog(config, consumerConfig);
       await tool.run(0, 'backup', ...target());
-      await withClient(servers.url, (_, jsm) => jsm.streams.purge('ORDERS', { filter: 'ORDERS.lost' }));
+      await withClient(servers.url, async (_, jsm) => {
+        await jsm.streams.purge('ORDERS', { filter: 'ORDERS.lost' });
+        // The worker's replica can apply the purge later. It would deliver a message that a merge rightly returns.
+        await eventually(async () => assert.equal((await jsm.consumers.info('ORDERS', 'worker')).num_pending, 0));
+      });
     },
 
     startApplication: async (habit: Habit, isWorkerIdle = false) =>

@@ -11,8 +11,7 @@ import {
   useSwapSite,
   type SwapStep,
 } from '../../../support/application/useSwapSite';
-import { eventually } from '../../../support/eventually';
-import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
+import { deleteStream } from '../../../support/streams/sampleStreams';
 
 for (const { version, replicas } of swapServers) {
   describe(`a swap that is killed on ${describeServers(version, replicas)}`, () => {
@@ -27,10 +26,6 @@ for (const { version, replicas } of swapServers) {
     for (const step of steps) {
       it(`${step} of a merge is finished by the next repair, and loses no message${tagOf(step)}`, async () => {
         await site.loseBacklog({ retention: RetentionPolicy.Interest }, worker);
-        // The worker's replica can apply the purge later. It would deliver a message that the merge rightly returns.
-        await withClient(site.url(), (_, jsm) =>
-          eventually(async () => assert.equal((await jsm.consumers.info('ORDERS', 'worker')).num_pending, 0)),
-        );
         const app = await site.startApplication('declares its stream again');
         await app.work(5);
         const listRepeats = app.watchForRepeats(history);
