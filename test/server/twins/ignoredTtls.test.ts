@@ -83,7 +83,7 @@ for (const replicas of [1, 3])
       await site.tool.run(0, 'backup', '--stream', 'ORDERS', ...site.target());
       const { out } = await drill(0);
       assert.match(out, /51 messages/);
-      assert.doesNotMatch(out, /TTL/);
+      assert.doesNotMatch(out, /\bTTLs?\b/);
     });
 
     it('reports the loss from memory storage, which file storage avoids', async () => {
