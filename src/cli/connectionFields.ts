@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import type { ContextFile } from '../engine';
+import { ContextFieldError, type ContextFile } from '../engine';
 import type { FlagValues } from './flags';
 import { usageError } from './readArguments';
 
@@ -21,6 +21,15 @@ const fieldGroups = {
   authority: [['tlsca', 'NATS_CA', 'ca']],
   proxy: [['socks-proxy', 'NATS_SOCKS_PROXY', 'socks_proxy']],
 } as const;
+
+/** Flag, variable and context field of every setting that has a value. */
+const fieldSources = [
+  ['server', 'NATS_URL', 'url'],
+  ...Object.values(fieldGroups).flat(),
+  ['js-domain', undefined, 'jetstream_domain'],
+  ['js-api-prefix', undefined, 'jetstream_api_prefix'],
+  ['inbox-prefix', undefined, 'inbox_prefix'],
+] as const;
 
 const pathFields: readonly string[] = ['creds', 'nkey', 'cert', 'key', 'ca'];
 /** Fields of a context that identify the user to a server. */
@@ -102,22 +111,16 @@ function replaces(flagged: string, field: string): boolean {
 }
 
 /**
- * Rewords a message about a field of a context if the field's value came from a flag or a variable.
+ * Returns the text of an error. If it is about a value from a flag or a variable, the text names those instead of the context.
  *
  * @param saved The context before {@link mergeConnectionFields}. Undefined if there is no context.
  */
-export function describeFieldProblem(message: string, merged: ContextFile, saved: ContextFile | undefined): string {
-  const rows = [['server', 'NATS_URL', 'url'] as const, ...Object.values(fieldGroups).flat()];
-  const subject = /^(?:Context "[^"]*": )?"(\w+)"/.exec(message)?.[1];
-  if (saved && !rows.some(([, , field]) => field === subject && merged[field] !== saved[field])) return message;
-  return message
-    .replace(/^Context "[^"]*": | in context "[^"]*"| Edit the context\.$/g, '')
-    .replace(/"(\w+)"/g, (quoted, name) => {
-      const [flag, variable] = rows.find(([, , field]) => field === name) ?? [];
-      return flag === undefined
-        ? quoted
-        : `--${flag}${flag === 'password' || flag === 'token' ? `, --${flag}-file` : ''} or ${variable}`;
-    });
+export function describeFieldProblem(error: Error, merged: ContextFile, saved: ContextFile | undefined): string {
+  if (!(error instanceof ContextFieldError) || merged[error.field] === saved?.[error.field]) return error.message;
+  const [flag, variable] = fieldSources.find(([, , field]) => field === error.field) ?? [];
+  if (flag === undefined) return error.message;
+  const flags = flag === 'password' || flag === 'token' ? `--${flag}, --${flag}-file` : `--${flag}`;
+  return `${variable === undefined ? flags : `${flags} or ${variable}`} ${error.problem}`;
 }
 
 function readApiFields(flags: FlagValues): ContextFile {

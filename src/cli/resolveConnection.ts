@@ -181,8 +181,8 @@ async function resolveFields(
   const { allowPrograms, flags } = invocation;
   const warn = (text: string) => warnOfResult(invocation, text);
   const canSendTokenAlone = usesFlags && Boolean(flags.token ?? flags['token-file']) && flags.creds === undefined;
-  const onUnusableCreds = (problem: string) =>
-    warn(`Only the token is sent. ${describeFieldProblem(problem, merged, saved)}`);
+  const onUnusableCreds = (error: BackupError) =>
+    warn(`Only the token is sent. ${describeFieldProblem(error, merged, saved)}`);
   registerContextSecrets(name, merged);
   try {
     return await resolveContext(name, merged, {
@@ -195,11 +195,10 @@ async function resolveFields(
     });
   } catch (error) {
     if (!isBackupError(error)) throw error;
-    if (error.code === 'invalidContext') {
-      const text = describeFieldProblem(error.message, merged, saved);
+    const text = describeFieldProblem(error, merged, saved);
+    if (error.code === 'invalidContext')
       throw saved === undefined ? usageError(text) : new BackupError(error.code, text, error);
-    }
     if (error.option !== 'allowPrograms') throw error;
-    throw new BackupError('invalidOption', `${error.message} To allow it, pass --allow-programs.`, { cause: error });
+    throw new BackupError('invalidOption', `${text} To allow it, pass --allow-programs.`, { cause: error });
   }
 }

@@ -73,6 +73,7 @@ export {
 } from './config/verdict/formatToMatch';
 export { checkContextFile } from './contexts/checkContextFile';
 export { configRoot } from './contexts/configRoot';
+export { ContextFieldError } from './contexts/contextFieldError';
 export { emptyContextFile, findMissingUrlWarning, type ContextFile } from './contexts/contextFile';
 export { findContextNameProblem } from './contexts/contextName';
 export { ContextStore, readContextFile, type ContextEntry } from './contexts/contextStore';

@@ -1,7 +1,8 @@
-import { isCancelled, messageOf, BackupError, ContextError } from '../errors';
+import { isCancelled, toBackupError, BackupError } from '../errors';
 import type { ConnectionSettings, Credentials, TlsSettings } from '../model';
 import { throwIfAborted } from '../util/async/abort';
 import { findMisplacedKeyProblem, findSubjectFieldProblem, findTlsProblem } from './checkContextFile';
+import { invalidFieldError } from './contextFieldError';
 import { selectCredentialFields, type ContextFile, type CredentialField } from './contextFile';
 import { classifyFieldValue, parseNscUser } from './fieldValue';
 import { runNsc, type NscProfile } from './secretProgram';
@@ -22,8 +23,8 @@ interface ResolveOptions {
   allowPipes?: boolean;
   /** Whether a path may be relative to the working directory, as in the NATS CLI. */
   allowRelativePaths?: boolean;
-  /** If set, `creds` is optional, and this receives the problem if it cannot be used. */
-  onUnusableCreds?: (problem: string) => void;
+  /** If set, `creds` is optional, and this receives the error if it cannot be used. */
+  onUnusableCreds?: (error: BackupError) => void;
   /** Environment variables. Default: `process.env`. */
   env?: NodeJS.ProcessEnv;
   /** Folder that `~` expands to. Default: the user's home folder. */
@@ -51,7 +52,7 @@ export async function resolveContext(
   const file = saved.cert && saved.key ? saved : { ...saved, cert: '', key: '' };
   rejectUnsupported(context, file);
   const problem = findMisplacedKeyProblem(saved) ?? findTlsProblem(file) ?? findSubjectFieldProblem(file);
-  if (problem !== undefined) throw invalidContextError(context, problem);
+  if (problem !== undefined) throw invalidFieldError(context, ...problem);
   const nsc = await lookUpNsc(context, file, secretOptions);
   const addresses = parseServerAddresses(file.url || (nsc?.service ?? []).join(','), context);
   const socksProxy = file.socks_proxy ? parseSocksProxy(file.socks_proxy, context) : undefined;
@@ -135,7 +136,7 @@ async function lookUpNsc(
 ): Promise<NscProfile | undefined> {
   if (!file.nsc || (file.url && (file.user || file.creds))) return undefined;
   const found = parseNscUser(file.nsc);
-  if (found.kind !== 'nsc') throw invalidContextError(context, '"nsc" must have the format operator/account/user');
+  if (found.kind !== 'nsc') throw invalidFieldError(context, 'nsc', 'must have the format operator/account/user');
   return runNsc(found.user, { context, field: 'nsc' }, secretOptions);
 }
 
@@ -159,7 +160,7 @@ async function readCredentials(
       Object.assign(credentials, parseCredentials(context, field, text));
     } catch (error) {
       if (field !== 'creds' || !options.onUnusableCreds || isCancelled(error)) throw error;
-      options.onUnusableCreds(messageOf(error));
+      options.onUnusableCreds(toBackupError(error));
     }
   }
   return credentials;
@@ -174,7 +175,7 @@ function parseCredentials(context: string, field: CredentialField, text: string)
     case 'creds': {
       const user = parseUserCredentials(text);
       if (user === undefined)
-        throw invalidContextError(context, '"creds" does not refer to a credentials file with a JWT and a seed');
+        throw invalidFieldError(context, 'creds', 'does not refer to a credentials file with a JWT and a seed');
       return { ...user };
     }
     case 'nkey':
@@ -182,11 +183,11 @@ function parseCredentials(context: string, field: CredentialField, text: string)
       const seed = parseSeed(text);
       if (seed !== undefined) return { seed };
       const problem = field === 'nkey' ? 'does not refer to a file with an NKEY seed' : 'is not an NKEY seed';
-      throw invalidContextError(context, `"${field}" ${problem}`);
+      throw invalidFieldError(context, field, problem);
     }
     case 'user_jwt': {
       const jwt = parseJwt(text);
-      if (jwt === undefined) throw invalidContextError(context, '"user_jwt" is not a JWT');
+      if (jwt === undefined) throw invalidFieldError(context, 'user_jwt', 'is not a JWT');
       return { jwt };
     }
   }
@@ -232,11 +233,11 @@ async function readTls(
     const path = file[field];
     if (!path) continue;
     const text = await readTextFile(path, { context, field }, secretOptions);
-    if (!text.includes('-----BEGIN ')) throw invalidContextError(context, `"${field}" does not refer to a PEM file`);
+    if (!text.includes('-----BEGIN ')) throw invalidFieldError(context, field, 'does not refer to a PEM file');
     tls[field] = text;
   }
   if (tls.key !== undefined && /-----BEGIN ENCRYPTED |Proc-Type: 4,ENCRYPTED/.test(tls.key)) {
-    throw invalidContextError(context, '"key" refers to a passphrase-protected key, which is not supported');
+    throw invalidFieldError(context, 'key', 'refers to a passphrase-protected key, which is not supported');
   }
   return tls;
 }
@@ -244,8 +245,4 @@ async function readTls(
 function apiPrefixOf(file: ContextFile): string {
   if (file.jetstream_api_prefix) return file.jetstream_api_prefix.replace(/\.$/, '');
   return file.jetstream_domain ? `$JS.${file.jetstream_domain.replace(/\.$/, '')}.API` : '$JS.API';
-}
-
-function invalidContextError(context: string, reason: string): BackupError {
-  return new ContextError('invalidContext', context, `${reason}. Edit the context.`, { context });
 }

@@ -6,6 +6,7 @@ import type { JsonObject } from '../model';
 import { parseJson } from '../util/json/losslessJson';
 import { throwIfAborted } from '../util/async/abort';
 import { findContextHome } from './configRoot';
+import { ContextFieldError } from './contextFieldError';
 import type { ContextFieldRef } from './fieldValue';
 
 /**
@@ -71,8 +72,8 @@ function runProgram(
   throwIfAborted(options.signal, `Running ${program}`);
   const commandLine = [program, ...args].join(' ');
   if (!options.allowPrograms) {
-    const message = `"${fieldRef.field}" in context "${fieldRef.context}" requires running a program: ${commandLine}.`;
-    throw new BackupError('notSupported', `${message} You must explicitly allow this.`, { option: 'allowPrograms' });
+    const problem = `requires running a program: ${commandLine}. You must explicitly allow this.`;
+    throw new ContextFieldError(fieldRef, problem, { code: 'notSupported', details: { option: 'allowPrograms' } });
   }
   const home = findContextHome();
   const settings = {
@@ -110,10 +111,8 @@ function programFailedError(
   reason: string,
   commandLine: string,
 ): BackupError {
-  const message = `"${fieldRef.field}" in context "${fieldRef.context}" requires the program ${program}, but ${reason}.`;
+  const problem = `requires the program ${program}, but ${reason}.`;
   // Suggest running the command only if it is safe to paste. A shell would execute `$(…)` or `;` in a reference.
   const suggestion = /^[\w ./:?=@-]+$/.test(commandLine) ? `Run "${commandLine}"` : `Run ${program}`;
-  return new BackupError('invalidContext', `${message} ${suggestion} in a terminal for details.`, {
-    context: fieldRef.context,
-  });
+  return new ContextFieldError(fieldRef, `${problem} ${suggestion} in a terminal for details.`);
 }

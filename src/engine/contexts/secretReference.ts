@@ -2,6 +2,7 @@ import { isAbsolute } from 'node:path';
 import { readFileOrPipe, UnusableFileError, type PipeOptions } from '../disk/readFileOrPipe';
 import { BackupError } from '../errors';
 import { decodeText, decodeTextLeniently, EncodingError } from '../util/text/decodeText';
+import { ContextFieldError } from './contextFieldError';
 import {
   expandPath,
   classifyFieldValue,
@@ -103,6 +104,5 @@ function hasUnsetVariable(path: string, { env }: SecretOptions): boolean {
 }
 
 function unusableFieldError(fieldRef: ContextFieldRef, reason: string): BackupError {
-  const message = `"${fieldRef.field}" in context "${fieldRef.context}" cannot be used: ${reason}.`;
-  return new BackupError('invalidContext', message, { context: fieldRef.context });
+  return new ContextFieldError(fieldRef, `cannot be used: ${reason}.`);
 }

@@ -1,6 +1,6 @@
-import { BackupError } from '../errors';
 import type { SocksProxy } from '../model';
 import { containsKey } from '../redact';
+import { ContextFieldError } from './contextFieldError';
 
 /** One address of a context's `url` or `socks_proxy`. */
 export interface ServerAddress<Scheme extends string = keyof typeof serverPorts> {
@@ -42,12 +42,12 @@ export function parseServerAddresses(url: string, context: string): ServerAddres
     if (typeof address !== 'string') return address;
     const addressLabel = parts.length === 1 ? 'an address' : `an address (number ${index + 1} of ${parts.length})`;
     const advice = parts[index]?.includes('@') ? userInfoAdvice : formatAdvice;
-    const message = `"url" in context "${context}" contains ${addressLabel} that ${address}. ${advice}`;
-    throw new BackupError('invalidContext', message, { context });
+    const problem = `contains ${addressLabel} that ${address}. ${advice}`;
+    throw new ContextFieldError({ context, field: 'url' }, problem);
   });
   if (new Set(addresses.map(({ scheme }) => isWebSocketScheme(scheme))).size === 1) return addresses;
-  const message = `"url" in context "${context}" mixes WebSocket addresses with others. Use either ws:// and wss://, or nats:// and tls://.`;
-  throw new BackupError('invalidContext', message, { context });
+  const problem = 'mixes WebSocket addresses with others. Use either ws:// and wss://, or nats:// and tls://.';
+  throw new ContextFieldError({ context, field: 'url' }, problem);
 }
 
 /** Returns a context's `url` for display, without user names, passwords, tokens or queries. */
@@ -162,7 +162,7 @@ export function parseSocksProxy(url: string, context: string): SocksProxy {
   const advice = url.includes('@')
     ? 'Use the format socks5://user:password@host:port. In the password, encode % as %25 and @ as %40.'
     : 'Use the format socks5://host:port.';
-  throw new BackupError('invalidContext', `"socks_proxy" in context "${context}" ${proxy}. ${advice}`, { context });
+  throw new ContextFieldError({ context, field: 'socks_proxy' }, `${proxy}. ${advice}`);
 }
 
 /** Returns a context's `socks_proxy` for display, without the user name and password. */

@@ -130,7 +130,7 @@ describe('the credentials of a hosted account', () => {
     assert.match((await tool.run(1, 'backup', ...flags, 'wrong-token', ...location())).log, /rejected/);
   });
 
-  it('are reported under their flag instead of the context if the file of a flag is missing', async () => {
+  it('are reported under their flag instead of the context if the value of a flag cannot be used', async () => {
     const { url } = await start();
     const missing = tool.folder('missing');
     writeContextFiles(tool.folder(), { own: { url, creds: file() }, broken: { url, creds: missing } });
@@ -138,7 +138,8 @@ describe('the credentials of a hosted account', () => {
       (await tool.run(1, 'backup', '--context', context, '--directory', tool.folder('sets'), ...flags)).log;
     assert.match(await backUp('own', '--creds', missing), /^--creds or NATS_CREDS cannot be used.*\[invalidContext]/m);
     assert.match(await backUp('own', '--tlsca', missing), /^--tlsca or NATS_CA cannot be used/m);
-    assert.match(await backUp('broken', '--tlsca', missing), /^"creds" in context "broken" cannot be used/m);
+    assert.match(await backUp('own', '--js-domain', 'a.b'), /^--js-domain must be a single token[^.]*\. \[/m);
+    assert.match(await backUp('broken', '--tlsca', missing), /^Context "broken": "creds" cannot be used/m);
   });
 });
 
@@ -168,7 +169,7 @@ describe('a token from a flag next to a credentials file that does not exist', (
     }
     for (const [creds, source] of [
       ['', /NATS_CREDS cannot/],
-      [`${missing}2`, /"creds" in context "own" cannot/],
+      [`${missing}2`, /Context "own": "creds" cannot/],
     ] as const) {
       writeContextFiles(tool.folder(), { own: { url, creds } });
       const { out } = await tool.run(

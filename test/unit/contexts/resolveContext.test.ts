@@ -218,8 +218,8 @@ describe('checkContextFile', () => {
   }
 
   const invalidFiles: [file: ContextFile, message: RegExp][] = [
-    [{ user: 'anna', creds: '/a' }, /only one of "user" and "creds"/],
-    [{ nkey: '/a', user_jwt: jwt }, /only one of "nkey" and "user_jwt"/],
+    [{ user: 'anna', creds: '/a' }, /"user" cannot be used together with "creds"/],
+    [{ nkey: '/a', user_jwt: jwt }, /"nkey" cannot be used together with "user_jwt"/],
     [{ user_seed: seed }, /"user_seed" requires "user_jwt"/],
     [{ password: 'geheim' }, /"password" requires "user"/],
     [{ url: 'ftp://a' }, /scheme other than nats/],

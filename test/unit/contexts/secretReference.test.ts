@@ -104,7 +104,7 @@ describe('readSecret', () => {
       await assert.rejects(read(value), (error: Error & { code?: string }) => {
         assert.equal(error.code, 'invalidContext');
         assert.match(error.message, message);
-        assert.match(error.message, /"creds" in context "prod"/);
+        assert.match(error.message, /Context "prod": "creds"/);
         assert.doesNotMatch(error.message, /geheim/);
         return true;
       });

@@ -67,7 +67,7 @@ describe('parseServerAddresses', () => {
         (error: Error & { code?: string }) => {
           assert.equal(error.code, 'invalidContext');
           assert.match(error.message, message);
-          assert.match(error.message, /^"url" in context "prod"/);
+          assert.match(error.message, /^Context "prod": "url"/);
           assert.doesNotMatch(error.message, /heim/);
           return true;
         },
