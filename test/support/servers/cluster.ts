@@ -61,8 +61,10 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
     await eventually(() => checkClusterReady(servers, options));
     return { name, version: options.version, servers, url: servers[0]?.url ?? '', stop };
   } catch (error) {
+    // The failure report includes only the logs of running servers.
+    const logs = servers.map((server, index) => `Log of n${index + 1}:\n${server.log()}`);
     await stop();
-    throw error;
+    throw new Error(`The cluster did not become ready: ${String(error)}\n${logs.join('\n')}`, { cause: error });
   }
 }
 
