@@ -104,7 +104,7 @@ describe('Contexts view in the workbench', () => {
     await vscode.quickPickRow('..').waitFor();
     await vscode.page.keyboard.press('Escape');
     // The file dialog replaces the form. Closing the dialog must restore the form with its input.
-    await vscode.waitForInputPrompt(/^Context "new": "creds" cannot be used/);
+    await vscode.waitForInputPrompt(/^"creds" cannot be used/);
     assert.equal(await vscode.quickInput.locator('input.input').inputValue(), '/typed/so/far');
     await vscode.screenshotInBothThemes('contexts-add-file');
     await vscode.clickQuickInputButton('Back');

@@ -1,5 +1,12 @@
 import { workspace } from 'vscode';
-import { checkContextFile, isBackupError, messageOf, resolveContext, type ContextFile } from '../../../engine';
+import {
+  checkContextFile,
+  isBackupError,
+  reasonOf,
+  resolveContext,
+  toBackupError,
+  type ContextFile,
+} from '../../../engine';
 import { expandUserPath } from '../../../engine/helpers';
 import { pathBaseOf } from '../../services/settings';
 import { t } from '../../ui/l10n';
@@ -57,7 +64,7 @@ export function validateContextFields(draft: ContextDraft, file: ContextFile): s
     checkContextFile(file, draft.name);
     return undefined;
   } catch (error) {
-    return messageOf(error);
+    return reasonOf(toBackupError(error));
   }
 }
 
@@ -70,6 +77,6 @@ export async function validateResolvable(draft: ContextDraft, file: ContextFile)
     await resolveContext(draft.name, file);
     return undefined;
   } catch (error) {
-    return isBackupError(error) && error.option === 'allowPrograms' ? undefined : messageOf(error);
+    return isBackupError(error) && error.option === 'allowPrograms' ? undefined : reasonOf(toBackupError(error));
   }
 }
