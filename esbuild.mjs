@@ -4,6 +4,7 @@
 import { build, context, transform } from 'esbuild';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { assertBindable, bindImports } from './scripts/bundle/bindImports.mjs';
 import { assertLazyLoading, findActivationOutputs, findReachableOutputs } from './scripts/bundle/bundleGraph.mjs';
 import { packChunks } from './scripts/bundle/packChunks.mjs';
 import { formatThirdPartyNotices } from './scripts/bundle/thirdPartyNotices.mjs';
@@ -78,8 +79,9 @@ function findUsedOutputs(metafile) {
 async function writePieces({ outputFiles = [], metafile }) {
   const used = findUsedOutputs(metafile);
   const pieces = outputFiles.filter(({ path }) => used.has(`dist/${basename(path)}`));
-  const files = new Map(await Promise.all(pieces.map(({ path, text }) => toCommonJs(basename(path), text))));
   const outputs = metafile?.outputs ?? {};
+  assertBindable(outputs, new Map(pieces.map(({ path, text }) => [`dist/${basename(path)}`, text])));
+  const files = new Map(await Promise.all(pieces.map(({ path, text }) => toCommonJs(basename(path), text))));
   // The tool starts its first thread before it reads the pack.
   const atToolStart = findReachableOutputs(outputs, ['dist/cli.js'], false);
   const packable = [...findActivationOutputs(outputs).keys()].filter((path) => !atToolStart.has(path));
@@ -100,7 +102,12 @@ async function toCommonJs(name, text) {
   const sourcemap = production ? false : 'inline';
   const banner = name === 'cli.js' ? '#!/usr/bin/env node' : '';
   // Disabling dynamic imports turns each `import()` into a lazy require().
-  const { code } = await transform(text, { ...output, sourcemap, banner, supported: { 'dynamic-import': false } });
+  const { code } = await transform(bindImports(text), {
+    ...output,
+    sourcemap,
+    banner,
+    supported: { 'dynamic-import': false },
+  });
   return [name, code];
 }
 
