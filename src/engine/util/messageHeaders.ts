@@ -2,7 +2,14 @@ const messageIdHeaderPrefix = Buffer.from('\r\nNats-Msg-Id:');
 
 /** Returns whether the headers at `bytes[start..end)` contain a message ID. Servers match the name case-sensitively. */
 export function hasMessageId(bytes: Uint8Array, start: number, end: number): boolean {
-  return Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).includes(messageIdHeaderPrefix);
+  // A view and a native search for each message would cost more than the rest of its verification.
+  const { length } = messageIdHeaderPrefix;
+  for (let at = start; at + length <= end; at++) {
+    let matched = 0;
+    while (matched < length && bytes[at + matched] === messageIdHeaderPrefix[matched]) matched++;
+    if (matched === length) return true;
+  }
+  return false;
 }
 
 /**
@@ -10,9 +17,19 @@ export function hasMessageId(bytes: Uint8Array, start: number, end: number): boo
  * not headers.
  */
 export function readMessageHeaders(block: Uint8Array): [name: string, value: string][] {
-  const lines = Buffer.from(block.buffer, block.byteOffset, block.length).toString().split('\r\n').slice(1);
-  return lines.flatMap((line): [string, string][] => {
+  return parseMessageHeaders(Buffer.from(block.buffer, block.byteOffset, block.length).toString());
+}
+
+/** Parses a header block that is already decoded. See {@link readMessageHeaders}. */
+export function parseMessageHeaders(block: string): [name: string, value: string][] {
+  const headers: [string, string][] = [];
+  // This runs for every exported message, and `split` and `flatMap` take several times as long.
+  for (let end = block.indexOf('\r\n'); end >= 0;) {
+    const start = end + 2;
+    end = block.indexOf('\r\n', start);
+    const line = end < 0 ? block.slice(start) : block.slice(start, end);
     const colon = line.indexOf(':');
-    return colon < 1 ? [] : [[line.slice(0, colon), line.slice(colon + 1).trim()]];
-  });
+    if (colon > 0) headers.push([line.slice(0, colon), line.slice(colon + 1).trim()]);
+  }
+  return headers;
 }

@@ -2,6 +2,11 @@
 export const clockSkewMs = 60_000;
 
 const rfc3339Pattern = /^\d{4}-\d\d-\d\dT([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
+/**
+ * Character codes of the time that is being formatted. An export formats one for each message, and `toISOString` or
+ * joining the parts takes several times as long.
+ */
+const timeCharacters = [...Buffer.from('0000-00-00T00:00:00.000000000Z')];
 
 /** Checks whether a server can parse the text as a timestamp: RFC 3339 with a valid calendar date. */
 export function isServerTime(text: string): boolean {
@@ -22,8 +27,21 @@ export function parseTimeToNanoseconds(time: string): bigint {
 
 /** Formats nanoseconds since the Unix epoch as RFC 3339 with nine fractional digits. */
 export function formatNanosecondTime(nanoseconds: bigint): string {
-  const second = 1_000_000_000n;
-  const fraction = ((nanoseconds % second) + second) % second;
-  const seconds = new Date(Number((nanoseconds - fraction) / 1_000_000n)).toISOString().slice(0, 19);
-  return `${seconds}.${String(fraction).padStart(9, '0')}Z`;
+  const remainder = Number(nanoseconds % 1_000_000_000n);
+  const borrowed = remainder < 0 ? 1 : 0;
+  const date = new Date((Number(nanoseconds / 1_000_000_000n) - borrowed) * 1000);
+  writeDigits(0, 4, date.getUTCFullYear());
+  writeDigits(5, 7, date.getUTCMonth() + 1);
+  writeDigits(8, 10, date.getUTCDate());
+  writeDigits(11, 13, date.getUTCHours());
+  writeDigits(14, 16, date.getUTCMinutes());
+  writeDigits(17, 19, date.getUTCSeconds());
+  writeDigits(20, 29, remainder + borrowed * 1e9);
+  return String.fromCharCode(...timeCharacters);
+}
+
+/** Writes a number with leading zeros into `timeCharacters[start..end)`. */
+function writeDigits(start: number, end: number, value: number): void {
+  for (let at = end - 1, rest = value | 0; at >= start; at--, rest = (rest / 10) | 0)
+    timeCharacters[at] = 0x30 + (rest % 10);
 }

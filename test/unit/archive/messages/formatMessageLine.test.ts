@@ -24,6 +24,20 @@ describe('formatMessageLine', () => {
     );
   });
 
+  it('formats the earliest and the latest time, and one just before 1970', () => {
+    assert.deepEqual(
+      [-(2n ** 63n), -1n, 2n ** 63n - 1n].map((nanoseconds) => parse(format({ nanoseconds }))['time']),
+      ['1677-09-21T00:12:43.145224192Z', '1969-12-31T23:59:59.999999999Z', '2262-04-11T23:47:16.854775807Z'],
+    );
+  });
+
+  it('escapes an ASCII character that is alone in its text', () => {
+    for (let code = 0; code < 0x80; code++) {
+      const quoted = code === 0x7f ? '"\\u007f"' : JSON.stringify(String.fromCharCode(code));
+      assert.ok(format({ body: Buffer.of(code) }).endsWith(`"data":${quoted}}\n`), `character ${code}`);
+    }
+  });
+
   it('escapes every control character without changing the text', () => {
     const text = `\ufeff😀${String.fromCharCode(...Array(0x3000).keys())}`;
     const bytes = Buffer.from(text);
@@ -35,6 +49,14 @@ describe('formatMessageLine', () => {
   it('lists the values of each header name in order', () => {
     const headers = Buffer.from('NATS/1.0\r\nA: 1\r\n__proto__: x:y\r\nA: 2\r\na:\r\n\r\n');
     assert.ok(format({ headers }).includes('"headers":{"A":["1","2"],"__proto__":["x:y"],"a":[""]}'));
+  });
+
+  it('gives the bytes of an invalid subject or header block, but not of one that contains U+FFFD', () => {
+    const listBinaryFields = (fields: Partial<MessageFields>) => format(fields).match(/\w+(?=Base64)/g) ?? [];
+    const valid = Buffer.from('\ufffd');
+    assert.deepEqual(listBinaryFields({ subject: Buffer.of(0xff) }), ['subject']);
+    assert.deepEqual(listBinaryFields({ headers: Buffer.of(0xff) }), ['headers']);
+    assert.deepEqual(listBinaryFields({ subject: valid, headers: valid }), []);
   });
 
   it('gives the bytes of each part that is not UTF-8', () => {
