@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { AckPolicy, RetentionPolicy, StorageType } from 'nats';
+import { AckPolicy, headers, RetentionPolicy, StorageType } from 'nats';
 
 /**
  * Size of the random pool that supplies the incompressible half of the message bodies. The other half compresses well.
@@ -67,6 +67,7 @@ export async function appendMessages(nc, workload) {
       nc.publish(
         subjectOf(workload, name, messageIndex),
         messageIndex % 2 === 0 ? random.subarray(offset, offset + messageSize) : text,
+        workload.hasHeader ? { headers: createHeaders(messageIndex) } : undefined,
       );
       if (messageIndex % messagesPerBatch === messagesPerBatch - 1 || messageIndex === messages - 1)
         await waitForMessageCount(jsm, name, firstSeq + messageIndex);
@@ -75,6 +76,13 @@ export async function appendMessages(nc, workload) {
     bytes += state.bytes;
   });
   return bytes;
+}
+
+/** @param {number} index Position of the message. */
+function createHeaders(index) {
+  const created = headers();
+  created.set('Trace-Id', String(index));
+  return created;
 }
 
 /**

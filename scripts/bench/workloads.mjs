@@ -8,6 +8,7 @@
  * @property {number} streams
  * @property {number} messages Number of messages in each stream.
  * @property {number} messageSize Size of each message body in bytes.
+ * @property {boolean} [hasHeader] Whether the messages have a header.
  * @property {number} [consumers] Number of consumers of each stream. If there are several, each has its own subject.
  * @property {number} [queues] Number of the streams that are work queues. Default: 0.
  * @property {AccountOperation[]} [operations] If set, time these ways to bring all streams back.
@@ -91,6 +92,17 @@ export const workloads = [
     inQuick: false,
   },
   {
+    id: 'small',
+    title: '1,500,000 messages of 50 bytes with a header, loopback',
+    streams: 1,
+    messages: 1_500_000,
+    messageSize: 50,
+    hasHeader: true,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+  },
+  {
     id: 'filtered',
     title: 'one stream of 1.1 GB, restored with and without a filter, loopback',
     streams: 1,
@@ -168,6 +180,19 @@ export const workloads = [
     streams: 1,
     messages: 1_000_000,
     messageSize: 1024,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+    exportsMessages: true,
+    onlyByName: true,
+  },
+  {
+    id: 'messages-small',
+    title: 'the export of 1,500,000 messages of 50 bytes with a header',
+    streams: 1,
+    messages: 1_500_000,
+    messageSize: 50,
+    hasHeader: true,
     roundTripMs: 0,
     cluster: false,
     inQuick: false,
@@ -302,10 +327,11 @@ export const workloads = [
   },
   {
     id: 'repair-small',
-    title: '5,000,000 messages of 45 bytes, recreated with ten new messages, loopback',
+    title: '5,000,000 messages of 45 bytes with a header, recreated with ten new messages, loopback',
     streams: 1,
     messages: 5_000_000,
     messageSize: 45,
+    hasHeader: true,
     consumers: 1,
     newMessages: 10,
     roundTripMs: 0,
