@@ -160,18 +160,26 @@ export function findRewind(older: MessageRange, newer: MessageRange): string | u
 }
 
 /** Returns a clause that explains why the first message of a stream cannot be one of `older` or follow them, if so. */
-function findDifferentMessage(older: MessageRange, { firstSeq, firstTime }: MessageRange): string | undefined {
-  if (!isKnownTime(firstTime)) return undefined;
+function findDifferentMessage(older: MessageRange, newer: MessageRange): string | undefined {
+  const { firstSeq, firstTime } = newer;
+  if (!isKnownTime(firstTime) || hasSameFirstMessage(older, newer)) return undefined;
   const { lastTime, lastTimeSeq = older.lastSeq } = older;
   const isAfterLast = lastTime !== undefined && BigInt(firstSeq) <= BigInt(lastTimeSeq) && isLater(firstTime, lastTime);
-  const hasDifferentFirstMessage =
-    firstSeq === older.firstSeq && older.firstTime !== undefined && older.firstTime !== firstTime;
+  const hasDifferentFirstMessage = firstSeq === older.firstSeq && older.firstTime !== undefined;
   const isBeforeFirst =
     BigInt(firstSeq) > BigInt(older.firstSeq) &&
     Date.parse(firstTime) + clockSkewMs < Date.parse(older.firstTime ?? '');
   if (isBeforeFirst)
     return `its first message (sequence ${firstSeq}) is older than its previous first message (sequence ${older.firstSeq})`;
   return isAfterLast || hasDifferentFirstMessage ? `sequence ${firstSeq} is now a different message` : undefined;
+}
+
+/**
+ * Returns whether two states start with the same message. That message can be newer than the last time of its stream, if a
+ * clock was set back, or if an interest stream has skipped its last sequence, for which the server reads a coarser clock.
+ */
+function hasSameFirstMessage(a: MessageRange, b: MessageRange): boolean {
+  return isKnownTime(a.firstTime) && a.firstTime === b.firstTime && a.firstSeq === b.firstSeq;
 }
 
 /**
@@ -317,8 +325,10 @@ export function hasMessageOf(older: MessageRange, newer: MessageRange): boolean 
   return startsBeforeEndOf(older, newer) && !startsOutside(older, newer);
 }
 
-/** Returns whether the first message of a stream is at least as old as the last one of `older`. */
-export function startsBeforeEndOf(older: MessageRange, { firstTime }: MessageRange): boolean {
+/** Returns whether the first message of a stream is also the first one of `older`, or at least as old as its last one. */
+export function startsBeforeEndOf(older: MessageRange, newer: MessageRange): boolean {
+  if (hasSameFirstMessage(older, newer)) return true;
+  const { firstTime } = newer;
   return isKnownTime(firstTime) && older.lastTime !== undefined && !isLater(firstTime, older.lastTime);
 }
 

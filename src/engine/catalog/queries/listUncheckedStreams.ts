@@ -18,13 +18,15 @@ export function listUncheckedStreams(catalog: Catalog, states: ReadonlyMap<strin
     const isRewound = (later: StreamSample) =>
       hasSameCreationTime(saved, later) && findReusedSequence(saved, later) !== undefined;
     const changes = (catalog.evidence.observations.get(stream) ?? []).filter((each) => each.time > time);
+    // Every restart empties a memory stream, and in a cluster that stream keeps its creation time.
+    const isOnDisk = !saved.isInMemory;
     // A repair can have undone the rewind before any backup saw it.
     for (const { sample: stored = {}, time: seenAt } of changes.filter(({ loss }) => loss)) {
       const sample = decodeSample(stored);
-      isRolledBack ||= isRewound(sample) || hasGrownPastLoss(stream, saved, [{ sample, time: seenAt }]);
+      isRolledBack ||= isOnDisk && (isRewound(sample) || hasGrownPastLoss(stream, saved, [{ sample, time: seenAt }]));
     }
     if (changes.some(({ isRestored, merge }) => isRestored ?? merge)) continue;
-    if (isRewound(state)) isRolledBack = true;
+    if (isRewound(state)) isRolledBack ||= isOnDisk;
     else if (saved.messages > 0 && saved.lastTime !== state.lastTime && !hasLastMessageOf(saved, state))
       unchecked.push(stream);
   }
