@@ -85,5 +85,5 @@ export class MessageReader {
 async function buildIndex(task: VerifyTask, emit: EmitProgress, signal: AbortSignal): Promise<IndexedArchive> {
   const indexer = new MessageIndexer();
   const { summary, identity } = await transferVerify(task, emit, signal, { observer: indexer, needsHash: false });
-  return { index: indexer.end(summary), identity };
+  return { index: indexer.end({ ...summary, exact: summary.exact || task.isCombined === true }), identity };
 }

@@ -34,6 +34,7 @@ const declaredFields: Record<keyof Manifest | keyof ManifestStream, true> = {
   format: true,
   created: true,
   increment: true,
+  isCombined: true,
   messages: true,
   bytes: true,
   firstSeq: true,

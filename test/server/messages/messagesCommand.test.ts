@@ -81,6 +81,20 @@ for (const version of natsServerVersions)
       assert.deepEqual(await print(directory, '--identity', 'key'), await readWithClient());
     });
 
+    it(`does not warn of deleted messages in a chain whose stream has a limit${version.startsWith('2.14.') ? ' @quick' : ''}`, async () => {
+      await withClient(url(), (_, jsm) => jsm.streams.update('ORDERS', { max_msgs: 20 }));
+      await backUp('--incremental');
+      await change(3, 12);
+      const { directory = '', streams } = (await runWithJson<BackupResult>(0, 'backup', '--incremental')).result;
+      assert.deepEqual(streams[0]?.increment, { messages: 3 });
+      await run(0, 'copy', directory, 'full', '--full');
+      for (const source of [directory, folder('full', 'prod', basename(directory))]) {
+        const { out, log } = await run(0, 'messages', source, 'ORDERS');
+        assert.deepEqual(parseLines(out), await readWithClient());
+        assert.doesNotMatch(log, /may include/);
+      }
+    });
+
     it("reads a set by its name, a packed set and the NATS CLI's backup", async () => {
       const set = await backUp();
       execFileSync('tar', ['czf', folder('set.tgz'), '-C', set, '.']);

@@ -93,6 +93,7 @@ function parseManifestStream(stream: JsonMember): ManifestStream {
     ...optionalProperty('format', stream.find('format')?.oneOf<ArchiveFormat>(['v1', 'v2'])),
     ...optionalProperty('created', stream.find('created')?.text()),
     ...optionalProperty('increment', increment && parseIncrement(increment)),
+    ...optionalProperty('isCombined', stream.find('isCombined')?.oneOf([true, false])),
     messages: stream.get('messages').count(),
     bytes: stream.get('bytes').count(),
     firstSeq: String(stream.get('firstSeq').sequence()),

@@ -62,6 +62,8 @@ export interface ManifestStream extends Partial<ComparedArchive> {
   created?: string;
   /** Present for an increment. The counts and sequences then describe the stream, and the sizes its own archive. */
   increment?: ManifestIncrement;
+  /** True if a full copy has combined the archive from a chain. It then has only live messages, although it may have no index. */
+  isCombined?: boolean;
   messages: number;
   bytes: number;
   firstSeq: string;

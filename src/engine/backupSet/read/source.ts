@@ -39,6 +39,8 @@ export interface SourceStream {
   sequences?: JsonObject;
   /** True if the archive has only the newest messages. Read it through `OpenedBackup.fetch`, which merges it with `ancestors`. */
   isIncrement?: boolean;
+  /** True if the archive is the temporary result of that merge. */
+  isCombined?: boolean;
   /** The archives that an increment needs, starting with the base. */
   ancestors?: ChainLink[];
   /**

@@ -85,7 +85,7 @@ export class LocalArchives {
     if (copy?.combined === undefined) return copy === undefined ? item : { ...item, archivePath: copy.path };
     const { path: archivePath, size: archiveBytes, sha256, combined } = copy;
     const state = 'state' in item && { state: combined.state };
-    return { ...item, archivePath, archiveBytes, sha256, ...state, isIncrement: false };
+    return { ...item, archivePath, archiveBytes, sha256, ...state, isIncrement: false, isCombined: true };
   }
 
   /** Returns each copy with the address of its archive. */

@@ -132,6 +132,8 @@ export interface VerifyTask {
   sha256?: string | undefined;
   /** True if the archive is an increment that has not been combined with its ancestors. The task then fails. */
   isIncrement?: boolean;
+  /** True if the archive was combined from a chain. It then has only live messages, although it may have no index. */
+  isCombined?: boolean;
   /** Whether the summary includes `sequences`. Default: false. */
   listsSequences?: boolean;
   /**

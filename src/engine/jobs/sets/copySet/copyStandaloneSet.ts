@@ -150,6 +150,6 @@ async function writeStream(
   reportProgress(ctx, meter.end(name));
   const { messages, bytes, firstSeq, archiveBytes, uncompressedBytes } = summary;
   return stream.isIncrement === true
-    ? { messages, bytes, firstSeq: String(firstSeq), archiveBytes, uncompressedBytes }
+    ? { messages, bytes, firstSeq: String(firstSeq), archiveBytes, uncompressedBytes, isCombined: true }
     : {};
 }

@@ -14,6 +14,7 @@ import type { VerifyTask } from '../../../transfer/threads/transferTasks';
  */
 export function buildVerifyTask(stream: SourceStream): VerifyTask {
   const { name, folder, archivePath, config, sha256, isIncrement, problem } = stream;
+  const isCombined = stream.isCombined ?? stream.manifestEntry?.isCombined;
   if (problem !== undefined) throw problem;
   if (archivePath === undefined) {
     throw new BackupError('notABackup', `${folder} does not contain a complete stream backup.`);
@@ -26,6 +27,7 @@ export function buildVerifyTask(stream: SourceStream): VerifyTask {
     anyStream,
     ...(sha256 && { sha256 }),
     ...(isIncrement && { isIncrement }),
+    ...(isCombined && { isCombined }),
   };
 }
 
