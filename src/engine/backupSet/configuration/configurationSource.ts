@@ -41,6 +41,8 @@ export interface ConfigurationProblem {
   defines?: { stream?: string; consumer?: string };
   /** Contents of a consumer file whose only problem is that its stream is unknown. */
   unassigned?: { config: ConsumerConfig; sha256: string; form: SourceConfiguration['form'] };
+  /** Configuration of a file such as `orders.conf` whose only problem is its comments. */
+  uncommented?: StreamConfig | ConsumerConfig;
   /** Possible streams of the `unassigned` consumer, likeliest first. */
   candidates?: string[];
   error: BackupError;

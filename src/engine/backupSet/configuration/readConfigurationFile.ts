@@ -1,12 +1,14 @@
 import { basename } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
 import { guessEntityName } from '../../config/text/guessEntityName';
+import { isTemplate } from '../../config/text/isTemplate';
+import { parseIgnoringComments } from '../../config/text/parseIgnoringComments';
 import { parseConfiguration, type ParsedConfiguration } from '../../config/text/parseConfiguration';
 import { traitsOf } from '../../storage/address';
 import { formatBytes } from '../../util/text/format';
 import type { ConfigurationProblem } from './configurationSource';
 import { withFileErrors } from '../../disk/fileError';
-import { isConfigurationFileName } from '../layout/layout';
+import { isConfigurationFileName, isJsonFileName } from '../layout/layout';
 import { streamFileName } from '../layout/names';
 import { sha256OfText } from '../../disk/sha256OfText';
 import { decodeText, EncodingError } from '../../util/text/decodeText';
@@ -44,6 +46,10 @@ export async function readConfigurationFile(file: string, rootFolder?: string): 
     }
     const bytes = await storageOf(file).read(file, maxConfigurationBytes);
     text = decodeConfiguration(bytes, file);
+    if (!isJsonFileName(file) && isTemplate(text)) {
+      const what = 'is a template. Replace its placeholders. If it has none, end its name with .json.';
+      throw new ConfigurationError('notABackup', file, what);
+    }
     const parsed = parseConfiguration(text, file);
     assertIntendedAsStream(file, parsed);
     return { file, parsed, sha256: sha256OfText(bytes) };
@@ -51,7 +57,9 @@ export async function readConfigurationFile(file: string, rootFolder?: string): 
     const foreignFormat = findForeignFormat(text, file) ?? findBucketFormat(text, file);
     if (foreignFormat !== undefined) return { file, problem: { file, error: foreignFormat } };
     const defines = guessEntityName(text);
-    return { file, problem: { ...toConfigurationProblem(file, error), ...(defines && { defines }) } };
+    const uncommented = isJsonFileName(file) ? undefined : parseIgnoringComments(text)?.config;
+    const problem = toConfigurationProblem(file, error);
+    return { file, problem: { ...problem, ...(defines && { defines }), ...(uncommented && { uncommented }) } };
   }
 }
 

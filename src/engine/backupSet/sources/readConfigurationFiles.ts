@@ -2,13 +2,16 @@ import { basename } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
 import { findBucketFormat } from '../../config/text/findBucketFormat';
 import { findForeignFormat } from '../../config/text/findForeignFormat';
+import { isTemplate } from '../../config/text/isTemplate';
 import { looksLikeConfiguration } from '../../config/text/looksLikeConfiguration';
+import type { ParsedConfiguration } from '../../config/text/parseConfiguration';
 import { stepsFieldOf, type Advice } from '../../nextStep';
 import { joinPath } from '../../storage/address';
 import { isStorageFailure } from '../../storage/storage';
 import { assertNoLinkOutside, readStoredStart } from '../../storage/storedFiles';
 import { inParallel } from '../../util/async/inParallel';
 import { decodeTextLeniently } from '../../util/text/decodeText';
+import { isEqualCopy } from '../configuration/preferJsonFiles';
 import {
   maxConfigurationBytes,
   readConfigurationFile,
@@ -29,10 +32,7 @@ const terraformNamePattern = /\.(tf|tofu)$/i;
 const genericNamePattern = /^[^.]+$|\.(conf|config|cfg)$/i;
 
 /** Matches the start of JSON. That includes an object after comments or a code fence, which must be reported and not ignored. */
-const jsonStartPattern = /^\s*([{[]|((#|\/\/|```).*[\r\n]\s*)+\{\s*")/;
-
-/** Matches a name in a template, such as `$STREAM` or `{{name}}`. */
-const placeholderPattern = /[${]/;
+const jsonStartPattern = /^\s*([{[]|((#|\/\/|```).*[\r\n]\s*|\/\*([^*]|\*(?!\/))*\*\/\s*)+\{\s*")/;
 
 export type CandidateReadResult = ConfigurationReadResult & {
   /** Set for an empty JSON file that is not named like a configuration. */
@@ -68,30 +68,37 @@ export async function readConfigurationFiles(
 }
 
 /**
- * Treats a file such as `orders.conf` as a template or a copy of `orders.json`, unless the two define different kinds of items.
- * Returns undefined for such a file, or adds a warning if it may define another item.
+ * Compares a file such as `orders.conf` with `orders.json`. Returns undefined for an equal copy. Adds a warning if the file defines
+ * another item of the same kind, because it may be a template with a placeholder such as `__STREAM__`.
  */
 function yieldToJsonFile(
   other: CandidateReadResult,
   json: ConfigurationReadResult | undefined,
 ): CandidateReadResult | undefined {
+  // A file in another syntax, such as YAML, is the source from which the JSON file is generated.
+  if (!genericNamePattern.test(basename(other.file))) return undefined;
   const item = json && 'parsed' in json ? json.parsed : undefined;
-  if ('problem' in other) {
-    const { defines } = other.problem;
-    return defines && item?.kind === (defines.consumer === undefined ? 'consumer' : 'stream') ? other : undefined;
+  const own = 'parsed' in other ? definitionOf(other.parsed) : other.problem.defines;
+  if (own === undefined || (item && (own.consumer === undefined) !== (item.kind === 'stream'))) return other;
+  const { stream = own.stream, consumer } = item ? definitionOf(item) : {};
+  if (item === undefined || own.consumer !== consumer || (own.stream ?? stream) !== stream) {
+    const text = `${other.file} is not read, because it is named like ${other.jsonName}. To deploy it, give it another name. If it is a template, end its name with .template.`;
+    return { ...other, warning: { text } };
   }
-  const { file, parsed } = other;
-  const [stream, jsonStream] = [parsed, item].map((each) => (each?.kind === 'consumer' ? each.stream : undefined));
-  if (placeholderPattern.test(parsed.name + (stream ?? ''))) return undefined;
-  if (item && parsed.kind !== item.kind) return other;
-  if (parsed.name === item?.name && (stream === undefined || stream === jsonStream)) return undefined;
-  const text = `${file} is not read, because it is named like ${other.jsonName}. To deploy it, give it another name. If it is a template, end its name with .template.`;
-  return { ...other, warning: { text } };
+  if (isEqualCopy('parsed' in other ? other.parsed.config : other.problem.uncommented, item)) return undefined;
+  if (stream === undefined || consumer === undefined) return other;
+  // A consumer belongs to the stream that its JSON file names. An inference could choose another one, and hide the conflict.
+  if ('problem' in other) return { ...other, problem: { ...other.problem, defines: { stream, consumer } } };
+  return other.parsed.kind === 'consumer' ? { ...other, parsed: { ...other.parsed, stream } } : other;
+}
+
+function definitionOf(parsed: ParsedConfiguration): { stream?: string | undefined; consumer?: string } {
+  return parsed.kind === 'stream' ? { stream: parsed.name } : { stream: parsed.stream, consumer: parsed.name };
 }
 
 /**
- * Reads a file as a configuration. Returns undefined if it is not valid, and neither its name nor its contents suggest
- * one. A JSON file that cannot be opened is a problem, because it may be a configuration.
+ * Reads a file as a configuration. Returns undefined for a template, or if it is not valid and neither its name nor its
+ * contents suggest one. A JSON file that cannot be opened is a problem, because it may be a configuration.
  *
  * @param rootFolder Folder that a symlink must not lead out of.
  */
@@ -111,6 +118,7 @@ export async function readIfConfiguration(file: string, rootFolder?: string): Pr
       const error = findBucketFormat(contents, file);
       return error && { file, problem: { file, error }, warning: { text: error.message, ...stepsFieldOf([error]) } };
     }
+    if (genericNamePattern.test(name) && isTemplate(contents)) return undefined;
   } catch (error) {
     if (isStorageFailure(error)) throw error;
     return read;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { findPrintedCommand, useToolWithServer } from '../../../support/cli/useConfigurationTool';
 import { runNatsCliOrThrow } from '../../../support/servers/natsCli';
-import { natsServerVersions } from '../../../support/servers/tools';
+import { natsCliPath, natsServerVersions } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 const stream = {
@@ -93,15 +93,27 @@ for (const version of natsServerVersions)
       await run(0, 'drift', 'nats');
     });
 
-    it('give way to a .json file that defines the same item', async () => {
-      const outdated = { 'old/x.conf': { ...stream, max_msgs: 1 }, 'y.cfg': { ...consumer, max_ack_pending: 1 } };
-      write({ ...outdated, 'a.json': stream, 'b.json': consumer, 'server.conf': 'jetstream { store_dir: "data" }' });
+    it('give way to a .json file only until they are edited', async () => {
+      write({ 'old/x.conf': stream, 'y.cfg': consumer, 'server.conf': 'jetstream { store_dir: "data" }' });
+      write({ 'a.json': stream, 'b.json': consumer });
       await apply(0);
+      await run(0, 'drift', 'nats');
+      write({ 'old/x.conf': { ...stream, max_msgs: 1 }, 'y.cfg': { ...consumer, max_ack_pending: 1 } });
+      assert.match(await apply(1), /x\.conf.*also defined in .*a\.json/);
+      assert.match((await run(1, 'drift', 'nats')).out, /y\.cfg.*b\.json|b\.json.*y\.cfg/);
       assert.match(JSON.stringify(await readServer()), /"max_msgs":50.*"max_ack_pending":50/);
+    });
+
+    it('win over saved stream info, and are the file that an export updates', async () => {
+      write({ 'parcels.conf': stream, 'b.cfg': consumer });
+      await apply(0);
+      await runInShell(`'${natsCliPath()}' --server ${url()} stream info PARCELS --json > nats/info.json`);
+      write({ 'parcels.conf': { ...stream, max_msgs: 60 } });
+      assert.match(await apply(0), /info\.json is ignored, because .*parcels\.conf defines the same stream/);
+      assert.match(JSON.stringify(await readServer()), /"max_msgs":60/);
       await raiseLimits();
       await run(0, 'export', 'nats');
-      for (const [name, config] of Object.entries(outdated)) assert.equal(read(name), JSON.stringify(config));
-      await run(0, 'drift', 'nats');
+      assert.match(read('parcels.conf'), /"max_msgs":70/);
     });
 
     it("get their stream's replicas for a consumer with --replicas", async () => {

@@ -121,6 +121,10 @@ describe('configuration files as users save them', () => {
     ['stream_A.json.txt', stream('A'), /only JSON in .* files is read\. Save it as JSON in stream_A\.json/],
     ['pay.conf', { ...stream('PAY'), max_age: '24h' }, /Write 86400000000000/],
     ['noted.cfg', `// Payments\n${JSON.stringify(stream('PAY'))}`, /Write the comment as a field/],
+    ['block.cfg', `/* Payments\n */\n${JSON.stringify(stream('PAY'))}`, /Write the comment as a field/],
+    ['unquoted.conf', '{ "name": "A", "subjects": [$KV.A.>] }', /is not valid JSON/],
+    ['braces.conf', '{ "name": "A", "subjects": ["a"], "placement": {{ "cluster": "c" } }', /is not valid JSON/],
+    ['described.conf', { ...stream('A'), description: '${HOME}', max_age: '24h' }, /Write 86400000000000/],
     ['inner.json', { config: { ...stream('PAY'), max_age: '24h' } }, /Write 86400000000000/],
     ['versioned.json', { name: 'A', storage: 'file', max_age: '24h', version: 1 }, /Write 86400000000000/],
     ['source.json', { name: 'A', sources: [{ name: 1 }] }, /sources/],
@@ -147,7 +151,7 @@ describe('configuration files as users save them', () => {
     assert.deepEqual(await read(), { names: ['A', 'B', 'C', 'D'], problems: new Map() });
   });
 
-  it('ignores a template or an old copy that is named like its .json file', async () => {
+  it('ignores a template or an equal copy that is named like its .json file', async () => {
     write('f/a.json', stream('A'));
     write('f/a.conf', stream('$STREAM'));
     write('f/a.cfg', stream('__STREAM__'));
@@ -171,6 +175,98 @@ describe('configuration files as users save them', () => {
     write('f/a.json', { config: { ...stream('A'), max_age: '24h' } });
     const { names, problems } = await read();
     assert.deepEqual([names, [...problems.keys()]], [[], ['a.json']]);
+  });
+
+  for (const name of ['a.json', 'stream_A.json', 'old/a.json']) {
+    const edited = { ...stream('A'), max_msgs: 9000 };
+    const bothNames = (message = '') => ['a.conf', name].map((each) => message.includes(temp('f', each)));
+
+    it(`uses neither a.conf nor ${name} if they differ, and names both`, async () => {
+      const withLimit = { ...stream('A'), max_msgs: 500 };
+      const withTypo = JSON.stringify(edited).replace('9000', '9000,');
+      const withComment = `# Raised for the sale.\n${JSON.stringify(edited)}`;
+      const withText = { ...withLimit, description: 'Uses ${HOME}' };
+      const withTransform = { ...withLimit, republish: { src: 'A.*', dest: '$JS.{{wildcard(1)}}' } };
+      write(`f/${name}`, withLimit);
+      for (const conf of [edited, stream('A'), withTypo, withComment, withText, withTransform]) {
+        write('f/a.conf', conf);
+        const { names, problems } = await read();
+        assert.deepEqual([names, [...problems.values()].map(bothNames)], [[], [[true, true]]], JSON.stringify(conf));
+        assert.deepEqual((await new ConfigurationReader(temp('f')).read())?.configurations, []);
+      }
+    });
+
+    it(`ignores an a.conf that has the same effect as ${name}`, async () => {
+      const withDefaults = { ...stream('A'), retention: 'limits', max_msgs: -1, num_replicas: 1 };
+      const pairs = [
+        [stream('A'), withDefaults],
+        [withDefaults, stream('A')],
+        [`// A copy.\n${JSON.stringify(edited)}`, edited],
+      ] as const;
+      for (const [conf, json] of pairs) {
+        write('f/a.conf', conf);
+        write(`f/${name}`, json);
+        const { configurations, problems, warnings } = await readConfigurations(temp('f'));
+        assert.deepEqual(
+          [configurations.map(({ file }) => file), problems, warnings],
+          [[temp('f', name)], [], undefined],
+        );
+      }
+    });
+
+    it(`prefers a.conf to the saved stream info in ${name}, with a warning`, async () => {
+      write('f/a.conf', edited);
+      write(`f/${name}`, { config: { ...stream('A'), max_msgs: 500 }, state: { messages: 0 } });
+      const { configurations, warnings = [] } = await readConfigurations(temp('f'));
+      assert.deepEqual(
+        [configurations.map(({ config }) => config), warnings.map(({ text }) => bothNames(text))],
+        [[edited], [[true, true]]],
+      );
+    });
+
+    it(`does not fall back to the saved stream info in ${name} if a.conf is invalid`, async () => {
+      write('f/a.conf', { ...edited, max_age: '24h' });
+      write(`f/${name}`, { config: stream('A'), state: { messages: 0 } });
+      const { names, problems } = await read();
+      assert.deepEqual([names, [...problems.keys()]], [[], ['a.conf']]);
+    });
+  }
+
+  it('reports an edited consumer whose stream only its .json file names', async () => {
+    for (const name of ['A', 'B']) write(`f/${name}.json`, stream(name));
+    write('f/new.json', { ...consumer, stream_name: 'A' });
+    for (const edit of [{ max_deliver: 3 }, { ack_wait: '30s' }]) {
+      write('f/new.conf', { ...consumer, ...edit });
+      const { names, problems } = await read();
+      assert.deepEqual(names, ['A', 'B']);
+      assert.match([...problems.values()].join(), /new\.json.*new\.conf|new\.conf.*new\.json/);
+    }
+  });
+
+  const templates: Record<string, string | object> = {
+    'a placeholder as its name': { name: '${TENANT}', subjects: ['${TENANT}.>'] },
+    'a leading comment': '# Copy this {\n{ "name": "$NAME", "subjects": ["$SUBJECT"] }',
+    'an invalid name': { name: '{{ .Name }}', subjects: ['a'] },
+    'a placeholder in a subject': { name: 'A', subjects: ['{{env}}.a'] },
+    'a placeholder as a number': '{ "name": "A", "subjects": ["a"], "max_msgs": $MAX }',
+    'a placeholder as its stream': { ...consumer, stream_name: '$STREAM' },
+  };
+  for (const [description, content] of Object.entries(templates)) {
+    it(`skips a template with ${description}, unless it is the source`, async () => {
+      write('f/a.json', stream('A'));
+      for (const name of ['a.conf', 'tenant.conf']) write(`f/${name}`, content);
+      assert.deepEqual(await read(), { names: ['A'], problems: new Map() });
+      assert.equal((await readConfigurations(temp('f'))).warnings, undefined);
+      const { configurations, problems } = await readConfigurations(temp('f/tenant.conf'));
+      assert.deepEqual(configurations, []);
+      assert.match(problems[0]?.error.message ?? '', /tenant\.conf is a template/);
+    });
+  }
+
+  it('reads a file whose dollar signs and braces are not placeholders', async () => {
+    write('f/a.conf', { name: 'US$', subjects: ['$KV.A.>'], metadata: { owner: '${TEAM}' }, '//': 'See ${DOCS}' });
+    write('f/b.json', stream('$B'));
+    assert.deepEqual(await read(), { names: ['$B', 'US$'], problems: new Map() });
   });
 
   it('ignores unrelated files and those that other software adds', async () => {

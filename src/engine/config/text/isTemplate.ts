@@ -1,0 +1,30 @@
+import { stringifyJson } from '../../util/json/losslessJson';
+import { guessEntityName } from './guessEntityName';
+import { parseIgnoringComments, withoutComments } from './parseIgnoringComments';
+
+/** Matches a placeholder in the name of a stream or consumer, such as `$STREAM` or `{{name}}`. */
+const namePlaceholderPattern = /\$.|\{/;
+
+/** Matches `${ENV}` and `{{env}}`. Subjects such as `$KV.A.>`, and transforms such as `{{wildcard(1)}}`, are not placeholders. */
+const valuePlaceholderPattern = /\$\{|\{\{[^(}]{1,200}\}\}/;
+
+/**
+ * Matches a placeholder that makes a file invalid, such as `"num_replicas": $REPLICAS` or `"max_age": "${AGE}"`. A subject that
+ * lacks its quotes and a doubled brace are typos, which must be reported.
+ */
+const missingValuePattern = /(?<!"description)"\s*:[\s[]*(\$\w+(?![\w.])|"?\$\{|"?\{\{\s*[.\w-]+(?![\w(]))/;
+
+/** Returns whether the text of a configuration has placeholders. Those in comments, `description` and `metadata` do not count. */
+export function isTemplate(text: string): boolean {
+  const parsed = parseIgnoringComments(text);
+  if (parsed === undefined) {
+    const bare = withoutComments(text);
+    return hasNamePlaceholder(Object.values(guessEntityName(bare) ?? {})) || missingValuePattern.test(bare);
+  }
+  if (hasNamePlaceholder([parsed.name, (parsed.kind === 'consumer' && parsed.stream) || ''])) return true;
+  return valuePlaceholderPattern.test(stringifyJson({ ...parsed.config, description: '', metadata: {} }));
+}
+
+function hasNamePlaceholder(names: readonly string[]): boolean {
+  return names.some((name) => namePlaceholderPattern.test(name));
+}
