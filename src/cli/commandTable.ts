@@ -212,10 +212,10 @@ export const commandTable = {
     arguments: ['<source>', '<bucket>', '<name>'],
     summary: 'Print a KV value or an object from a backup',
     description:
-      "Verifies the bucket's backup, then writes the value of a key or the content of an object. Needs no server. The source is any backup that restore accepts.",
+      "Verifies the bucket's backup, then writes the value of a key or the content of an object. Needs no server. The source is any backup that restore accepts, or latest for the newest set with the bucket.",
     flags: ['output', 'revision', 'history', 'identity', 'as-of'],
     examples: [
-      'get /mnt/backups/prod/2026-03-01T02-30-00Z CONFIG db.url',
+      'get latest CONFIG db.url --directory /mnt/backups --name prod',
       'get /mnt/backups/prod/2026-03-01T02-30-00Z FILES logo.png --output logo.png',
     ],
   },
@@ -223,14 +223,14 @@ export const commandTable = {
     arguments: ['<source>', '<stream>'],
     summary: 'Print the messages of a backup as JSON Lines',
     description:
-      "Verifies the stream's backup, then writes one JSON object for each message, with seq, time, subject, headers, and data or dataBase64. Needs no server. The source is any backup that restore accepts.",
+      "Verifies the stream's backup, then writes one JSON object for each message, with seq, time, subject, headers, and data or dataBase64. Needs no server. The source is any backup that restore accepts, or latest for the newest set with the stream.",
     flags: ['output', 'subject', 'until', 'identity', 'as-of'],
     flagHelp: {
       output: 'Write to this file instead of standard output',
       until: 'Last sequence or time to write, such as "2h ago"',
     },
     examples: [
-      "messages /mnt/backups/prod/2026-03-01T02-30-00Z ORDERS --subject 'orders.eu.>'",
+      "messages latest ORDERS --directory /mnt/backups --name prod --subject 'orders.eu.>'",
       'messages /mnt/backups/prod/2026-03-01T02-30-00Z ORDERS --output orders.jsonl',
     ],
   },
@@ -270,11 +270,11 @@ export const commandTable = {
     arguments: ['<source>', '<target>'],
     summary: 'Copy a backup set to another location',
     description:
-      "Copies a set to <target>/<name>/<UTC time>, and verifies the copy. The source is a set's path, or its name in the location that --directory and --name select. An existing copy is verified, never replaced. The sets that increments need are copied too.",
+      "Copies a set to <target>/<name>/<UTC time>, and verifies the copy. The source is a set's path, or its name or latest in the location that --directory and --name select. An existing copy is verified, never replaced. The sets that increments need are copied too.",
     flags: ['full', 'identity', 'as-of'],
     examples: [
       'copy /mnt/backups/prod/2026-03-01T02-30-00Z /mnt/offsite',
-      'copy 2026-03-01T02-30-00Z s3://acme-backups/nats --directory /mnt/backups --name prod',
+      'copy latest s3://acme-backups/nats --directory /mnt/backups --name prod',
     ],
   },
   export: {

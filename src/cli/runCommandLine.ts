@@ -1,19 +1,12 @@
-import { existsSync } from 'node:fs';
-import { basename, dirname } from 'node:path';
 import {
-  BackupError,
   configureStorage,
-  contextFolderName,
   exitCodes,
-  isSetFolderName,
   reportError,
   runOperation,
   toPlainError,
   type OperationContext,
   type WorkerThreads,
 } from '../engine';
-import { joinPath } from '../engine/helpers';
-import { applyAsOf } from './applyAsOf';
 import { runApply } from './commands/apply';
 import { runAssess } from './commands/assess';
 import { runBackup } from './commands/backup';
@@ -35,7 +28,7 @@ import { createStorageAccess } from './createStorageAccess';
 import { withCommandLines } from './formatNextStep';
 import { createEventLogger, printOutcome, type Outcome } from './output';
 import { readArguments, type Invocation } from './readArguments';
-import { resolveBackupName } from './resolveConnection';
+import { resolveSource } from './resolveSource';
 import { needsRelaunch } from './startup/needsRelaunch';
 import { relaunch } from './startup/relaunch';
 import { interpretFlags } from './usage/interpretFlags';
@@ -77,7 +70,7 @@ export async function runCommandLine(args: string[], threads: WorkerThreads): Pr
     const ctx = { signal, emit: createEventLogger(invocation), threads, keyring };
     // Reject an unreadable key file before any work. A backup does so itself, because it records its failure.
     if (command !== 'backup') await ctx.keyring.recipients();
-    const resolved = applyAsOf(await resolveSetName(invocation));
+    const resolved = await resolveSource(invocation, signal);
     const result = await runOperation(ctx, (each) => runners[command](resolved, each)).catch(toErrorOutcome);
     outcome = await withCommandLines(resolved, result, signal);
   } catch (error) {
@@ -101,26 +94,4 @@ function createTerminationSignal(): AbortSignal {
   const controller = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => controller.abort());
   return controller.signal;
-}
-
-/**
- * Replaces a source that is a set's name, as `list` prints it, with the set's path in the location. A file or folder of
- * that name in the working directory takes precedence.
- *
- * @throws BackupError `invalidOption` if neither a context nor `--name` selects the backups; `fileAccess`
- */
-async function resolveSetName(invocation: Invocation): Promise<Invocation> {
-  const { command, source, directory } = invocation;
-  if (command === 'export' || command === 'salvage' || source === undefined || existsSync(source)) return invocation;
-  if (dirname(source) !== process.cwd()) return invocation;
-  const name = basename(source);
-  const findSet = async () => joinPath(directory, contextFolderName(await resolveBackupName(invocation)), name);
-  if (isSetFolderName(name)) return { ...invocation, source: await findSet() };
-  // Any other name is either a renamed set or a mistyped path.
-  const renamed = await findSet().catch(() => undefined);
-  if (renamed !== undefined && existsSync(renamed)) return { ...invocation, source: renamed };
-  // In restic, this word selects the newest snapshot.
-  if (name === 'latest' && ['restore', 'verify', 'drill'].includes(command))
-    throw new BackupError('fileAccess', `${source} does not exist. To ${command} the latest backup, omit the source.`);
-  return invocation;
 }

@@ -10,6 +10,7 @@ export { findUndoFolder } from './backupSet/configuration/findUndoFolder';
 export { undoFolderOf } from './backupSet/configuration/saveConfigurations';
 export { isSetFolderName, manifestName, parseSetFolderTime } from './backupSet/layout/layout';
 export { configurationFileName, contextFolderName } from './backupSet/layout/names';
+export { hasSet } from './backupSet/location/locationOf';
 export { identifySource, type IdentifiedSource } from './backupSet/manifest/identifySource';
 export { isPartial, type ManifestStream, type SetEncryption } from './backupSet/manifest/manifest';
 export { listSavedConsumers, type SavedConsumers } from './backupSet/manifest/savedConsumers';
@@ -33,6 +34,7 @@ export { judgeLiveStream, toLiveAccount, type LiveAccount, type LiveReading } fr
 export type { Gap } from './catalog/logs/gapLog';
 export { findCommandNeeds, type CommandNeeds } from './catalog/queries/findCommandNeeds';
 export { findConsumerBackups, type ConsumerBackup, type KnownBackups } from './catalog/queries/findConsumerBackups';
+export { findLatestSet, type RequiredArchive } from './catalog/queries/findLatestSet';
 export { findMismatches, findStraySets } from './catalog/queries/findMismatches';
 export { fingerprintLosses } from './catalog/queries/fingerprintLosses';
 export {

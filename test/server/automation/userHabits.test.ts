@@ -50,8 +50,7 @@ describe('the command-line tool with the habits of the NATS CLI and restic', () 
     assert.match((await run(0, 'repair', '--yes', '--context=prod')).out, /as user ann[^]*Warning: NATS_USER/);
   });
 
-  it("explains restic's latest and --password-file", async () => {
-    assert.match((await run(1, 'restore', 'latest')).log, /omit the source/);
+  it("explains restic's --password-file", async () => {
     writeContextFiles(folder(), { prod: { url: `nats://ann:secret-of-ann@127.0.0.1:${server.port}` } });
     assert.match((await run(0, 'backup', '--password-file=restic.txt')).out, /is ignored.*use --recipient/);
   });

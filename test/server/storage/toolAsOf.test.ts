@@ -57,6 +57,8 @@ describe('the command-line tool with --as-of', () => {
         ['good', 'good'],
       );
       await read('verify');
+      await read('verify', 'latest');
+      await read('get', 'latest', 'settings', title, '--history');
       await read(...drill);
       await read('messages', increment, 'KV_settings', '--output', folder(title));
       assert.equal(readFileSync(folder(title), 'utf8').match(/"data":"value of /g)?.length, 41);

@@ -1,4 +1,5 @@
 import { isRemote } from '../../storage/address';
+import { isStorageFailure } from '../../storage/storage';
 import { raceWithAbort, settledWithin } from '../../util/async/abort';
 import { folderLocation } from './folder/folderLocation';
 import type { Location } from './location';
@@ -7,6 +8,20 @@ import { s3Location } from './s3/s3Location';
 /** Returns the handling of the sets at a path. */
 export function locationOf(path: string): Location {
   return isRemote(path) ? s3Location : folderLocation;
+}
+
+/**
+ * Returns whether a set exists and is accessible.
+ *
+ * @throws BackupError only for a failure of the store.
+ */
+export async function hasSet(set: string): Promise<boolean> {
+  try {
+    return await locationOf(set).hasSet(set);
+  } catch (error) {
+    if (isStorageFailure(error)) throw error;
+    return false;
+  }
 }
 
 /**

@@ -1,0 +1,56 @@
+import { basename } from 'node:path';
+import { formatSetFolderName } from '../../backupSet/layout/layout';
+import { BackupError } from '../../errors';
+import { bucketOf } from '../../util/bucketNames';
+import { joinFirstNames } from '../../util/text/format';
+import type { Catalog } from '../catalog';
+import type { ContextBackups } from '../readLocation';
+import { isDataRestorePoint, type CatalogSet } from '../restorePoint';
+
+/** The stream or bucket of which a set must have an archive. A bucket can also have the name of its stream. */
+export interface RequiredArchive {
+  kind: 'stream' | 'bucket';
+  name: string;
+}
+
+/**
+ * Returns the directory of the newest set that is neither a safety backup nor salvaged. Unlike a default restore, it does not
+ * pass over an archive that is empty or damaged, because the caller asked for the latest state.
+ *
+ * @throws BackupError `streamNotFound`; `notABackup` if there is no such set, or if a newer one cannot be read.
+ */
+export async function findLatestSet(
+  readBackups: (options: { selectsChecked: (catalog: Catalog) => CatalogSet[] }) => Promise<ContextBackups>,
+  required?: RequiredArchive,
+): Promise<string> {
+  const select = ({ regularSets }: Catalog) =>
+    regularSets.find((set) => required === undefined || listArchives(set).some((each) => matches(each, required)));
+  const { contextFolder, catalog, unreadableSets } = await readBackups({
+    selectsChecked: (each) => [select(each) ?? []].flat(),
+  });
+  const latest = select(catalog);
+  const [unreadable] = unreadableSets;
+  if (unreadable && (!latest || basename(unreadable.directory) >= formatSetFolderName(new Date(latest.started)))) {
+    const advice = latest ? ` To use the newest readable one, specify ${latest.directory} as the source.` : '';
+    const text = `The latest backup is unknown, because set ${basename(unreadable.directory)} cannot be read.`;
+    throw new BackupError('notABackup', `${text} ${unreadable.problem}${advice}`);
+  }
+  if (latest !== undefined) return latest.directory;
+  if (required === undefined || catalog.regularSets.length === 0) {
+    const text = `${contextFolder} has only safety backups, salvaged sets or sets that are dated in the future.`;
+    throw new BackupError('notABackup', `${text} Specify a set by its name.`);
+  }
+  const streams = [...new Set(catalog.regularSets.flatMap(listArchives))].sort();
+  const names = required.kind === 'stream' ? streams : streams.flatMap((stream) => bucketOf(stream)?.name ?? []);
+  const choice = names.length === 0 ? '' : `Choose one of ${joinFirstNames(names, 10)}. `;
+  const text = `No regular backup in ${contextFolder} has an archive of ${required.kind} ${required.name}.`;
+  throw new BackupError('streamNotFound', `${text} ${choice}To read a safety backup, specify its name as the source.`);
+}
+
+function listArchives({ points }: CatalogSet): string[] {
+  return points.filter(isDataRestorePoint).map(({ stream }) => stream);
+}
+
+function matches(stream: string, { kind, name }: RequiredArchive): boolean {
+  return stream === name || (kind === 'bucket' && bucketOf(stream)?.name === name);
+}
