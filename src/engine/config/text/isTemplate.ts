@@ -5,8 +5,8 @@ import { parseIgnoringComments, withoutComments } from './parseIgnoringComments'
 /** Matches a placeholder in the name of a stream or consumer, such as `$STREAM` or `{{name}}`. */
 const namePlaceholderPattern = /\$.|\{/;
 
-/** Matches `${ENV}` and `{{env}}`. Subjects such as `$KV.A.>`, and transforms such as `{{wildcard(1)}}`, are not placeholders. */
-const valuePlaceholderPattern = /\$\{|\{\{[^(}]{1,200}\}\}/;
+/** Matches `${ENV}`, `{{env}}` and `"$ENV"`, but not a subject such as `$KV.A.>` or a transform such as `{{wildcard(1)}}`. */
+const valuePlaceholderPattern = /\$\{|\{\{[^(}]{1,200}\}\}|"\$[A-Z_]+"/;
 
 /**
  * Matches a placeholder that makes a file invalid, such as `"num_replicas": $REPLICAS` or `"max_age": "${AGE}"`. A subject that

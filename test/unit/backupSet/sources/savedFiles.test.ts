@@ -248,6 +248,7 @@ describe('configuration files as users save them', () => {
     'a leading comment': '# Copy this {\n{ "name": "$NAME", "subjects": ["$SUBJECT"] }',
     'an invalid name': { name: '{{ .Name }}', subjects: ['a'] },
     'a placeholder in a subject': { name: 'A', subjects: ['{{env}}.a'] },
+    'a variable as its subject': { name: 'A', subjects: ['$SUBJECT'] },
     'a placeholder as a number': '{ "name": "A", "subjects": ["a"], "max_msgs": $MAX }',
     'a placeholder as its stream': { ...consumer, stream_name: '$STREAM' },
   };
