@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { DeliverPolicy, RetentionPolicy, StorageType, StoreCompression, type StreamConfig } from 'nats';
 import { drainConsumer } from '../../support/application/checkAftermath';
-import { describeServers } from '../../support/application/useSwapSite';
+import { describeServers, mergeCommand } from '../../support/application/useSwapSite';
 import { eventually } from '../../support/eventually';
 import { deleteStream } from '../../support/streams/sampleStreams';
 import { matrixUnless } from '../../support/tiers';
@@ -98,6 +98,20 @@ describe('the failed job at the ack floor on nats-server 2.14.9', () => {
 
 describe('the failed jobs of an interest stream on nats-server 2.15.2', () => {
   const site = useFailedJobs('2.15.2', 1);
+
+  it('get their retention back if a killed restore is completed with a merge @quick', async () => {
+    await site.create({ retention: RetentionPolicy.Interest });
+    await site.tool.run(0, 'backup', ...site.target());
+    await deleteStream(site.url(), 'ORDERS');
+    await site.kill(['restore'], 'directly after the upload');
+    // A kill during a long upload leaves only the first messages.
+    await site.connect(async (_, jsm) => jsm.streams.deleteMessage('ORDERS', (await site.readInfo()).state.last_seq));
+    const { out, log } = await site.run(0, ...mergeCommand);
+    assert.match(out + log, /--resolve finish/);
+    await site.run(0, 'restore', '--resolve', 'finish');
+    await site.assertOpen();
+    await site.assertKept();
+  });
 
   it('are restored after max_deliver has been lifted', async () => {
     await site.create({ retention: RetentionPolicy.Interest });

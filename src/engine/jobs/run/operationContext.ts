@@ -1,3 +1,4 @@
+import type { TemporaryValue } from '../../config/fields/temporaryValue';
 import { toBackupError } from '../../errors';
 import type { StreamListing } from '../../model';
 import type { Emit, RunProgress } from '../../progress';
@@ -36,7 +37,7 @@ export interface Wave {
    */
   listing: StreamListing;
   /** The records of earlier uploads, so that no swap reads the records of all others while its stream is closed. */
-  interruptedUploads: readonly { stream: string; folder: string }[];
+  interruptedUploads: readonly { stream: string; folder: string; limits?: readonly TemporaryValue[] }[];
 }
 
 /** Returns the context for work that must finish even after a cancellation, such as a rollback. */

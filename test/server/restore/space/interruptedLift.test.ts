@@ -115,6 +115,14 @@ for (const version of smallStoreVersions.filter(countsArchive)) {
       await store.assertHolds(12, 5);
     });
 
+    it('is still set back after a merge, which keeps the live configuration', async () => {
+      await killRestore();
+      await withClient(store.url(), (_, jsm) => jsm.streams.deleteMessage('ORDERS', 2));
+      await tool.run(0, ...buildArguments(source, '--existing', 'merge', '--confirm', 'ORDERS'));
+      await resolve(0, 'finish');
+      await store.assertHolds(12, 5);
+    });
+
     it('rejects publishers instead of removing restored messages if it was lowered', async () => {
       await killRestore('max_bytes_required: true');
       await assert.rejects(

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { textOfWarning } from '../../run/planNotes';
+import type { TemporaryValue } from '../../../config/fields/temporaryValue';
 import { BackupError, isBackupError, messageOf, toPlainError } from '../../../errors';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
@@ -23,6 +24,7 @@ import {
   createFailedResult,
   createNotRestoredResult,
   type PlannedStream,
+  type PlannedUpload,
   type RestorePlan,
   type RestoreRequest,
 } from '../plan/restorePlan';
@@ -66,9 +68,11 @@ async function runRestore(request: RestoreRequest, plan: RestorePlan, ctx: Opera
       ctx.wave?.interruptedUploads ??
       (safetyFolder === undefined ? [] : await findInterruptedUploads(safetyFolder, settings.context));
     await withWorkers(ctx, 'restore', (pool) => restoreAll(request, plan, toRestore, pool, recordResult, ctx));
-    // The stream that an earlier upload left with temporary limits no longer exists.
-    for (const { stream, folder } of earlier)
-      if (results.get(stream)?.outcome === 'restored') await removeRecord(folder).catch(() => undefined);
+    for (const { stream, folder, limits } of earlier) {
+      const { upload } = toRestore.find(({ name }) => name === stream) ?? {};
+      if (upload && results.get(stream)?.outcome === 'restored' && !inheritsTemporaryValue(upload, limits))
+        await removeRecord(folder).catch(() => undefined);
+    }
   }
   const updates = plan.streams.filter((planned) => planned.action === 'update');
   if (plan.configuration !== undefined && updates.length > 0) {
@@ -77,6 +81,11 @@ async function runRestore(request: RestoreRequest, plan: RestorePlan, ctx: Opera
     }
   }
   return { streams: [...results.values()], seconds: (performance.now() - startTime) / 1000 };
+}
+
+/** Returns whether an upload keeps a limit that an interrupted one had relaxed, as a merge or a rollback of that stream does. */
+function inheritsTemporaryValue({ source, config }: PlannedUpload, limits: readonly TemporaryValue[] = []): boolean {
+  return limits.some(({ field, relaxed }) => source.config[field] === relaxed && config[field] === relaxed);
 }
 
 async function restoreAll(
