@@ -308,6 +308,11 @@ export interface StreamRestoreResult {
    * `nextSteps` has the changes. Absent if there are none.
    */
   changedConsumers?: string[];
+  /**
+   * Set if a cluster rejected or did not answer the request that protects the stream from a crash of its server in the next
+   * two minutes.
+   */
+  mayBeLostInCrash?: true;
   /** The effect of a merge. Also present for a skipped stream that had nothing to merge. */
   merged?: MergeReport;
   /** Statistics of the restored stream. Absent unless the stream was read back. */

@@ -3,7 +3,7 @@ import { stepsFieldOf, type NextStep } from '../../nextStep';
 import type { StreamRestoreResult } from '../../results/runResults';
 import type { RestorePlan } from './plan/restorePlan';
 
-/** Repeats a plan's advice in the results of the streams that it has repaired, and saves the settings that they did not get. */
+/** Repeats a plan's advice in the results of the streams that it has restored, and saves the settings that they did not get. */
 export async function addPlannedAdvice(
   results: readonly StreamRestoreResult[],
   { streams, context }: RestorePlan,
@@ -13,17 +13,16 @@ export async function addPlannedAdvice(
   const advised = new Map(
     streams.filter(({ name, advice }) => advice && repaired.has(name)).map((each) => [each.name, each]),
   );
-  const displaced = [...advised.values()].flatMap(({ displacedConfig }) => displacedConfig ?? []);
+  const configs = [...advised.values()].flatMap(({ displaced }) => displaced?.config ?? []);
   const save = () =>
-    saveConfigurations(undoFolderOf(safetyFolder, context), { streams: displaced, consumers: new Map() });
+    saveConfigurations(undoFolderOf(safetyFolder, context), { streams: configs, consumers: new Map() });
   // Without the files, the advice still lists the values.
-  const source = displaced.length === 0 ? undefined : await save().catch(() => undefined);
+  const source = configs.length === 0 ? undefined : await save().catch(() => undefined);
   return results.map((result) => {
-    const { name, advice: planned, displacedConfig, merge } = advised.get(result.restoredAs) ?? {};
+    const { name, advice: planned, displaced } = advised.get(result.restoredAs) ?? {};
     if (name === undefined || planned === undefined) return result;
-    const goal = `give ${name} the settings ${merge ? 'of its backup' : 'with which it was recreated'}`;
     const steps: NextStep[] =
-      source && displacedConfig ? [{ kind: 'applyConfiguration', source, streams: [name], goal }] : [];
+      source && displaced ? [{ kind: 'applyConfiguration', source, streams: [name], goal: displaced.goal }] : [];
     const advice = planned.map((each) => ({ ...each, ...stepsFieldOf([each, { steps }]) }));
     return { ...result, advice: [...(result.advice ?? []), ...advice], ...stepsFieldOf([result, ...advice]) };
   });

@@ -7,6 +7,7 @@ import { describePlannedChanges } from '../configuration/assessConfiguration';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
 import type { RunStatus } from '../run/exitCodes';
 import { clientRestartReminder, describeClientRestart } from '../server/clientRestart';
+import { describeCrashRisk } from '../server/crashProtection';
 import { describeKnownServer } from '../server/knownServer';
 import { isOutage } from '../server/reconnection';
 import { keepExpiredAdvice } from './checks/limitRemovals';
@@ -111,7 +112,13 @@ export function assessRestore(
   if (refusal) streamFindings.push({ severity: 'error', ...refusal });
   // Several streams can have the same next step.
   const distinct = new Map(streamFindings.map((each) => [each.kind === undefined ? each.text : each, each]));
-  const findings = [...distinct.values(), ...toFindings('error', gaps), ...findClientEffects(streams)];
+  const unprotected = streams.filter((each) => each.mayBeLostInCrash).map((each) => each.restoredAs);
+  const findings = [
+    ...distinct.values(),
+    ...toFindings('error', gaps),
+    ...toFindings('warning', unprotected.length > 0 ? [describeCrashRisk(unprotected)] : []),
+    ...findClientEffects(streams),
+  ];
   const withOutcome = (outcome: StreamRestoreResult['outcome']) => streams.filter((each) => each.outcome === outcome);
   const restored = withOutcome('restored');
   const failed = withOutcome('failed');

@@ -170,13 +170,14 @@ export class SwapGuard {
    *
    * @param uploaded The result of {@link close}.
    * @param verified Present if the upload has passed its checks, so that another process may open it too.
+   * @returns Whether the stream is protected from a crash of its server.
    * @throws BackupError `streamNotFound` if the upload no longer exists as it was checked.
    */
   async open(
     config: StreamConfig,
     uploaded: StreamConfig,
     verified?: { state: StreamFigures; observations: StreamObservation[] | undefined },
-  ): Promise<void> {
+  ): Promise<boolean> {
     const { fence, record, target, stream } = this;
     const closed = toClosedStream(config, uploaded.subjects?.[0] ?? '', verified?.state);
     let wasLowered = false;
@@ -192,10 +193,10 @@ export class SwapGuard {
       }
       // A client that declares the stream may open it first.
       if (!(await restoreOriginalSubjects(api, config, closed.pausedSubject))) await readVerifiedStream(api, closed);
-      await protectUpdatedStream(api, stream, this.ctx.emit);
+      return await protectUpdatedStream(api, stream, this.ctx.emit);
     };
     try {
-      await retryWhileUnavailable(target, `Stream ${stream} will be opened`, this.ctx.emit, () =>
+      return await retryWhileUnavailable(target, `Stream ${stream} will be opened`, this.ctx.emit, () =>
         withApi(target, neverAborted, openOnce),
       );
     } catch (error) {

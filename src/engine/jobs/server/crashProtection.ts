@@ -1,7 +1,7 @@
 /**
  * After a crash, a server replays the recent changes of its cluster's metadata, and can lose a restored stream in doing so.
  * The requests in this file change no configuration, but make that replay harmless. The stream is complete without them,
- * so their rejection is not an error.
+ * so their rejection is not an error, and the functions return false after it.
  */
 import { diffConfigurations } from '../../config/fields/differences';
 import { withoutServerMetadata } from '../../config/text/canonicalJson';
@@ -12,6 +12,7 @@ import { serverCodes } from '../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { Emit } from '../../progress';
 import { neverAborted } from '../../util/async/abort';
+import { joinFirstNames } from '../../util/text/format';
 import { retryRequest } from './retryRequest';
 
 /** Maximum attempts without a reply. An election can lose a request, but a leaf node that denies it drops it every time. */
@@ -28,10 +29,10 @@ export async function protectRestoredStream(
   api: JetStreamApi,
   restored: StreamConfig,
   format: ArchiveSummary['format'],
-): Promise<void> {
-  if (!api.clustered || (format === 'v2' && !api.rules.repeatsLastClusterChange)) return;
+): Promise<boolean> {
+  if (!api.clustered || (format === 'v2' && !api.rules.repeatsLastClusterChange)) return true;
   const normalize = (config: StreamConfig) => withStreamDefaults(withoutServerMetadata(config), api.rules.version);
-  await sendLiveConfig(api, restored.name, async (config) => {
+  return await sendLiveConfig(api, restored.name, async (config) => {
     if (api.rules.forgetsUpdatedNewStream) await declareAgain(api, config);
     // Another configuration is from a later update, or from a returning server that still has the previous stream.
     else if (diffConfigurations(normalize(config), normalize(restored)).length === 0) await api.updateStream(config);
@@ -39,22 +40,31 @@ export async function protectRestoredStream(
 }
 
 /** Protects a stream that was updated after its restore. No deletion may be pending, or it could return empty. Never throws. */
-export async function protectUpdatedStream(api: JetStreamApi, stream: string, emit: Emit): Promise<void> {
-  if (!api.clustered || !api.rules.forgetsUpdatedNewStream) return;
+export async function protectUpdatedStream(api: JetStreamApi, stream: string, emit: Emit): Promise<boolean> {
+  if (!api.clustered || !api.rules.forgetsUpdatedNewStream) return true;
   const protect = () => sendLiveConfig(api, stream, (config) => declareAgain(api, config));
   try {
     // The run closes the connection if the server stays unreachable.
-    await retryRequest(api.connection, `Reading stream ${stream}`, neverAborted, protect, Infinity);
+    return await retryRequest(api.connection, `Reading stream ${stream}`, neverAborted, protect, Infinity);
   } catch (error) {
     const text =
       `Stream ${stream} may be lost, because it became unavailable directly after its restore. ` +
       `If it does not return with its messages, restore it again. ${messageOf(error)}`;
     emit({ kind: 'message', level: 'warning', text, affectsResult: true });
+    return false;
   }
 }
 
+/** Returns the warning about the streams that could not be protected. */
+export function describeCrashRisk(streams: readonly string[]): string {
+  return (
+    `A server crash in the next two minutes can lose ${joinFirstNames(streams, 5)}, because the request that prevents this was rejected or got no reply. ` +
+    'Wait that long before you start the publishers, and restore again if a server crashes. To avoid the wait next time, allow this user to update and create streams.'
+  );
+}
+
 /**
- * Passes a stream's current configuration to `send`, and ignores a rejection.
+ * Passes a stream's current configuration to `send`, and returns whether that succeeded.
  *
  * @throws BackupError if the stream cannot be read, or if an outage interrupted the request. The caller should retry.
  */
@@ -62,13 +72,14 @@ async function sendLiveConfig(
   api: JetStreamApi,
   stream: string,
   send: (config: StreamConfig) => Promise<void>,
-): Promise<void> {
+): Promise<boolean> {
   for (let attempt = 1; attempt <= maxUnansweredAttempts; attempt += 1) {
     const { config } = await api.streamInfo(stream);
     const error = await send(withoutServerMetadata(config)).then(() => undefined, toBackupError);
     if (error?.code === 'connectionLost' || error?.serverCode === serverCodes.noMetaLeader) throw error;
-    if (error?.code !== 'timeout') return;
+    if (error?.code !== 'timeout') return error === undefined;
   }
+  return false;
 }
 
 /** Sends the creation twice, because a server replays the last change only after it has dropped the consumers of unknown streams. */

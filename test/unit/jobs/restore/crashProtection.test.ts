@@ -23,7 +23,8 @@ async function listChanges(
   const rules = serverRules(version);
   const streamInfo = () => Promise.resolve({ config });
   const api = { clustered, rules, streamInfo, createStream: reject('create'), updateStream: reject('update') };
-  await protectRestoredStream(api as unknown as JetStreamApi, restored, rules.archiveFormat);
+  const isProtected = await protectRestoredStream(api as unknown as JetStreamApi, restored, rules.archiveFormat);
+  assert.equal(isProtected, changes.length === 0, 'a failed request must be reported, and nothing else');
   return changes;
 }
 

@@ -14,7 +14,7 @@ import type { SafetyBackupRequest } from '../../safety/createSafetyBackup';
 import { Fence } from '../../safety/fence';
 import { describeFence, guardsUpload, isRaised, parseFence, type FoundFence } from '../../journal/fenceState';
 import { hasVerifiedState, restoreOriginalSubjects } from '../../safety/intakePause';
-import { protectUpdatedStream } from '../../server/crashProtection';
+import { describeCrashRisk, protectUpdatedStream } from '../../server/crashProtection';
 import { unavailableStreamError } from '../../server/findAssignedStream';
 import { describeKnownServer, identifyServer } from '../../server/knownServer';
 import { awaitStreamLeader, isUnreachable } from '../../server/streamAvailability';
@@ -169,7 +169,8 @@ async function reopen(
       });
     }
     if (phase === 'verified' && plan.action !== 'discard') {
-      await withApi(target, neverAborted, (api) => protectUpdatedStream(api, stream, ctx.emit));
+      if (!(await withApi(target, neverAborted, (api) => protectUpdatedStream(api, stream, ctx.emit))))
+        ctx.emit({ kind: 'message', level: 'warning', text: describeCrashRisk([stream]), affectsResult: true });
       await endBucketWithMessage(target, stream, ctx.emit);
     }
     const warning = await fence.remove();

@@ -17,7 +17,7 @@ import type { OperationContext } from '../../run/operationContext';
 import { recordStreamChanges, type SafetyBackupRequest } from '../../safety/createSafetyBackup';
 import { findFenceOrDeleteLost } from '../../safety/fence';
 import { readVerifiedStream, restoreOriginalSubjects } from '../../safety/intakePause';
-import { protectUpdatedStream } from '../../server/crashProtection';
+import { describeCrashRisk, protectUpdatedStream } from '../../server/crashProtection';
 import { omitStreamFromIdentity } from '../../server/knownServer';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import { takeOverOperation } from './abandonedOperation';
@@ -103,7 +103,7 @@ export async function resolveOperation(
 
 /**
  * Takes the operation over, and gives a stream that may be used its subjects. The fence of a vacant name is left for the
- * restore. Returns a warning if any other fence remains.
+ * restore. Returns warnings, for example if any other fence remains.
  */
 async function releaseStream(
   request: ServerTarget,
@@ -117,6 +117,7 @@ async function releaseStream(
     await fence?.abandon();
     return [];
   }
+  const warnings: string[] = [];
   try {
     if (plan.merges?.hasLeftover === true) await removeLeftover();
     await withApi({ ...request, ...(original && { server: original.server }) }, ctx.signal, async (api) => {
@@ -129,14 +130,15 @@ async function releaseStream(
           ? listPausedStreams(operation)
           : [])
         await restoreOriginalSubjects(api, config, pausedSubject);
-      if (verified) await protectUpdatedStream(api, operation.stream, ctx.emit);
+      if (verified && !(await protectUpdatedStream(api, operation.stream, ctx.emit)))
+        warnings.push(describeCrashRisk([operation.stream]));
     });
   } catch (error) {
     await fence?.abandon();
     throw error;
   }
   const warning = await fence?.remove();
-  return warning === undefined ? [] : [warning];
+  return warning === undefined ? warnings : [...warnings, warning];
 }
 
 /** Keeps the evidence that a stream had been rewound, which a rollback removes by skipping the upload's sequences. */

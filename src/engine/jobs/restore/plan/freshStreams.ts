@@ -110,8 +110,9 @@ function withDifferingSettings(
   const text = merge
     ? `It keeps its current settings. Those of its backup differ (${list}).`
     : `It gets the settings of its backup. Those of the recreated stream differ (${list}).`;
+  const goal = `give ${planned.name} the settings ${merge ? 'of its backup' : 'with which it was recreated'}`;
   return withAdvice(
-    { ...planned, ...(canApply && { displacedConfig: withOverrides(other, overrides) }) },
+    { ...planned, ...(canApply && { displaced: { config: withOverrides(other, overrides), goal } }) },
     { text, isPlanned: true },
   );
 }

@@ -52,6 +52,7 @@ import { listRepeatedRestores, planClosedSwaps, withoutClosedUploads } from './p
 import { prepareUpload, raiseToOriginLimits, type PreparedStream, type PreparedUpload } from './prepareUpload';
 import { probeReplacements } from './probeReplacements';
 import { probeRetention } from './probeRetention';
+import { raiseConsumerLimit } from './raiseConsumerLimit';
 import { readTarget } from './readTarget';
 import { Declarations, withRepairDetails } from './freshStreams';
 import { partitionReplacedStreams, planReplacement, subtractStreamUsage } from './replacement';
@@ -204,7 +205,7 @@ async function createPlan(
         )),
       ],
       server,
-    );
+    ).map((each) => raiseConsumerLimit(each, server));
     const validations =
       request.askServer === false
         ? server.validations

@@ -22,7 +22,7 @@ import { toDetail, type PlanWarning } from '../../run/planNotes';
 /** A stream and the upload that is prepared for it. */
 export interface PreparedUpload extends Pick<
   PlannedStream,
-  'outputs' | 'filtered' | 'nextSequence' | 'consumersInUse' | 'merge' | 'warnings' | 'advice'
+  'outputs' | 'filtered' | 'nextSequence' | 'consumersInUse' | 'merge' | 'warnings' | 'advice' | 'displaced'
 > {
   name: string;
   renamedFrom?: string;

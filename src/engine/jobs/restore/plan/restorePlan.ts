@@ -211,8 +211,8 @@ export interface PlannedStream extends WarningFields {
   keptBackups?: string[];
   /** Present if a repair replaces a stream that can fetch each of its messages again. */
   holdsOnlyCopies?: true;
-  /** The configuration that a repair did not choose for a fresh stream. It is saved, so that the user can apply it. */
-  displacedConfig?: StreamConfig;
+  /** A configuration that the restore did not choose, and the purpose of applying it. It is saved, so that the user can do so. */
+  displaced?: { config: StreamConfig; goal: string };
   /** Set if an existing stream mirrors or sources this one, even if the plan replaces that stream too. */
   isFollowed?: true;
   /** Set if a sourcing stream has passed the end of this one, as after a rewind. Only a new identity moves it back. */
@@ -494,6 +494,15 @@ export function toSizedStream({ config, summary, source }: PlannedUpload): Sized
   return { config, summary, state: toStreamState(source.state) };
 }
 
-export function listDurableConsumers({ summary, source }: PlannedUpload): ConsumerSnapshot[] {
-  return [...summary.consumers, ...source.missingConsumers].filter(({ config }) => config.durable_name !== undefined);
+export function listDurableConsumers(upload: PlannedUpload): ConsumerSnapshot[] {
+  return listConsumers(upload).filter(({ config }) => config.durable_name !== undefined);
+}
+
+/** Returns the consumers that a stream needs before it opens. An interest stream discards messages without its ephemeral ones too. */
+export function listNeededConsumers(upload: PlannedUpload): ConsumerSnapshot[] {
+  return upload.config.retention === 'interest' ? listConsumers(upload) : listDurableConsumers(upload);
+}
+
+function listConsumers({ summary, source }: PlannedUpload): ConsumerSnapshot[] {
+  return [...summary.consumers, ...source.missingConsumers];
 }

@@ -9,6 +9,7 @@ import { undecryptableSafetyBackupError } from '../../safety/assertKeyAvailable'
 import { withDeleteLock } from '../../safety/deleteStreamIfUnchanged';
 import { unusableSafetyBackupError } from '../../safety/deletionErrors';
 import type { SwapGuard } from '../../safety/swapGuard';
+import { describeCrashRisk } from '../../server/crashProtection';
 import { isFailedDial } from '../../server/reconnection';
 import { retryWhileUnavailable, withApi, type ServerTarget } from '../../server/withApi';
 import { planRestore } from '../plan/planRestore';
@@ -76,7 +77,8 @@ export async function rollBackStream(
     unfinishedUpload = undefined;
     const plan = await planRestore(restoreRequest, ctx);
     let [planned] = plan.streams;
-    const problems: string[] = [];
+    // The user has seen no plan of the rollback, which may have to change the stream's configuration.
+    const problems = planned?.displaced ? (planned.advice ?? []).map(({ text }) => `${stream}: ${text}`) : [];
     if (planned !== undefined) {
       try {
         planned = await continueSequences(plan, { ...planned, nextSequence: autoNextSequence }, lastSeq, ctx);
@@ -117,7 +119,7 @@ export function findReasonToStayClosed(
   { error }: StreamRestoreResult,
   guard: SwapGuard,
 ): string | undefined {
-  // A plain restore is closed for the sourcing streams of 2.15, which detect a new origin. Only a mirror needs its fence.
+  // Like the leftover of an open upload, the fence of a plain restore is kept only for a mirror.
   const isAtRisk = guard.hasRecord || isRepair ? isFollowed : mirroredSeq !== undefined;
   if (!isAtRisk || guard.readableLastSeq === 0n || !guard.fence?.isRaised || error?.code === 'streamExists')
     return undefined;
@@ -129,6 +131,7 @@ function listRollbackProblems({
   differences,
   notComparedBecause,
   nextSteps = [],
+  mayBeLostInCrash,
 }: StreamRestoreResult): string[] {
   return [
     ...differences.map((each) => `The rollback differs from the safety backup. ${describeDifference(stream, each)}.`),
@@ -136,6 +139,7 @@ function listRollbackProblems({
       ? []
       : [`The rollback of stream ${stream} was not checked. ${notComparedBecause}`]),
     ...nextSteps,
+    ...(mayBeLostInCrash ? [describeCrashRisk([stream])] : []),
   ];
 }
 

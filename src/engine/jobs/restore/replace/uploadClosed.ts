@@ -99,14 +99,15 @@ async function uploadAndOpen(
   try {
     if (canRollBack === true) assertKeepsMessages(result, config, request);
     const followed = await awaitFollowers(guard.target, planned, result, ctx);
-    await guard.open(
+    const isProtected = await guard.open(
       config,
       closed,
       compared === 'equal' ? { state: actual, observations: observe?.(result) } : undefined,
     );
     const mayHold = hadSingleReplica && config.retention === 'interest';
     const opened = mayHold ? withShortfall(followed, await releaseHeldMessages(guard.target, upload)) : followed;
-    return { result: await fillLastSequence(guard.target, planned, opened, ctx.emit), hadSingleReplica };
+    const filled = await fillLastSequence(guard.target, planned, opened, ctx.emit);
+    return { result: isProtected ? filled : { ...filled, mayBeLostInCrash: true }, hadSingleReplica };
   } catch (thrown) {
     ctx.emit({ kind: 'message', level: 'error', text: toPlainError(thrown).message });
     return { result: { ...createFailedResult(planned, thrown), leftBehind: 'unknown' }, hadSingleReplica };

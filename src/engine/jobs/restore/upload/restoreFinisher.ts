@@ -110,10 +110,11 @@ export class RestoreFinisher {
       for (const { text, steps } of notes)
         if (steps === undefined) this.ctx.emit({ kind: 'message', level: 'warning', text, affectsResult: true });
       // A closed stream is protected when it is opened.
-      if (!isClosed)
-        await withRetries(`Reading stream ${name}`, () =>
+      const isProtected =
+        isClosed ||
+        (await withRetries(`Reading stream ${name}`, () =>
           protectRestoredStream(this.api, reply.config ?? upload.config, upload.summary.format),
-        );
+        ));
       const expired = await withRetries(`Reading stream ${name}`, () =>
         awaitExpiry(this.api, upload, Date.now() + reply.clockAhead),
       );
@@ -133,6 +134,7 @@ export class RestoreFinisher {
           found.changedConsumers,
         ),
         ...(expired && { expired }),
+        ...(!isProtected && { mayBeLostInCrash: true as const }),
         actual,
         compared,
         differences,

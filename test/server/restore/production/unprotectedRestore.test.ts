@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import type { RestoreResult } from '../../../../src/engine';
+import { useSwapSite } from '../../../support/application/useSwapSite';
+import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
+
+const users = `
+  no_auth_user: admin
+  authorization { users: [
+    { user: admin, password: secret }
+    { user: no_update, password: secret, permissions: { publish: { deny: "$JS.API.STREAM.UPDATE.*" } } }
+  ] }`;
+
+describe('the protection of restored streams from a crash on a cluster of nats-server 2.14.9', () => {
+  const site = useSwapSite('2.14.9', 3, users);
+  const names = ['AUDIT', 'ORDERS'];
+
+  it('causes one warning for the run if it is denied, and none otherwise @quick', async () => {
+    await withClient(site.url(), (_, jsm) => Promise.all(names.map((name) => jsm.streams.add({ name }))));
+    await site.tool.run(0, 'backup', ...site.target());
+    const prepareRestore = async (user: string) => {
+      for (const name of names) await deleteStream(site.url(), name);
+      return ['restore', '--server', site.url().replace('//', `//${user}:secret@`), ...site.location(), '--yes'];
+    };
+
+    const { out, log } = await site.tool.run(0, ...(await prepareRestore('no_update')));
+    assert.deepEqual((out + log).match(/crash in the next two minutes can lose [^,]*/g), [
+      'crash in the next two minutes can lose AUDIT and ORDERS',
+    ]);
+
+    const allowed = await site.tool.runWithJson<RestoreResult>(0, ...(await prepareRestore('admin')));
+    assert.doesNotMatch(JSON.stringify(allowed), /crash/i);
+  });
+});
