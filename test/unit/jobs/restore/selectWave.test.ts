@@ -35,6 +35,11 @@ describe('the selection of a wave', () => {
     assert.equal(select(replace('A'), plain, replace('C', { config: { mirror: { name: 'B' } } }), replace('D')), 'AD');
   });
 
+  it('finds the closed streams among hundreds of plain uploads', () => {
+    const plain = Array.from({ length: 500 }, (_, index) => ({ ...replace(`P${index}`), action: 'restore' }));
+    assert.equal(select(replace('A'), ...plain, replace('B')), 'AB');
+  });
+
   it('separates an origin from a stream that only copies it before the replace', () => {
     assert.equal(select(replace('A', { live: { sources: [{ name: 'B' }] } }), replace('B')), 'A');
   });

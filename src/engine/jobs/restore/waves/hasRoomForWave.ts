@@ -7,7 +7,7 @@ import { countFreeStreams } from '../../safety/swapObstacles';
 import { findQuota } from '../checks/checkQuota';
 import { reservedBytesOf } from '../checks/listUploadVariants';
 import { needsSingleReplica } from '../plan/planClosedSwap';
-import type { PlannedStream } from '../plan/restorePlan';
+import { needsOwnOperation, type PlannedStream } from '../plan/restorePlan';
 import { probeKeyOf, SpaceProbe, storageTypeOf } from '../plan/space/spaceProbe';
 import { blockAllowanceBytes } from '../replace/replacementSpace';
 import { configsOf, swapBytesOf, type LiveBytesOf } from './selectWave';
@@ -22,6 +22,7 @@ const copiesPerSwap = 4;
  * Returns whether all swaps fit without the room that their deletions free. Otherwise one swap could take the room that another
  * needs for its upload or its rollback.
  *
+ * @param streams The swaps, and the plain uploads that they pass, which run afterward and need only their own room.
  * @param existing The account's streams.
  */
 export async function hasRoomForWave(
@@ -33,17 +34,21 @@ export async function hasRoomForWave(
   const totals = { file: 0, memory: 0 };
   const configs = new Map<string, StreamConfig>();
   let temporaryBytes = 0;
+  let streamCount = 0;
   for (const planned of streams) {
     const { upload, variants = [], v1Variants = [], rollbackVariants = [] } = planned;
+    const isSwap = needsOwnOperation(planned);
     const own = configsOf(planned);
-    if (upload && needsSingleReplica(upload)) own.push({ ...upload.config, num_replicas: 1 });
+    if (isSwap && upload && needsSingleReplica(upload)) own.push({ ...upload.config, num_replicas: 1 });
     const swapBytes = swapBytesOf(planned, liveBytesOf);
     const peaks = [...variants, ...v1Variants, ...rollbackVariants].map((each) => each.peakBytes);
     // The original can grow until its pause, and the probes of a swap reserve storage in a cluster.
     const margin = 2 * Math.max(maxSmallStreamBytes, liveBytesOf(planned)) + (api.clustered ? blockAllowanceBytes : 0);
-    for (const type of new Set(own.map(storageTypeOf))) totals[type] += Math.max(swapBytes, ...peaks) + margin;
+    const bytes = Math.max(swapBytes, ...peaks) + (isSwap ? margin : 0);
+    for (const type of new Set(own.map(storageTypeOf))) totals[type] += bytes;
     for (const config of own) configs.set(probeKeyOf(config), config);
-    temporaryBytes += copiesPerSwap * swapBytes;
+    temporaryBytes += isSwap ? copiesPerSwap * swapBytes : 0;
+    streamCount += isSwap ? streamsPerSwap : 1;
   }
   if ((await readFreeDiskBytes(tmpdir())) < temporaryBytes) return false;
   const account = await api.accountInfo();
@@ -51,7 +56,7 @@ export async function hasRoomForWave(
   try {
     for (const config of configs.values()) {
       const bytes = totals[storageTypeOf(config)];
-      if (countFreeStreams(account, config) < streamsPerSwap * streams.length) return false;
+      if (countFreeStreams(account, config) < streamCount) return false;
       // An account and a standalone server compare a probe only with reservations, but an upload also with the stored messages.
       const quota = findQuota(config, { account, rules: api.rules, plannedBytes: { file: 0, memory: 0 } });
       if (quota && quota.limit >= 0 && quota.used + bytes * (config.num_replicas || 1) > quota.limit) return false;

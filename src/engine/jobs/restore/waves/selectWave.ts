@@ -12,8 +12,8 @@ export const maxWaveStreams = 16;
 /** Maximum size of a wave that has a live stream, whose publishers wait longer while the replicas of the others catch up. */
 const maxLiveWaveBytes = 64 * 1024 * 1024;
 
-/** Number of pending streams that are considered for a wave. Each is compared with all earlier ones. */
-const maxCandidates = 128;
+/** Number of pending streams, including plain uploads, that are searched for a wave. Each swap is compared with all earlier streams. */
+const maxCandidates = 1024;
 
 /** Returns the size of the existing stream, or 0 if there is none. */
 export type LiveBytesOf = (planned: PlannedStream) => number;
