@@ -20,7 +20,7 @@ const bucketPrefix = 'KV_';
  */
 export async function createStreams(nc, workload) {
   const jsm = await nc.jetstreamManager({ timeout: 60_000 });
-  const { replicas = 1, consumers = 0, queues = 0, isBucket } = workload;
+  const { replicas = 1, consumers = 0, isBucket } = workload;
   const names = listNames(workload);
   await forEachConcurrently(names, async (name) => {
     const limit = consumers > 1 && { max_consumers: consumers };
@@ -30,7 +30,7 @@ export async function createStreams(nc, workload) {
         name,
         subjects: [`${name}.*`],
         storage: StorageType.File,
-        retention: names.indexOf(name) < queues ? RetentionPolicy.Workqueue : RetentionPolicy.Limits,
+        retention: chooseRetention(workload, names.indexOf(name)),
         num_replicas: replicas,
         ...limit,
       });
@@ -44,6 +44,17 @@ export async function createStreams(nc, workload) {
     );
   });
   return await appendMessages(nc, workload);
+}
+
+/**
+ * Returns the retention of a stream. Other streams lie between the interest streams, as they do in a real account.
+ * @param {import('./workloads.mjs').Workload} workload
+ * @param {number} index
+ */
+function chooseRetention({ queues = 0, interestStreams = 0 }, index) {
+  const earlierInterest = Math.min(interestStreams, Math.ceil(index / 3));
+  if (index % 3 === 0 && earlierInterest < interestStreams) return RetentionPolicy.Interest;
+  return index - earlierInterest < queues ? RetentionPolicy.Workqueue : RetentionPolicy.Limits;
 }
 
 /**

@@ -11,6 +11,7 @@
  * @property {boolean} [hasHeader] Whether the messages have a header.
  * @property {number} [consumers] Number of consumers of each stream. If there are several, each has its own subject.
  * @property {number} [queues] Number of the streams that are work queues. Default: 0.
+ * @property {number} [interestStreams] Number of the streams that have interest retention. Default: 0.
  * @property {AccountOperation[]} [operations] If set, time these ways to bring all streams back.
  * @property {boolean} [isBucket] Whether each stream is a KV bucket, with a key for each message.
  * @property {number} [newMessages] Number of messages that each stream receives before its repair. Default: 1.
@@ -313,6 +314,22 @@ export const workloads = [
     replicas: 3,
     inQuick: false,
     operations: ['restore', 'repair', 'repair used'],
+  },
+  {
+    id: 'lost-interest',
+    title:
+      '12 streams of 1 MB with three replicas and two consumers: 4 queues, and 4 with interest retention, loopback',
+    streams: 12,
+    queues: 4,
+    interestStreams: 4,
+    messages: 1000,
+    messageSize: 1000,
+    consumers: 2,
+    roundTripMs: 0,
+    cluster: true,
+    replicas: 3,
+    inQuick: false,
+    operations: ['restore', 'repair'],
   },
   {
     id: 'replace-few',
