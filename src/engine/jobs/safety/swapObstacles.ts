@@ -72,9 +72,21 @@ export async function findFenceObstacle(
     !(await hasByteForFence(api, account, config, neighbors))
   )
     return `there is no free storage for ${fence}`;
-  return countFreeStreams(account, config) < (neighbors.isMissing ? 2 : 1)
+  return countFreeStreams(account, config) <= countMissingStreams(account, config, neighbors)
     ? `the account has no room for ${fence}`
     : undefined;
+}
+
+/** Returns the number of streams that the run may add to the guarded stream's tier while its fence exists. */
+function countMissingStreams(
+  { tiers }: AccountInfo,
+  config: StreamConfig,
+  { isMissing, listing, planned = [] }: FenceNeighbors,
+): number {
+  if (!isMissing) return 0;
+  const known = new Set([config.name, ...(listing?.streams.map((info) => info.config.name) ?? [])]);
+  const isInTier = ({ num_replicas }: StreamConfig) => !tiers || (num_replicas || 1) === (config.num_replicas || 1);
+  return 1 + planned.filter((other) => !known.has(other.name) && isInTier(other)).length;
 }
 
 /**

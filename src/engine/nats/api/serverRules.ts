@@ -117,6 +117,8 @@ export interface ServerRules {
   policiesThatSkipOnReplicas: readonly string[];
   /** Whether an update can change a stream's `max_consumers` (2.12.5+). */
   canUpdateMaxConsumers: boolean;
+  /** Whether an update can switch a stream between limits and interest retention (2.10+). */
+  canUpdateRetention: boolean;
   /** Whether the server reports the last sequence read from each source of a stream (2.15+). */
   reportsSourcePositions: boolean;
   /**
@@ -238,6 +240,7 @@ function buildRules(version: string): ServerRules {
       ...(isVersionAtLeast(12, 8) ? [] : ['last_per_subject']),
     ],
     canUpdateMaxConsumers: isVersionAtLeast(12, 5),
+    canUpdateRetention: isVersionAtLeast(10),
     reportsSourcePositions: isVersionAtLeast(15),
     identifiesSourcesByCreationTime: isVersionAtLeast(15),
     identifiesSourcesByFilter: isVersionAtLeast(10),

@@ -2,7 +2,7 @@ import { mayHoldMarkedJobs } from '../../../archive/merge/failedJobs';
 import type { TemporaryValue } from '../../../config/fields/temporaryValue';
 import { isSourcingConsumer } from '../../../config/names/serverOwned';
 import { defaultMaxConsumers } from '../../../config/verdict/consumers/consumerLimitRules';
-import type { ArchiveSummary, StreamConfig } from '../../../model';
+import type { ArchiveSummary, ConsumerSnapshot, StreamConfig } from '../../../model';
 import type { ServerRules } from '../../../nats/api/serverRules';
 import { countOf } from '../../../util/text/format';
 import { hasInactiveTtls, exceedsTotalBeforeSubjectLimit, mayIgnoreTtls } from './limitRemovals';
@@ -47,9 +47,22 @@ export function findRelaxedLimits(
   if (exceedsTotalBeforeSubjectLimit('max_msgs', { summary, sent: config, rules }))
     limits.push({ field: 'max_msgs', relaxed: -1, planned: config.max_msgs ?? -1, reason: subjectLimitReason });
   const reason =
-    config.retention === 'interest' && !clustered && !keepsRetention && findInterestRisk(config, summary, rules);
+    config.retention === 'interest' &&
+    !keepsRetention &&
+    (clustered ? findClusterInterestRisk(summary, missingConsumers, rules) : findInterestRisk(config, summary, rules));
   if (reason) limits.push({ field: 'retention', relaxed: 'limits', planned: 'interest', reason });
   return limits;
+}
+
+/** Returns why a cluster would remove needed messages. A new leader removes those that no existing consumer needs (`checkInterestState`). */
+function findClusterInterestRisk(
+  { messages, consumers }: ArchiveSummary,
+  lateConsumers: readonly ConsumerSnapshot[],
+  rules: ServerRules,
+): string | undefined {
+  return rules.canUpdateRetention && messages > 0 && consumers.length > 0 && lateConsumers.length > 0
+    ? 'the server would otherwise remove the messages of the consumers that are created after the upload'
+    : undefined;
 }
 
 /** Returns why a standalone server would remove needed messages from an interest stream during its upload, if it would. */

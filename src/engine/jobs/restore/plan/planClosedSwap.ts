@@ -1,6 +1,7 @@
 import { isClosedUpload } from '../../../config/names/pausedSubject';
 import type { StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { stepsFieldOf, type NextStep } from '../../../nextStep';
 import { inParallel } from '../../../util/async/inParallel';
 import { fenceNameOf } from '../../../util/fenceName';
 import { joinNames } from '../../../util/text/format';
@@ -9,6 +10,7 @@ import {
   describeFence,
   guardsPlainRestore,
   guardsUpload,
+  isKnownAbandoned,
   isRaised,
   parseFence,
   type FoundFence,
@@ -19,12 +21,14 @@ import {
   findConsumerObstacle,
   type SingleReplicaNeeds,
 } from '../../safety/swapObstacles';
+import { acceptsPublishes } from '../../safety/intakeWarnings';
 import { hasResettablePolicy } from '../../server/consumerPositioning';
+import { findRelaxedLimits } from '../checks/findRelaxedLimits';
 import { minPeakBytesOf } from '../checks/listUploadVariants';
 import type { RestoreTarget } from './readTarget';
 import { subtractStreamUsage } from './replacement';
 import {
-  listDurableConsumers,
+  listNeededConsumers,
   uploadsOf,
   type PlannedStream,
   type PlannedUpload,
@@ -43,28 +47,33 @@ export async function planClosedSwaps(
   const configs = uploadsOf([...plannedEarlier, ...streams]).map(({ config }) => config);
   return await inParallel(streams, maxConcurrentApiRequests, async (planned) => {
     const { name, action, upload } = planned;
-    if (upload === undefined || (action !== 'restore' && action !== 'replace' && action !== 'merge')) return planned;
+    if (upload === undefined) return planned;
     const fence = findListedFence(listing, name);
+    if (action !== 'restore' && action !== 'replace' && action !== 'merge') return reportLeftFence(planned, fence);
     const isMissing = action === 'restore';
     const isAtRisk =
       planned.isFollowed === true ||
       needsSingleReplica(upload) ||
-      (listDurableConsumers(upload).length > 0 && upload.config.retention === 'interest');
-    if (
-      isMissing &&
-      !hasFence(listing, name) &&
-      !followsDeletion &&
-      !(isRepair && isAtRisk) &&
-      !upload.needsOneIdentity &&
-      !planned.followerWaitSeconds
-    )
-      return { ...planned, warnings: [...planned.warnings, ...describeAwaitedFollowers(planned, false)] };
-    const needs = findSingleReplicaNeeds(planned);
+      (listNeededConsumers(upload).length > 0 && upload.config.retention === 'interest');
+    const isAlwaysClosed =
+      !isMissing ||
+      hasFence(listing, name) ||
+      followsDeletion ||
+      (isRepair && isAtRisk) ||
+      upload.needsOneIdentity ||
+      planned.followerWaitSeconds;
+    if (!isAlwaysClosed && !mayDiscardNewMessages(api, upload)) return keepOpen(planned);
     const closingObstacle = await findClosingObstacle(api, upload.config);
-    const obstacle =
+    const fenceObstacle =
       closingObstacle ??
-      (fence ? undefined : await findFenceObstacle(api, upload.config, { isMissing, listing, planned: configs })) ??
-      (needs && (await findConsumerObstacle(api, upload.config, needs)));
+      (fence ? undefined : await findFenceObstacle(api, upload.config, { isMissing, listing, planned: configs }));
+    if (!isAlwaysClosed && fenceObstacle !== undefined)
+      return keepOpen(
+        planned,
+        `Stop the publishers of ${name} first, or it can lose their first messages. It cannot stay closed until its consumers are ready, because ${fenceObstacle}.`,
+      );
+    const needs = findSingleReplicaNeeds(planned);
+    const obstacle = fenceObstacle ?? (needs && (await findConsumerObstacle(api, upload.config, needs)));
     const warnings = [
       ...(isMissing && !followsDeletion && fence && isRaised(fence) ? [describeFence(fence)] : []),
       ...(fence === undefined && hasFence(listing, name) && !followsDeletion
@@ -79,6 +88,35 @@ export async function planClosedSwaps(
     ];
     return { ...planned, warnings, ...(isMissing && { isClosed: true }), ...(isRepair && { isRepair }) };
   });
+}
+
+/**
+ * Returns whether a plain upload acknowledges messages that an interest stream then discards, because it lacks their consumer.
+ * A consumer that the archive lacks is created after the stream has opened. Replicas get all consumers that late, and so does a
+ * standalone server from a V1 archive.
+ */
+function mayDiscardNewMessages(api: JetStreamApi, upload: PlannedUpload): boolean {
+  const { config, summary, source } = upload;
+  if (config.retention !== 'interest' || !acceptsPublishes(config) || listNeededConsumers(upload).length === 0)
+    return false;
+  if (api.clustered && (config.num_replicas ?? 1) > 1) return true;
+  const limits = findRelaxedLimits({ ...upload, missingConsumers: source.missingConsumers }, api);
+  if (limits.some(({ field }) => field === 'retention')) return false;
+  return source.missingConsumers.length > 0 || (!api.clustered && summary.format === 'v1');
+}
+
+function keepOpen(planned: PlannedStream, ...warnings: string[]): PlannedStream {
+  return { ...planned, warnings: [...planned.warnings, ...describeAwaitedFollowers(planned, false), ...warnings] };
+}
+
+/** Offers to remove the fence of a plain restore that was killed after it had opened the stream, which now just exists. */
+function reportLeftFence(planned: PlannedStream, fence: FoundFence | undefined): PlannedStream {
+  const { name: stream, action, error } = planned;
+  const exists = action === 'skip' || error?.code === 'streamExists';
+  if (!exists || fence === undefined || !guardsPlainRestore(fence) || !isKnownAbandoned(fence)) return planned;
+  const text = `An earlier restore of stream ${stream} ended before it had removed the temporary stream that reserved its name.`;
+  const steps: NextStep[] = [{ kind: 'resolve', stream, resolution: 'finish' }];
+  return { ...planned, unfinished: [text], ...stepsFieldOf([planned, { steps }]) };
 }
 
 function describeAwaitedFollowers({ name, awaitedFollowers }: PlannedStream, isClosed: boolean): string[] {
@@ -96,7 +134,7 @@ function describeAwaitedFollowers({ name, awaitedFollowers }: PlannedStream, isC
  * declares one before that makes it start again from the beginning (2.15) or stall (2.12 and 2.14). See also `needsOneIdentity`.
  */
 export function needsSingleReplica(upload: PlannedUpload): boolean {
-  return (upload.config.num_replicas ?? 1) > 1 && (upload.needsOneIdentity ?? listDurableConsumers(upload).length > 0);
+  return (upload.config.num_replicas ?? 1) > 1 && (upload.needsOneIdentity ?? listNeededConsumers(upload).length > 0);
 }
 
 /** Returns undefined unless the stream {@link needsSingleReplica}. */
@@ -105,7 +143,7 @@ export function findSingleReplicaNeeds({ upload, variants }: PlannedStream): Sin
   return {
     storedBytes: upload.summary.bytes,
     peakBytes: variants ? minPeakBytesOf(variants) : 0,
-    hasStartAtEnd: listDurableConsumers(upload).some(({ config }) => !hasResettablePolicy(config)),
+    hasStartAtEnd: listNeededConsumers(upload).some(({ config }) => !hasResettablePolicy(config)),
   };
 }
 

@@ -10,11 +10,12 @@ import type { PreparedStream } from './prepareUpload';
  */
 export async function probeRetention(api: JetStreamApi, prepared: PreparedStream): Promise<PreparedStream> {
   if (!('upload' in prepared)) return prepared;
-  const { config, summary } = prepared.upload;
-  const limits = findRelaxedLimits({ config, summary, missingConsumers: [] }, api);
+  const { config, summary, source } = prepared.upload;
+  const limits = findRelaxedLimits({ config, summary, missingConsumers: source.missingConsumers }, api);
   if (!limits.some(({ field }) => field === 'retention')) return prepared;
   // Such an upload would lose messages that its consumers have not received yet.
-  if (summary.format === 'v1' && summary.consumers.some((each) => isSourcingConsumer(each.config))) return prepared;
+  const isFollowed = summary.consumers.some((each) => isSourcingConsumer(each.config));
+  if (!api.clustered && summary.format === 'v1' && isFollowed) return prepared;
   const isDenied = (await probeSubjectSwap(api, config))?.code === 'permissionDenied';
   return isDenied ? { ...prepared, upload: { ...prepared.upload, keepsRetention: true } } : prepared;
 }

@@ -3,7 +3,7 @@ import type { ClusterInfo } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { numberOf } from '../../../nats/api/replies';
 import { inParallel } from '../../../util/async/inParallel';
-import { listDurableConsumers, type PlannedUpload } from '../plan/restorePlan';
+import { listNeededConsumers, type PlannedUpload } from '../plan/restorePlan';
 
 export const groupPollIntervalMs = 250;
 /** Time without progress after which a replica is no longer waited for. A server retries a stalled catch-up within it. */
@@ -18,14 +18,14 @@ export interface Group {
 }
 
 /**
- * Returns the group of the stream, followed by those of its durable consumers. A listing would wait 4 seconds for a consumer
+ * Returns the group of the stream, followed by those of the consumers that it needs. A listing would wait 4 seconds for a consumer
  * that a client tried to create during the upload, which stays assigned without ever responding.
  */
 export async function readGroups(api: JetStreamApi, upload: PlannedUpload, replicas: number): Promise<Group[]> {
   const { name: stream } = upload.config;
   const own = { prefix: '', cluster: (await api.streamInfo(stream)).cluster, size: replicas };
   if (!hasQuorum(own)) return [own];
-  const consumers = await inParallel(listDurableConsumers(upload), maxConcurrentApiRequests, async ({ name }) => {
+  const consumers = await inParallel(listNeededConsumers(upload), maxConcurrentApiRequests, async ({ name }) => {
     const prefix = `consumer ${name}: `;
     try {
       // The comparison reports a missing consumer.

@@ -6,6 +6,7 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import type { Emit } from '../../../progress';
 import type { StreamRestoreResult } from '../../../results/runResults';
+import { poll } from '../../../util/async/retry';
 import { joinFirstNames } from '../../../util/text/format';
 import { RecordedOperation } from '../../journal/recordedOperation';
 import type { KnownServer } from '../../server/knownServer';
@@ -13,6 +14,10 @@ import { retryRequest } from '../../server/retryRequest';
 import type { RelaxedLimit } from '../checks/findRelaxedLimits';
 import { listDurableConsumers, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
+import { groupPollIntervalMs } from './readGroups';
+
+/** Time in which a cluster assigns the consumers of an archive, which it starts to do after its reply. */
+const consumerAssignmentTimeoutMs = 10_000;
 
 /**
  * The limits that are relaxed for one upload, and their record on disk, from which they can be set back if the process
@@ -95,6 +100,17 @@ export class TemporaryLimits {
 
 /** @throws BackupError `restoredDiffers` if interest retention would remove the messages of a consumer that is missing. */
 async function assertConsumersExist(api: JetStreamApi, upload: PlannedUpload, signal: AbortSignal): Promise<void> {
+  const deadline = performance.now() + (api.clustered ? consumerAssignmentTimeoutMs : 0);
+  const missing = await poll(() => listMissingConsumers(api, upload, signal), {
+    delayMs: groupPollIntervalMs,
+    isDone: ({ length }) => length === 0 || performance.now() > deadline,
+  });
+  if (missing.length === 0) return;
+  const text = `Restore these consumers first, because interest retention would delete their messages: ${joinFirstNames(missing, 10)}.`;
+  throw new BackupError('restoredDiffers', text);
+}
+
+async function listMissingConsumers(api: JetStreamApi, upload: PlannedUpload, signal: AbortSignal): Promise<string[]> {
   const { name: stream } = upload.config;
   const live = await retryRequest(api.connection, `Reading stream ${stream}`, signal, () =>
     orDenial(api.listConsumers(stream)),
@@ -102,11 +118,8 @@ async function assertConsumersExist(api: JetStreamApi, upload: PlannedUpload, si
   const durable = listDurableConsumers(upload);
   if (isBackupError(live)) {
     if ((await api.streamInfo(stream)).state.consumerCount < durable.length) throw live;
-    return;
+    return [];
   }
   const existing = new Set(live.map(({ name }) => name));
-  const missing = durable.flatMap(({ name }) => (existing.has(name) ? [] : name));
-  if (missing.length === 0) return;
-  const text = `Restore these consumers first, because interest retention would delete their messages: ${joinFirstNames(missing, 10)}.`;
-  throw new BackupError('restoredDiffers', text);
+  return durable.flatMap(({ name }) => (existing.has(name) ? [] : name));
 }

@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { AckPolicy, RetentionPolicy } from 'nats';
+import { drainConsumer } from '../../../support/application/checkAftermath';
+import { backlog, describeServers, useSwapSite } from '../../../support/application/useSwapSite';
+import { eventually } from '../../../support/eventually';
+import { moveLeader } from '../../../support/streams/moveLeader';
+import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
+
+const origin = { name: 'ORDERS' };
+/** The loss is a race, so there are several followers. */
+const followers = [1, 2, 3].flatMap((id) => [
+  { name: `SOURCING${id}`, sources: [origin] },
+  { name: `MIRROR${id}`, mirror: origin },
+]);
+
+for (const version of ['2.12.15', '2.14.9', '2.15.2'])
+  for (const replicas of [1, 3])
+    describe(`the restore of interest streams whose origin has newer messages on ${describeServers(version, replicas)} @versions`, () => {
+      const site = useSwapSite(version, replicas);
+      const connect = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(site.url(), body);
+      const publish = (payloads: readonly string[]) =>
+        connect(async (nc) => {
+          for (const payload of payloads)
+            await eventually(() => nc.jetstream().publish('ORDERS', payload, { msgID: payload }));
+        });
+      const awaitCopies = (count: number) =>
+        connect(async (_, jsm) => {
+          for (const { name } of followers)
+            await eventually(async () => assert.ok((await jsm.streams.info(name)).state.last_seq >= count, name));
+        });
+
+      it('keeps the messages that they copy first', async () => {
+        await connect(async (_, jsm) => {
+          await jsm.streams.add({ ...origin, num_replicas: replicas });
+          for (const follower of followers) {
+            await jsm.streams.add({ ...follower, retention: RetentionPolicy.Interest, num_replicas: replicas });
+            // A server adds the other consumers before `worker`, which widens the race.
+            for (let index = 0; index < (replicas > 1 ? 0 : 20); index += 1)
+              await jsm.consumers.add(follower.name, {
+                durable_name: `other${index}`,
+                ack_policy: AckPolicy.Explicit,
+                filter_subject: 'other',
+              });
+            await jsm.consumers.add(follower.name, {
+              durable_name: 'worker',
+              ack_policy: AckPolicy.Explicit,
+              ack_wait: 2e9,
+            });
+          }
+        });
+        await publish(backlog);
+        await awaitCopies(backlog.length);
+        await site.tool.run(0, 'backup', ...site.target());
+        for (const { name } of followers) await deleteStream(site.url(), name);
+        const newer = ['new 1', 'new 2', 'new 3'];
+        await publish(newer);
+
+        await site.run(0, 'restore', '--existing', 'skip');
+        await awaitCopies(backlog.length + newer.length);
+        if (replicas === 1) await site.restart();
+        const findLoss = async ({ name }: { name: string }) => {
+          if (replicas > 1)
+            await connect(async (nc) => {
+              await moveLeader(nc, 'STREAM', name);
+              await moveLeader(nc, 'CONSUMER', `${name}.worker`);
+            });
+          assert.equal(await connect(async (_, jsm) => (await jsm.streams.info(name)).config.retention), 'interest');
+          const received = await drainConsumer(site.url(), name, 'worker');
+          return [...backlog, ...newer].flatMap((payload) =>
+            received.includes(payload) ? [] : `${name} lost ${payload}`,
+          );
+        };
+        assert.deepEqual((await Promise.all(followers.map(findLoss))).flat(), []);
+      });
+    });

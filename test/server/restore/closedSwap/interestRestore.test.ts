@@ -1,0 +1,130 @@
+import assert from 'node:assert/strict';
+import { AckPolicy, DeliverPolicy, RetentionPolicy } from 'nats';
+import { drainConsumer } from '../../../support/application/checkAftermath';
+import { backlog, describeServers, useSwapSite, type SwapStep } from '../../../support/application/useSwapSite';
+import { watchRequests } from '../../../support/servers/watchRequests';
+import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
+
+type Site = ReturnType<typeof useSwapSite>;
+
+/** Backs up and deletes the interest stream ORDERS, and other streams with one consumer each. */
+async function loseStreams(site: Site, others: Record<string, RetentionPolicy> = {}, config = {}): Promise<void> {
+  await site.createBacklog({ retention: RetentionPolicy.Interest, ...config }, { deliver_policy: DeliverPolicy.All });
+  await withClient(site.url(), async (_, jsm) => {
+    for (const [name, retention] of Object.entries(others)) {
+      await jsm.streams.add({ name, retention });
+      await jsm.consumers.add(name, { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
+    }
+  });
+  await site.tool.run(0, 'backup', ...site.target());
+  for (const name of await site.listStreams()) await deleteStream(site.url(), name);
+}
+
+/** Restores, and returns the output and the subjects of the API requests. */
+async function restoreAndWatch(site: Site, url = site.url()) {
+  const { subjects, connection } = await watchRequests(site.url());
+  try {
+    const { out, log } = await site.tool.run(0, 'restore', '--server', url, ...site.location(), '--yes');
+    await connection.flush();
+    return { output: out + log, subjects };
+  } finally {
+    await connection.close();
+  }
+}
+
+const standaloneSteps: SwapStep[] = [
+  'before the fence is raised',
+  'before the upload',
+  'in the middle of the upload',
+  'directly after the upload',
+  'after the comparison',
+  'before the opening',
+];
+const clusterSteps: SwapStep[] = ['in the middle of the upload', 'before the replication'];
+
+for (const [version, replicas] of [
+  ['2.14.9', 1],
+  ['2.14.9', 3],
+  ['2.15.2', 3],
+] as const)
+  describe(`a killed plain restore of an interest stream on ${describeServers(version, replicas)} @versions`, () => {
+    const site = useSwapSite(version, replicas);
+    beforeEach(() => loseStreams(site));
+
+    for (const step of replicas > 1 ? clusterSteps : standaloneSteps)
+      it(`is finished by the same command after a kill ${step}${step === 'directly after the upload' ? ' @quick' : ''}`, async () => {
+        await site.kill(['restore'], step);
+        await site.run(0, 'restore');
+        await site.assertOpen();
+        assert.deepEqual(await drainConsumer(site.url(), 'ORDERS', 'worker'), backlog);
+      });
+  });
+
+const withoutDeletion = `
+  no_auth_user: admin
+  authorization { users: [
+    { user: admin, password: secret }
+    { user: restore, password: secret, permissions: { publish: { deny: "$JS.API.STREAM.DELETE.*" } } }
+  ] }`;
+
+describe('a plain restore of an interest stream on nats-server 2.14.9', () => {
+  const site = useSwapSite('2.14.9', 1, withoutDeletion);
+
+  it('is an open upload with a warning if the user may not delete a fence @quick', async () => {
+    await loseStreams(site);
+    const { output, subjects } = await restoreAndWatch(site, site.url().replace('//', '//restore:secret@'));
+    assert.match(output, /Stop the publishers of ORDERS first/);
+    assert.doesNotMatch(subjects.join(), /DURABLE\.CREATE\._JETSTREAM_BACKUP_FENCE_|DELETE\._JETSTREAM_BACKUP_FENCE_/);
+    await site.assertOpen();
+  });
+
+  it('is finished by the same command if other streams were restored before the kill', async () => {
+    await loseStreams(site, { AUDIT: RetentionPolicy.Limits });
+    await site.kill(['restore'], 'directly after the upload');
+    assert.match((await site.run(3, 'restore')).out, /AUDIT already exists/);
+    await deleteStream(site.url(), 'AUDIT');
+    await site.assertOpen();
+  });
+
+  it('prints the command that removes the fence after a kill that left the stream open @quick', async () => {
+    await loseStreams(site);
+    await site.kill(['restore'], 'before the fence is deleted');
+    const { out } = await site.run(0, 'restore', '--existing', 'skip');
+    assert.match(out, /earlier restore of stream ORDERS[^]*restore --resolve finish/);
+    await site.run(0, 'restore', '--resolve', 'finish');
+    await site.assertOpen();
+  });
+});
+
+describe('a plain restore into an account with at most 8 streams on nats-server 2.14.9', () => {
+  const limit = 'accounts { APP { jetstream { max_streams: 8 }, users: [{ user: app, password: app }] } }';
+  const site = useSwapSite('2.14.9', 1, `${limit}\nno_auth_user: app`);
+  const limitsStreams = (...names: string[]) => Object.fromEntries(names.map((name) => [name, RetentionPolicy.Limits]));
+
+  it('warns if the streams before it leave no room for its fence @quick', async () => {
+    await loseStreams(site, limitsStreams(...'ABCDEFG'));
+    assert.match((await restoreAndWatch(site)).output, /Stop the publishers of ORDERS first.*no room/);
+  });
+
+  it('closes interest streams together although plain uploads lie between them @quick', async () => {
+    await loseStreams(site, { AUDIT: RetentionPolicy.Interest, ...limitsStreams('B', 'C') });
+    const { subjects } = await restoreAndWatch(site);
+    const uploads = subjects.flatMap((each) => /^STREAM\.RESTORE\.(AUDIT|ORDERS|B|C)$/.exec(each)?.[1] ?? []);
+    assert.deepEqual(uploads.slice(-2).toSorted(), ['B', 'C']);
+  });
+});
+
+for (const [version, size, title] of [
+  ['2.15.2', 1, 'from a V2 archive'],
+  ['2.15.2', 3, 'with one replica'],
+] as const)
+  describe(`a plain restore of an interest stream ${title} on ${describeServers(version, size)}`, () => {
+    const site = useSwapSite(version, size);
+
+    it(`needs neither a fence nor a warning${size === 1 ? ' @quick' : ''}`, async () => {
+      await loseStreams(site, {}, { num_replicas: 1 });
+      const { output, subjects } = await restoreAndWatch(site);
+      assert.doesNotMatch(output, /Stop the/);
+      assert.doesNotMatch(subjects.join(), /_JETSTREAM_BACKUP_FENCE_/);
+    });
+  });
