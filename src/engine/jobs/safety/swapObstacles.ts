@@ -20,6 +20,8 @@ interface FenceNeighbors {
   listing?: StreamListing | undefined;
   /** The streams that may be restored before the fence is created. Default: none. */
   planned?: readonly StreamConfig[];
+  /** Those of `planned` that are certain to be restored before it. Default: none. */
+  earlier?: readonly StreamConfig[];
 }
 
 /** The facts that decide whether a stream can be uploaded with one replica. */
@@ -77,16 +79,16 @@ export async function findFenceObstacle(
     : undefined;
 }
 
-/** Returns the number of streams that the run may add to the guarded stream's tier while its fence exists. */
+/** Returns the number of streams that the run adds to the guarded stream's tier before it removes the fence. */
 function countMissingStreams(
   { tiers }: AccountInfo,
   config: StreamConfig,
-  { isMissing, listing, planned = [] }: FenceNeighbors,
+  { isMissing, listing, earlier = [] }: FenceNeighbors,
 ): number {
   if (!isMissing) return 0;
-  const known = new Set([config.name, ...(listing?.streams.map((info) => info.config.name) ?? [])]);
+  const known = new Set(listing?.streams.map((info) => info.config.name));
   const isInTier = ({ num_replicas }: StreamConfig) => !tiers || (num_replicas || 1) === (config.num_replicas || 1);
-  return 1 + planned.filter((other) => !known.has(other.name) && isInTier(other)).length;
+  return 1 + earlier.filter((other) => !known.has(other.name) && isInTier(other)).length;
 }
 
 /**

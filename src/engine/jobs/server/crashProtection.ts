@@ -51,7 +51,8 @@ export async function protectUpdatedStream(api: JetStreamApi, stream: string, em
       `Stream ${stream} may be lost, because it became unavailable directly after its restore. ` +
       `If it does not return with its messages, restore it again. ${messageOf(error)}`;
     emit({ kind: 'message', level: 'warning', text, affectsResult: true });
-    return false;
+    // No request was rejected, so the caller must add no second warning.
+    return true;
   }
 }
 

@@ -1,14 +1,19 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, DeliverPolicy, RetentionPolicy } from 'nats';
+import type { BackupResult } from '../../../../src/engine';
+import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
+import { restore } from '../../../../src/engine/jobs/restore/restore';
 import { drainConsumer } from '../../../support/application/checkAftermath';
 import { backlog, describeServers, useSwapSite, type SwapStep } from '../../../support/application/useSwapSite';
+import { createContext, plainSettings, restoreRequest } from '../../../support/engine/engineRun';
 import { watchRequests } from '../../../support/servers/watchRequests';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 type Site = ReturnType<typeof useSwapSite>;
 
-/** Backs up and deletes the interest stream ORDERS, and other streams with one consumer each. */
-async function loseStreams(site: Site, others: Record<string, RetentionPolicy> = {}, config = {}): Promise<void> {
+/** Backs up and deletes the interest stream ORDERS, and other streams with one consumer each. Returns the set. */
+async function loseStreams(site: Site, others: Record<string, RetentionPolicy> = {}, config = {}): Promise<string> {
   await site.createBacklog({ retention: RetentionPolicy.Interest, ...config }, { deliver_policy: DeliverPolicy.All });
   await withClient(site.url(), async (_, jsm) => {
     for (const [name, retention] of Object.entries(others)) {
@@ -16,8 +21,9 @@ async function loseStreams(site: Site, others: Record<string, RetentionPolicy> =
       await jsm.consumers.add(name, { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
     }
   });
-  await site.tool.run(0, 'backup', ...site.target());
+  const { result } = await site.tool.runWithJson<BackupResult>(0, 'backup', ...site.target());
   for (const name of await site.listStreams()) await deleteStream(site.url(), name);
+  return result.directory ?? '';
 }
 
 /** Restores, and returns the output and the subjects of the API requests. */
@@ -106,6 +112,25 @@ describe('a plain restore into an account with at most 8 streams on nats-server 
     assert.match((await restoreAndWatch(site)).output, /Stop the publishers of ORDERS first.*no room/);
   });
 
+  it('closes the stream if only the streams after it fill the account @quick', async () => {
+    await loseStreams(site, limitsStreams(...'PQRSTUV'));
+    assert.doesNotMatch((await restoreAndWatch(site)).output, /Stop the|could not stay closed/);
+  });
+
+  it('warns afterward if the room for its fence was taken after the plan @quick', async () => {
+    const set = await loseStreams(site);
+    const request = {
+      ...restoreRequest(plainSettings(site.url()), set),
+      safetyFolder: site.tool.folder('sets'),
+      toolVersion: '0.0.0',
+    };
+    const plan = await planRestore(request, createContext());
+    await withClient(site.url(), (_, jsm) => Promise.all([...'ABCDEFG'].map((name) => jsm.streams.add({ name }))));
+    const [result] = (await restore(request, plan, createContext())).streams;
+    assert.equal(result?.outcome, 'restored');
+    assert.match(result.advice?.[0]?.text ?? '', /could not stay closed/);
+  });
+
   it('closes interest streams together although plain uploads lie between them @quick', async () => {
     await loseStreams(site, { AUDIT: RetentionPolicy.Interest, ...limitsStreams('B', 'C') });
     const { subjects } = await restoreAndWatch(site);
@@ -128,3 +153,39 @@ for (const [version, size, title] of [
       assert.doesNotMatch(subjects.join(), /_JETSTREAM_BACKUP_FENCE_/);
     });
   });
+
+const withoutUpdates = `
+  no_auth_user: admin
+  authorization { users: [
+    { user: admin, password: secret }
+    { user: no_update, password: secret, permissions: { publish: { deny: "$JS.API.STREAM.UPDATE.*" } } }
+  ] }`;
+
+describe('a plain restore of an interest stream with a memory consumer on a cluster of nats-server 2.14.9', () => {
+  const site = useSwapSite('2.14.9', 3, withoutUpdates);
+
+  beforeEach(async () => {
+    await site.createBacklog(
+      { retention: RetentionPolicy.Interest },
+      { deliver_policy: DeliverPolicy.All, mem_storage: true },
+    );
+    const audit = { durable_name: 'audit', ack_policy: AckPolicy.Explicit, filter_subject: 'ORDERS.audit' };
+    await withClient(site.url(), (_, jsm) => jsm.consumers.add('ORDERS', audit));
+    await site.tool.run(0, 'backup', ...site.target());
+    await deleteStream(site.url(), 'ORDERS');
+  });
+
+  it('leaves no record after a kill, because only the same command can finish it', async () => {
+    await site.kill(['restore'], 'directly after the upload');
+    assert.deepEqual((await findOperations(site.tool.folder('sets'))).operations, []);
+    assert.match((await site.run(0, 'restore')).out, /uploaded with retention limits/);
+    await site.assertOpen();
+    assert.deepEqual(await drainConsumer(site.url(), 'ORDERS', 'worker'), backlog);
+  });
+
+  it('keeps its retention if the user could not set a temporary one back', async () => {
+    const url = site.url().replace('//', '//no_update:secret@');
+    const { out } = await site.tool.start('restore', '--server', url, ...site.location(), '--yes').ended;
+    assert.equal((await site.readInfo()).config.retention, RetentionPolicy.Interest, out);
+  });
+});

@@ -49,17 +49,23 @@ export function findRelaxedLimits(
   const reason =
     config.retention === 'interest' &&
     !keepsRetention &&
-    (clustered ? findClusterInterestRisk(summary, missingConsumers, rules) : findInterestRisk(config, summary, rules));
+    (clustered
+      ? findClusterInterestRisk(config, summary, missingConsumers, rules)
+      : findInterestRisk(config, summary, rules));
   if (reason) limits.push({ field: 'retention', relaxed: 'limits', planned: 'interest', reason });
   return limits;
 }
 
 /** Returns why a cluster would remove needed messages. A new leader removes those that no existing consumer needs (`checkInterestState`). */
 function findClusterInterestRisk(
+  { num_replicas: replicas = 1 }: StreamConfig,
   { messages, consumers }: ArchiveSummary,
   lateConsumers: readonly ConsumerSnapshot[],
   rules: ServerRules,
 ): string | undefined {
+  // With limits retention, an ephemeral consumer gets one replica, and would keep that. A closed upload starts with one anyway.
+  if (replicas > 1 && [...consumers, ...lateConsumers].some(({ config }) => config.durable_name === undefined))
+    return undefined;
   return rules.canUpdateRetention && messages > 0 && consumers.length > 0 && lateConsumers.length > 0
     ? 'the server would otherwise remove the messages of the consumers that are created after the upload'
     : undefined;

@@ -51,10 +51,7 @@ export async function planClosedSwaps(
     const fence = findListedFence(listing, name);
     if (action !== 'restore' && action !== 'replace' && action !== 'merge') return reportLeftFence(planned, fence);
     const isMissing = action === 'restore';
-    const isAtRisk =
-      planned.isFollowed === true ||
-      needsSingleReplica(upload) ||
-      (listNeededConsumers(upload).length > 0 && upload.config.retention === 'interest');
+    const isAtRisk = planned.isFollowed === true || needsSingleReplica(upload) || dependsOnInterest(upload);
     const isAlwaysClosed =
       !isMissing ||
       hasFence(listing, name) ||
@@ -63,10 +60,14 @@ export async function planClosedSwaps(
       upload.needsOneIdentity ||
       planned.followerWaitSeconds;
     if (!isAlwaysClosed && !mayDiscardNewMessages(api, upload)) return keepOpen(planned);
+    // A repair does not run in the order of its plan.
+    const earlier = isRepair ? [] : configs.slice(0, configs.indexOf(upload.config));
     const closingObstacle = await findClosingObstacle(api, upload.config);
     const fenceObstacle =
       closingObstacle ??
-      (fence ? undefined : await findFenceObstacle(api, upload.config, { isMissing, listing, planned: configs }));
+      (fence
+        ? undefined
+        : await findFenceObstacle(api, upload.config, { isMissing, listing, planned: configs, earlier }));
     if (!isAlwaysClosed && fenceObstacle !== undefined)
       return keepOpen(
         planned,
@@ -97,12 +98,16 @@ export async function planClosedSwaps(
  */
 function mayDiscardNewMessages(api: JetStreamApi, upload: PlannedUpload): boolean {
   const { config, summary, source } = upload;
-  if (config.retention !== 'interest' || !acceptsPublishes(config) || listNeededConsumers(upload).length === 0)
-    return false;
+  if (!dependsOnInterest(upload) || !acceptsPublishes(config)) return false;
   if (api.clustered && (config.num_replicas ?? 1) > 1) return true;
   const limits = findRelaxedLimits({ ...upload, missingConsumers: source.missingConsumers }, api);
   if (limits.some(({ field }) => field === 'retention')) return false;
   return source.missingConsumers.length > 0 || (!api.clustered && summary.format === 'v1');
+}
+
+/** Returns whether a stream keeps a new message only because of the consumers that it is restored with. */
+export function dependsOnInterest(upload: PlannedUpload): boolean {
+  return upload.config.retention === 'interest' && listNeededConsumers(upload).length > 0;
 }
 
 function keepOpen(planned: PlannedStream, ...warnings: string[]): PlannedStream {

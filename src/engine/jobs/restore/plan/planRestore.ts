@@ -28,6 +28,7 @@ import { statisticsOfArchive } from '../../sets/verify/archiveStatistics';
 import { openBackup, type OpenedBackup } from '../../source/openBackup';
 import { checkAgainstServer } from '../checks/checkAgainstServer';
 import { replicasByPlacement } from '../checks/checkPlacement';
+import { findRelaxedLimits } from '../checks/findRelaxedLimits';
 import { checkMaxAge } from '../checks/limitRemovals';
 import { addStoredBytes, computeStoredBytes } from '../checks/storedBytes';
 import type { StoredBytes, TargetServer } from '../checks/targetServer';
@@ -402,7 +403,7 @@ async function planStream(
       isConverted ? describeConversion(upload) : [],
       incompleteWarnings,
       describeFilterEffects(upload),
-      buildInterestRetentionWarnings(upload),
+      buildInterestRetentionWarnings(upload, findRelaxedLimits(toRestore, server)),
       describeConsumerStarts(upload, server.rules),
     ].flat();
     return {

@@ -11,8 +11,11 @@ import type { PreparedStream } from './prepareUpload';
 export async function probeRetention(api: JetStreamApi, prepared: PreparedStream): Promise<PreparedStream> {
   if (!('upload' in prepared)) return prepared;
   const { config, summary, source } = prepared.upload;
-  const limits = findRelaxedLimits({ config, summary, missingConsumers: source.missingConsumers }, api);
-  if (!limits.some(({ field }) => field === 'retention')) return prepared;
+  // In a cluster, the retention depends on which of the omitted consumers the plan can add to the archive later.
+  const mayBeRelaxed = api.clustered
+    ? config.retention === 'interest' && source.missingConsumers.length > 0
+    : findRelaxedLimits({ config, summary, missingConsumers: [] }, api).some(({ field }) => field === 'retention');
+  if (!mayBeRelaxed) return prepared;
   // Such an upload would lose messages that its consumers have not received yet.
   const isFollowed = summary.consumers.some((each) => isSourcingConsumer(each.config));
   if (!api.clustered && summary.format === 'v1' && isFollowed) return prepared;

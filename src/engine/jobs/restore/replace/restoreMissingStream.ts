@@ -11,6 +11,7 @@ import { SwapGuard } from '../../safety/swapGuard';
 import { findAssignedStream } from '../../server/findAssignedStream';
 import { withApi } from '../../server/withApi';
 import { checkEarlierUpload } from '../plan/partialStreams';
+import { dependsOnInterest } from '../plan/planClosedSwap';
 import { createFailedResult, type PlannedStream, type RestorePlan } from '../plan/restorePlan';
 import { awaitEndOfRestore } from '../upload/attempts/removeUpload';
 import { deleteClosedUpload } from './deleteClosedUpload';
@@ -18,6 +19,9 @@ import { buildReplacement, type ReplaceRequest } from './replaceStream';
 import { buildRestoreObservations } from './restoreObservations';
 import { findReasonToStayClosed } from './rollback';
 import { uploadClosed } from './uploadClosed';
+
+const openUploadWarning =
+  'It could not stay closed until its consumers were ready. If its publishers were running, it can lose the first messages that it has acknowledged.';
 
 /** Restores a missing stream with the second half of the closed swap. */
 export async function restoreMissingStream(
@@ -55,6 +59,9 @@ export async function restoreMissingStream(
   }
   if (result.actual === undefined) return await endFailedRestore(guard, planned, result, ctx);
   await recordStreamChanges(request, plan, observe(result));
+  // Without a fence and a record, the upload was open. The plan cannot predict every obstacle to the fence.
+  if (guard.fence === undefined && !guard.hasRecord && upload && dependsOnInterest(upload))
+    result = { ...result, advice: [...(result.advice ?? []), { text: openUploadWarning }] };
   const nextSteps = [...(result.nextSteps ?? []), ...(await guard.end())];
   const savedIn = stranded?.state.safetyBackup?.path;
   if (stranded && savedIn !== undefined && !isInsideFolder(savedIn, upload?.source.archivePath ?? '')) {

@@ -166,7 +166,10 @@ export class StreamRestorer {
       ...(variant?.limits ?? []),
     ];
     const temporary = new TemporaryLimits(upload, limits);
-    await temporary.record(this.request, this.ctx.emit);
+    // Only repeating a closed plain restore can finish it, so a record would offer a resolution that does not work.
+    if (upload.openConfig && planned.isClosed && !planned.isRepair && !this.request.followsDeletion)
+      temporary.deferRecord(this.request, this.ctx.emit);
+    else await temporary.record(this.request, this.ctx.emit);
     const uploadResult = withSourceAddress(await this.uploadOncePlaced(planned, upload, limits, permits.lock), upload);
     if (
       uploadResult.error === undefined ||

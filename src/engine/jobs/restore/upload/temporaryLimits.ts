@@ -25,6 +25,7 @@ const consumerAssignmentTimeoutMs = 10_000;
  */
 export class TemporaryLimits {
   private operation: RecordedOperation | undefined;
+  private writeDeferredRecord: (() => Promise<void>) | undefined;
 
   constructor(
     private readonly upload: PlannedUpload,
@@ -53,6 +54,11 @@ export class TemporaryLimits {
     }
   }
 
+  /** Like {@link record}, but writes the record only if {@link reset} fails. Use it for an upload that is discarded after a kill. */
+  deferRecord(...args: Parameters<TemporaryLimits['record']>): void {
+    this.writeDeferredRecord = () => this.record(...args);
+  }
+
   /** Sets the limits back. Returns those that still differ, with advice, and keeps their record. */
   async reset(
     api: JetStreamApi,
@@ -72,6 +78,7 @@ export class TemporaryLimits {
       await this.operation?.end();
       return { differences: [] };
     } catch (thrown) {
+      await this.writeDeferredRecord?.();
       await this.operation?.interrupt();
       const { message, serverCode } = toBackupError(thrown);
       const sentences = [

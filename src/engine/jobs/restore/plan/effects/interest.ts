@@ -1,3 +1,4 @@
+import type { TemporaryValue } from '../../../../config/fields/temporaryValue';
 import { toStreamState } from '../../../../nats/api/replies';
 import type { PlannedUpload } from '../restorePlan';
 
@@ -9,8 +10,13 @@ import type { PlannedUpload } from '../restorePlan';
  *
  * In a cluster before 2.15, a snapshot may report fewer consumers than the stream had. Only the backup set's manifest
  * lists them then.
+ *
+ * @param relaxed The limits of the upload. With temporary limits retention, a late consumer misses nothing.
  */
-export function buildInterestRetentionWarnings({ config, summary, source }: PlannedUpload): string[] {
+export function buildInterestRetentionWarnings(
+  { config, summary, source }: PlannedUpload,
+  relaxed: readonly TemporaryValue[],
+): string[] {
   if (config.retention !== 'interest') return [];
   const lateConsumers = source.missingConsumers.map(({ name }) => name);
   const backedUpCount = summary.consumers.length + lateConsumers.length;
@@ -22,7 +28,7 @@ export function buildInterestRetentionWarnings({ config, summary, source }: Plan
     return [
       `${prefix} the backup contains only ${backedUpCount} of ${originalCount} consumers. ${waitForConsumersAdvice}`,
     ];
-  if (lateConsumers.length === 0) return [];
+  if (lateConsumers.length === 0 || relaxed.some(({ field }) => field === 'retention')) return [];
   return [
     `${prefix} ${lateConsumers.join(', ')} can be created only after the messages are restored. ${waitForConsumersAdvice}`,
   ];

@@ -53,7 +53,8 @@ export class UploadAttempts {
     const canTryInCluster = upload.openConfig !== undefined || reservedBytesOf(upload.config) === 0;
     const isAtRisk =
       this.followsDeletion || (api.clustered && canTryInCluster && listDurableConsumers(upload).length > 0);
-    if (!isAtRisk || !hasEquivalentV1(planned)) return planned;
+    // A copy would get the temporary retention that this user cannot set back.
+    if (!isAtRisk || upload.keepsRetention || !hasEquivalentV1(planned)) return planned;
     return (await this.convertIfFitting(v1Variants.slice(0, 1))) ?? planned;
   }
 
