@@ -125,6 +125,8 @@ describe('configuration files as users save them', () => {
     ['unquoted.conf', '{ "name": "A", "subjects": [$KV.A.>] }', /is not valid JSON/],
     ['braces.conf', '{ "name": "A", "subjects": ["a"], "placement": {{ "cluster": "c" } }', /is not valid JSON/],
     ['described.conf', { ...stream('A'), description: '${HOME}', max_age: '24h' }, /Write 86400000000000/],
+    ['owned.conf', { ...stream('A'), metadata: { a: '${A}', b: '{{b}}' }, max_age: '24h' }, /Write 86400000000000/],
+    ['remark.conf', { ...stream('A'), '//': '${HOME}', max_age: '24h' }, /Write 86400000000000/],
     ['inner.json', { config: { ...stream('PAY'), max_age: '24h' } }, /Write 86400000000000/],
     ['versioned.json', { name: 'A', storage: 'file', max_age: '24h', version: 1 }, /Write 86400000000000/],
     ['source.json', { name: 'A', sources: [{ name: 1 }] }, /sources/],
@@ -159,9 +161,7 @@ describe('configuration files as users save them', () => {
     write('f/new.json', { ...consumer, stream_name: 'A' });
     write('f/new.conf', consumer);
     assert.deepEqual(await read(), { names: ['A', 'A/NEW', 'A/OTHER'], problems: new Map() });
-    const { warnings } = await readConfigurations(temp('f'));
-    assert.equal(warnings?.length, 1);
-    assert.match(JSON.stringify(warnings), /a\.cfg is not read, because it is named like a\.json/);
+    assert.equal((await readConfigurations(temp('f'))).warnings, undefined);
   });
 
   it("reports an invalid consumer in a .cfg file that is named like its stream's file", async () => {
@@ -248,7 +248,9 @@ describe('configuration files as users save them', () => {
     'a leading comment': '# Copy this {\n{ "name": "$NAME", "subjects": ["$SUBJECT"] }',
     'an invalid name': { name: '{{ .Name }}', subjects: ['a'] },
     'a placeholder in a subject': { name: 'A', subjects: ['{{env}}.a'] },
-    'a variable as its subject': { name: 'A', subjects: ['$SUBJECT'] },
+    'a variable as part of its name': stream('A_$ENV'),
+    'a marker for sed as its name': stream('__STREAM__'),
+    'a name in angle brackets': stream('<name>'),
     'a placeholder as a number': '{ "name": "A", "subjects": ["a"], "max_msgs": $MAX }',
     'a placeholder as its stream': { ...consumer, stream_name: '$STREAM' },
   };
@@ -269,6 +271,21 @@ describe('configuration files as users save them', () => {
     write('f/b.json', stream('$B'));
     assert.deepEqual(await read(), { names: ['$B', 'US$'], problems: new Map() });
   });
+
+  const ordinaryFiles: Record<string, { name: string } & Record<string, unknown>> = {
+    'a dollar sign inside its name': stream('US$D'),
+    'the name of an MQTT stream': { name: '$MQTT_msgs', subjects: ['$MQTT.msgs.>'] },
+    'underscores inside its name': stream('SHOP__EU__ORDERS'),
+    'a subject that is one token with a dollar sign': { name: 'A', subjects: ['$AUDIT', '$JS.EVENT.>'] },
+    'such a republish destination': { name: 'A', subjects: ['a'], republish: { src: 'a', dest: '$OUT' } },
+    'a transform': { ...stream('A'), subject_transform: { src: 'A.*.*', dest: '$1.{{ wildcard(2) }}' } },
+  };
+  for (const [description, content] of Object.entries(ordinaryFiles)) {
+    it(`reads a .conf file with ${description}`, async () => {
+      write('f/a.conf', content);
+      assert.deepEqual(await read(), { names: [content.name], problems: new Map() });
+    });
+  }
 
   it('ignores unrelated files and those that other software adds', async () => {
     write('f/stream_A.json', stream('A'));
