@@ -56,35 +56,30 @@ export async function readConfigurationFiles(
     return [extensionPattern, genericNamePattern, terraformNamePattern].some((pattern) => pattern.test(name));
   });
   const read = await inParallel(candidates, maxConcurrentReads, (name) => readOne(joinPath(path, name)));
-  const byName = new Map(candidates.map((name, index) => [name, read[index]]));
-  const kept = read.flatMap((each) => {
-    const { jsonName = '' } = each ?? {};
-    return (each && names.has(jsonName) ? yieldToJsonFile(each, byName.get(jsonName)) : each) ?? [];
-  });
-  for (const { warning } of kept) if (warning) warn?.(warning);
-  const results = kept.filter(({ warning }) => !warning);
+  for (const each of read) if (each?.warning) warn?.(each.warning);
   // A failed export leaves an empty file. It has no contents to judge by, so it counts only next to a configuration.
-  return results.every(({ isEmpty }) => isEmpty) ? [] : results;
+  if (read.every((each) => each === undefined || (each.isEmpty ?? each.warning))) return [];
+  const byName = new Map(candidates.map((name, index) => [name, read[index]]));
+  return read.flatMap((each) => {
+    if (each === undefined || each.warning) return [];
+    const { jsonName = '' } = each;
+    return (names.has(jsonName) ? yieldToJsonFile(each, byName.get(jsonName)) : each) ?? [];
+  });
 }
 
-/**
- * Compares a file such as `orders.conf` with `orders.json`. Returns undefined for an equal copy. Adds a warning if the file defines
- * another item of the same kind, because it may be a template with a placeholder such as `__STREAM__`.
- */
+/** Compares a file such as `orders.conf` with `orders.json`. Returns undefined for an equal copy, or if `orders.json` is invalid. */
 function yieldToJsonFile(
   other: CandidateReadResult,
-  json: ConfigurationReadResult | undefined,
+  json: CandidateReadResult | undefined,
 ): CandidateReadResult | undefined {
   // A file in another syntax, such as YAML, is the source from which the JSON file is generated.
   if (!genericNamePattern.test(basename(other.file))) return undefined;
-  const item = json && 'parsed' in json ? json.parsed : undefined;
   const own = 'parsed' in other ? definitionOf(other.parsed) : other.problem.defines;
-  if (own === undefined || (item && (own.consumer === undefined) !== (item.kind === 'stream'))) return other;
-  const { stream = own.stream, consumer } = item ? definitionOf(item) : {};
-  if (item === undefined || own.consumer !== consumer || (own.stream ?? stream) !== stream) {
-    const text = `${other.file} is not read, because it is named like ${other.jsonName}. To deploy it, give it another name. If it is a template, end its name with .template.`;
-    return { ...other, warning: { text } };
-  }
+  if (own === undefined || json === undefined || json.warning) return other;
+  if ('problem' in json) return undefined;
+  const item = json.parsed;
+  const { stream = own.stream, consumer } = definitionOf(item);
+  if (own.consumer !== consumer || (own.stream ?? stream) !== stream) return other;
   if (isEqualCopy('parsed' in other ? other.parsed.config : other.problem.uncommented, item)) return undefined;
   if (stream === undefined || consumer === undefined) return other;
   // A consumer belongs to the stream that its JSON file names. An inference could choose another one, and hide the conflict.

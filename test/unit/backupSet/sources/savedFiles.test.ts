@@ -164,6 +164,32 @@ describe('configuration files as users save them', () => {
     assert.equal((await readConfigurations(temp('f'))).warnings, undefined);
   });
 
+  it('reads a .conf file if the .json file of its name defines something else', async () => {
+    const others = [stream('OTHER'), { name: 'app', version: '1.0.0' }, { bucket: 'CARTS', history: 5 }];
+    write('f/a.conf', stream('A'));
+    for (const [index, other] of others.entries()) {
+      write('f/a.json', other);
+      assert.deepEqual(await read(), { names: index === 0 ? ['A', 'OTHER'] : ['A'], problems: new Map() });
+    }
+  });
+
+  it('reports an invalid .conf file if the .json file of its name defines another stream', async () => {
+    write('f/a.json', stream('OTHER'));
+    write('f/a.conf', { ...stream('A'), max_age: '24h' });
+    const { names, problems } = await read();
+    assert.deepEqual([names, [...problems.keys()]], [['OTHER'], ['a.conf']]);
+  });
+
+  it('reports an empty or cut .json file instead of reading the .conf file of its name', async () => {
+    write('f/b/ok.json', stream('OK'));
+    write('f/a.conf', stream('A'));
+    for (const text of ['', '{ "subjects": ["a"], "na']) {
+      write('f/a.json', text);
+      const { names, problems } = await read();
+      assert.deepEqual([names, [...problems.keys()]], [['OK'], ['a.json']]);
+    }
+  });
+
   it("reports an invalid consumer in a .cfg file that is named like its stream's file", async () => {
     write('f/a.json', stream('A'));
     write('f/a.cfg', { ...consumer, ack_wait: '30s' });
