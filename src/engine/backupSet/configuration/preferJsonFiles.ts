@@ -9,12 +9,16 @@ import { backupJsonName, isJsonFileName } from '../layout/layout';
 import type { CollectedFiles, ConfigurationProblem, SourceConfiguration } from './configurationSource';
 import { isStandaloneFile } from './deduplicateConfigurations';
 
+/** Receives the absolute paths of a file that is omitted as an equal copy, and of its `.json` file. */
+export type CopyListener = (copy: string, original: string) => void;
+
 /**
  * Omits a file such as `orders.conf` if it is an equal copy of a `.json` file. If one of the two is invalid, the other is
  * omitted, so that a typo does not deploy an outdated file. `deduplicateConfigurations` handles valid files that differ.
  */
 export function preferJsonFiles<Collected extends CollectedFiles & { sets?: string[] }>(
   collected: Collected,
+  onCopy?: CopyListener,
 ): Collected {
   const { found, problems, sets = [] } = collected;
   if ([...found, ...problems].every(({ file }) => isJsonFileName(file))) return collected;
@@ -22,8 +26,12 @@ export function preferJsonFiles<Collected extends CollectedFiles & { sets?: stri
     isJsonFileName(file) && basename(file) !== backupJsonName && !sets.some((set) => isWithin(file, set));
   const validJson = groupBy(found.filter(isUserJson), entityKey);
   const invalidJson = new Set(problems.filter(isUserJson).flatMap((each) => keyOf(each) ?? []));
-  const yields = (file: string, key = '', config: JsonObject | undefined) =>
-    !isJsonFileName(file) && (invalidJson.has(key) || validJson.get(key)?.some((json) => isEqualCopy(config, json)));
+  const yields = (file: string, key = '', config: JsonObject | undefined) => {
+    if (isJsonFileName(file)) return false;
+    const original = validJson.get(key)?.find((json) => isEqualCopy(config, json));
+    if (original) onCopy?.(file, original.file);
+    return original !== undefined || invalidJson.has(key);
+  };
   const outdated = new Set<SourceConfiguration>();
   const reported = problems
     .filter((each) => !yields(each.file, keyOf(each), each.uncommented ?? each.unassigned?.config))

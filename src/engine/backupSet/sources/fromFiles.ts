@@ -13,6 +13,7 @@ import {
   type CollectedConfigurations,
   type CollectedFiles,
 } from '../configuration/configurationSource';
+import type { CopyListener } from '../configuration/preferJsonFiles';
 import { toConfigurationProblem, readConfigurationFile } from '../configuration/readConfigurationFile';
 import { listPossibleStreamNames, resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
 import {
@@ -51,6 +52,7 @@ interface SearchHooks {
   readFile?: (file: string) => Promise<CandidateReadResult | undefined>;
   /** Called with the path of each subfolder before it is listed. */
   visit?: ((folder: string) => void) | undefined;
+  onCopy?: CopyListener;
 }
 
 interface FolderSearch extends SearchHooks {
@@ -98,8 +100,9 @@ async function readFolder(
   const isHidden = relative(search.root, listing.path).split(sep).some(isSystemFolderName);
   const files = isHidden ? listing.files.filter(isConfigurationFileName) : listing.files;
   const warnings: Advice[] = [];
+  const warn = (warning: Advice) => warnings.push(warning);
   const resolved = await resolveConsumerStreams(
-    await readConfigurationFiles({ path: listing.path, files }, search.readFile, (warning) => warnings.push(warning)),
+    await readConfigurationFiles({ path: listing.path, files }, search.readFile, warn, search.onCopy),
   );
   const data = await readDataConfigurations(listing, resolved.found);
   search.links.push(...(await resolveFolderLinks(listing)).filter(({ path }) => shouldSearch(basename(path))));

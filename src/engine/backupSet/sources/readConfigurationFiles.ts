@@ -11,7 +11,7 @@ import { isStorageFailure } from '../../storage/storage';
 import { assertNoLinkOutside, readStoredStart } from '../../storage/storedFiles';
 import { inParallel } from '../../util/async/inParallel';
 import { decodeTextLeniently } from '../../util/text/decodeText';
-import { isEqualCopy } from '../configuration/preferJsonFiles';
+import { isEqualCopy, type CopyListener } from '../configuration/preferJsonFiles';
 import {
   maxConfigurationBytes,
   readConfigurationFile,
@@ -48,6 +48,7 @@ export async function readConfigurationFiles(
   { path, files }: Pick<FolderListing, 'path' | 'files'>,
   readOne: (file: string) => Promise<CandidateReadResult | undefined> = readIfConfiguration,
   warn?: (warning: Advice) => void,
+  onCopy?: CopyListener,
 ): Promise<ConfigurationReadResult[]> {
   const names = new Set(files);
   const candidates = files.filter((name) => {
@@ -63,7 +64,7 @@ export async function readConfigurationFiles(
   return read.flatMap((each) => {
     if (each === undefined || each.warning) return [];
     const { jsonName = '' } = each;
-    return (names.has(jsonName) ? yieldToJsonFile(each, byName.get(jsonName)) : each) ?? [];
+    return (names.has(jsonName) ? yieldToJsonFile(each, byName.get(jsonName), onCopy) : each) ?? [];
   });
 }
 
@@ -71,6 +72,7 @@ export async function readConfigurationFiles(
 function yieldToJsonFile(
   other: CandidateReadResult,
   json: CandidateReadResult | undefined,
+  onCopy?: CopyListener,
 ): CandidateReadResult | undefined {
   // A file in another syntax, such as YAML, is the source from which the JSON file is generated.
   if (!genericNamePattern.test(basename(other.file))) return undefined;
@@ -80,7 +82,10 @@ function yieldToJsonFile(
   const item = json.parsed;
   const { stream = own.stream, consumer } = definitionOf(item);
   if (own.consumer !== consumer || (own.stream ?? stream) !== stream) return other;
-  if (isEqualCopy('parsed' in other ? other.parsed.config : other.problem.uncommented, item)) return undefined;
+  if (isEqualCopy('parsed' in other ? other.parsed.config : other.problem.uncommented, item)) {
+    onCopy?.(other.file, json.file);
+    return undefined;
+  }
   if (stream === undefined || consumer === undefined) return other;
   // A consumer belongs to the stream that its JSON file names. An inference could choose another one, and hide the conflict.
   if ('problem' in other) return { ...other, problem: { ...other.problem, defines: { stream, consumer } } };

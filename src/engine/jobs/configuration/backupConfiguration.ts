@@ -229,10 +229,8 @@ async function handleOrphanedFiles(
  *
  * @returns The names of the changed files.
  */
-async function recordInferredStreams(
-  { existing, replaced, streams, isOmitted, result }: SaveRun,
-  consumers: LiveNames['consumers'],
-): Promise<string[]> {
+async function recordInferredStreams(run: SaveRun, consumers: LiveNames['consumers']): Promise<string[]> {
+  const { existing, replaced, streams, isOmitted, result } = run;
   const added = [...streams.keys()].filter((stream) => !existing.has({ stream }) && !isOmitted({ stream }));
   const find = (stream: string) => streams.get(stream);
   const changed: string[] = [];
@@ -253,11 +251,12 @@ async function recordInferredStreams(
     if (!isChosen && !becomesAmbiguous) continue;
     try {
       const file = { name, text: formatConfiguration('consumer', config) };
+      const revise = (text: string) => withStreamName(text, stream);
       await updateConfigurationFile(result.directory, file, {
-        revise: (text) => withStreamName(text, stream),
+        revise,
         saveOriginal: (_, text) => replaced.saveOriginal(name, text),
       });
-      changed.push(name);
+      changed.push(name, ...(await updateCopies(run, stream, file, revise)));
     } catch (thrown) {
       result.failed.push({ stream, consumer, error: toFileFailure(thrown) });
     }
@@ -265,10 +264,8 @@ async function recordInferredStreams(
   return changed;
 }
 
-async function writeStreamFiles(
-  { files, existing, replaced, server, streams, isOmitted, result }: SaveRun,
-  { info, consumers, missing, error }: LiveStream,
-): Promise<void> {
+async function writeStreamFiles(run: SaveRun, { info, consumers, missing, error }: LiveStream): Promise<void> {
+  const { files, existing, replaced, server, streams, isOmitted, result } = run;
   const stream = info.config.name;
   if (hasPlaceholderSubject(info.config)) {
     result.failed.push({ stream, error: toPlainError(createPlaceholderSubjectError(stream)) });
@@ -298,12 +295,39 @@ async function writeStreamFiles(
         reviseFileText({ name, text }, generated, { ...server, ...(related && { related }) });
       const written = await updateConfigurationFile(result.directory, { ...generated, name }, { revise, saveOriginal });
       (written ? result.written : result.unchanged).push(name);
+      if (written) result.written.push(...(await updateCopies(run, stream, { ...generated, name }, revise)));
     } catch (thrown) {
       result.failed.push({ stream, error: toFileFailure(thrown) });
       // Without a stream file, the consumer files would belong to no stream or to the wrong one.
       if (streamFile === '') return;
     }
   }
+}
+
+/**
+ * Repeats the change of a `.json` file in its equal copies, which would otherwise conflict with it. Their previous values are
+ * already saved with that file.
+ *
+ * @returns The names of the changed copies.
+ */
+async function updateCopies(
+  { existing, result }: SaveRun,
+  stream: string,
+  { name, text }: { name: string; text: string },
+  revise: (text: string) => string,
+): Promise<string[]> {
+  const { directory } = result;
+  const changed: string[] = [];
+  for (const copy of existing.listCopies(name)) {
+    try {
+      if (await updateConfigurationFile(directory, { name: copy, text }, { revise })) changed.push(copy);
+    } catch (thrown) {
+      const error = toFileFailure(thrown);
+      const message = `${join(directory, copy)} was a copy of ${name}, and could not be updated with it. Keep only one of them. ${error.message}`;
+      result.failed.push({ stream, error: { ...error, message } });
+    }
+  }
+  return changed;
 }
 
 /** Returns the error of one unusable file. Throws any other error, because it would affect the remaining files too. */

@@ -14,6 +14,7 @@ import { listStandaloneArchives } from '../../backupSet/read/flatFolder';
 import { readFolderConfigurations } from '../../backupSet/sources/fromFiles';
 import { withFileErrors } from '../../disk/fileError';
 import { ifExists } from '../../disk/readJson';
+import { realPathOf } from '../../storage/storedFiles';
 import { foldCase } from '../../util/text/foldCase';
 import type { ConfigurationProblem, SourceConfiguration } from '../../backupSet/configuration/configurationSource';
 import { inferConsumerStreams, type StreamHints } from '../../backupSet/configuration/inferConsumerStreams';
@@ -35,6 +36,7 @@ export class ExistingFiles {
   private readonly unassigned = new Map<string, ConfigurationProblem>();
   private readonly namesByEntity = new Map<string, string[]>();
   private readonly entitiesByName = new Map<string, EntityName>();
+  private readonly copiesByName = new Map<string, string[]>();
   private readonly archiveFiles = new Set<string>();
   private readonly foldedNames = new Set<string>();
 
@@ -52,7 +54,10 @@ export class ExistingFiles {
     const listing = await listFolderIfExists(folder);
     if (listing === undefined) return existing;
     if ('problem' in listing) throw listing.problem;
-    const collected = preferJsonFiles(await inferConsumerStreams(await readFolderConfigurations(listing), hints));
+    const copies: [file: string, original: string][] = [];
+    const onCopy = (file: string, original: string) => copies.push([file, original]);
+    const read = await readFolderConfigurations(listing, { onCopy });
+    const collected = preferJsonFiles(await inferConsumerStreams(read, hints), onCopy);
     const { found, problems, archives, sets = [] } = collected;
     const backups = new Set([...sets, ...archives.map(({ path }) => dirname(path))]);
     const isOutsideBackups = ({ file }: { file: string }) => !isInBackup(file, folder, backups);
@@ -70,6 +75,12 @@ export class ExistingFiles {
       // A plain file takes precedence, as it does in a plan.
       if (each.form !== 'backupJson' || !withPlainFile.has(entityKey(each))) existing.add(each.file, each);
       if (each.inference) existing.inferred.set(existing.nameOf(each.file), each);
+    }
+    for (const [file, original] of copies) {
+      // A link follows its target.
+      if (!isOutsideBackups({ file }) || (await realPathOf(file)) === (await realPathOf(original))) continue;
+      const name = existing.nameOf(original);
+      existing.copiesByName.set(name, [...existing.listCopies(name), existing.nameOf(file)]);
     }
     for (const problem of problems.filter(isOutsideBackups)) {
       const { file, defines } = problem;
@@ -124,6 +135,11 @@ export class ExistingFiles {
       streamFile,
       consumerFileName(hashedStreamPartOf(consumer.stream), hashedConsumerPartOf(consumer.consumer)),
     );
+  }
+
+  /** Returns the files such as `orders.conf` that are equal copies of a `.json` file. */
+  listCopies(name: string): string[] {
+    return this.copiesByName.get(name) ?? [];
   }
 
   /** Returns the file that defines the stream of a consumer file, preferring one in the same folder. */

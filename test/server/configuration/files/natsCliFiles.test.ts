@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
+import { readdirSync, symlinkSync } from 'node:fs';
 import { findPrintedCommand, useToolWithServer } from '../../../support/cli/useConfigurationTool';
 import { runNatsCliOrThrow } from '../../../support/servers/natsCli';
 import { natsCliPath, natsServerVersions } from '../../../support/servers/tools';
@@ -35,6 +35,7 @@ const layouts: Record<string, Record<string, object | string>> = {
 for (const version of natsServerVersions)
   describe(`files that the NATS CLI reads, on nats-server ${version}`, () => {
     const { folder, url, write, read, apply, plan, run, runInShell } = useToolWithServer(version);
+    const quickTag = version === natsServerVersions.at(-1) ? ' @quick' : '';
     const nats = (...args: string[]) => runNatsCliOrThrow(['--server', url(), ...args]);
     const readServer = () =>
       withClient(url(), async (_, jsm) => [
@@ -102,6 +103,27 @@ for (const version of natsServerVersions)
       assert.match(await apply(1), /x\.conf.*also defined in .*a\.json/);
       assert.match((await run(1, 'drift', 'nats')).out, /y\.cfg.*b\.json|b\.json.*y\.cfg/);
       assert.match(JSON.stringify(await readServer()), /"max_msgs":50.*"max_ack_pending":50/);
+    });
+
+    it(`are updated by an export together with their equal .json file${quickTag}`, async () => {
+      const copies = { 'a.conf': stream, 'old/x.conf': stream, 'b.cfg': consumer, 'y.cfg': consumer };
+      write({ ...copies, 'a.json': stream, 'b.json': consumer });
+      symlinkSync('a.json', folder('nats', 'link.conf'));
+      await apply(0);
+      // A second stream makes the export add `stream_name` to the consumer's files.
+      await nats('stream', 'add', 'OTHER', '--subjects', 'other', '--defaults');
+      await raiseLimits();
+      await run(0, 'export', 'nats');
+      for (const name of Object.keys(copies)) assert.match(read(name), /:70/, name);
+      await run(0, 'drift', 'nats');
+    });
+
+    it(`are reported by an export if their comments prevent that update${quickTag}`, async () => {
+      write({ 'a.json': stream, 'a.conf': `# A copy.\n${JSON.stringify(stream)}`, 'b.json': consumer });
+      await apply(0);
+      await run(0, 'export', 'nats');
+      await raiseLimits();
+      assert.match((await run(3, 'export', 'nats')).out, /a\.conf was a copy of a\.json, and could not be updated/);
     });
 
     it('win over saved stream info, and are the file that an export updates', async () => {
