@@ -25,7 +25,7 @@ jobs:
       matrix:
         shard: [1, 2, 3, 4]
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ inputs.script == 'test:matrix' && 120 || 60 }}
+    timeout-minutes: ${{ inputs.script == 'test:matrix' && 360 || 60 }}
     steps:
       # The compatibility tests build earlier releases.
       - uses: actions/checkout@v7

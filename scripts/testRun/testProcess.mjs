@@ -6,7 +6,9 @@ import { runProgram } from '../tools/runProgram.mjs';
 import { testFileNameOf } from './testFiles.mjs';
 
 /** Timeout in milliseconds after which a test process and its descendants are killed. */
-const hangTimeoutMs = 45 * 60_000;
+const defaultHangTimeoutMs = 45 * 60_000;
+/** The timeout for a sweep, which tries every request of a job in the matrix, and detects a hang of the tool itself. */
+const sweepHangTimeoutMs = 240 * 60_000;
 
 /**
  * @typedef {object} FileResult
@@ -41,6 +43,9 @@ export async function runTestProcess(files, args, env) {
   const folder = mkdtempSync(join(tmpdir(), 'tally-'));
   const reportFile = join(folder, 'report.json');
   const start = performance.now();
+  const hangTimeoutMs = files.some((name) => name.startsWith('server/sweep/'))
+    ? sweepHangTimeoutMs
+    : defaultHangTimeoutMs;
   const options = { cwd: root, env: { ...env, JETSTREAM_TEST_REPORT: reportFile }, timeout: hangTimeoutMs };
   const { code, output } = await runProgram(process.execPath, args, options);
   const elapsedMs = performance.now() - start;

@@ -28,6 +28,8 @@ export interface Relay {
   readonly received: number;
   /** Number of bytes sent to the server so far. */
   readonly sent: number;
+  /** Number of connections that clients have opened so far. */
+  readonly connections: number;
   /** Resolves when the total traffic in both directions reaches `bytes`. */
   waitForBytes(bytes: number): Promise<void>;
   /** Stops forwarding in both directions without closing the connections, so that neither side is notified. */
@@ -45,6 +47,10 @@ export interface Relay {
   dropConnections(): void;
   /** Closes all connections, and refuses new ones for a time. */
   dropFor(milliseconds: number): Promise<void>;
+  /** Closes all connections, and resets new ones for a time, like a proxy without a server. Default: indefinitely. */
+  resetFor(milliseconds?: number): void;
+  /** Like {@link freeze}, and also leaves new connections without a reply, like a machine without power. */
+  switchOff(): void;
   /** Sends new connections to another `host:port`. */
   redirect(target: string): void;
   /** Closes all connections immediately and refuses new ones. */
@@ -61,10 +67,16 @@ export async function startRelay({ target, ...throttleOptions }: RelayOptions): 
   const trafficWaiters: { bytes: number; resolve: () => void }[] = [];
   let received = 0;
   let sent = 0;
+  let connections = 0;
+  let resetsUntil = 0;
+  let isSwitchedOff = false;
   const notifyWaiters = () => {
     for (const each of trafficWaiters) if (sent + received >= each.bytes) each.resolve();
   };
   const server = createServer({ noDelay: true }, (client) => {
+    connections += 1;
+    if (performance.now() < resetsUntil) return void client.resetAndDestroy();
+    if (isSwitchedOff) return void sockets.add(client.on('error', () => undefined));
     const [host = '', port = ''] = address.split(':');
     const upstream = connect({ port: Number(port), host, noDelay: true });
     upstreams.add(upstream);
@@ -94,6 +106,9 @@ export async function startRelay({ target, ...throttleOptions }: RelayOptions): 
     get sent() {
       return sent;
     },
+    get connections() {
+      return connections;
+    },
     waitForBytes: (bytes) =>
       new Promise((resolve) => {
         trafficWaiters.push({ bytes, resolve });
@@ -118,6 +133,14 @@ export async function startRelay({ target, ...throttleOptions }: RelayOptions): 
       for (const socket of sockets) socket.destroy();
       await new Promise((resolve) => setTimeout(resolve, milliseconds));
       await once(server.listen(port, '127.0.0.1'), 'listening');
+    },
+    resetFor: (milliseconds = Infinity) => {
+      resetsUntil = performance.now() + milliseconds;
+      for (const socket of sockets) socket.destroy();
+    },
+    switchOff: () => {
+      isSwitchedOff = true;
+      for (const socket of sockets) socket.unpipe().pause();
     },
     redirect: (other) => void (address = other),
     cut: async () => {

@@ -9,7 +9,7 @@ export function useFlakyLink(version: string) {
   const cleanUp = useCleanUp();
   const own = <T extends { stop(): Promise<void> }>(servers: T) => cleanUp(servers, (each) => each.stop());
   return {
-    startServer: async () => own(await startNatsServer({ version })),
+    startServer: async (config = '') => own(await startNatsServer({ version, config })),
     /** Each server has its name as a tag. */
     startCluster: async () => own(await startCluster({ version, config: (name) => `server_tags: [${name}]` })),
     restart: async (server: NatsServer) => {

@@ -1,0 +1,3 @@
+import { describeSweep } from '../../support/sweep/describeSweep';
+
+describeSweep('increment', { sampleSize: 3 });

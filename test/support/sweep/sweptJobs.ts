@@ -1,0 +1,113 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { AckPolicy, DeliverPolicy, RetentionPolicy, type JetStreamManager, type NatsConnection } from 'nats';
+import { numbered } from '../engine/useMergeSite';
+import { eventually } from '../eventually';
+import { withClient } from '../streams/sampleStreams';
+import { work } from '../twins/twinHistory';
+import type { SweepSite } from './sweepSite';
+
+/** The streams that have the consumer `worker`. */
+export const workedStreams = {
+  ORDERS: RetentionPolicy.Limits,
+  JOBS: RetentionPolicy.Workqueue,
+  EVENTS: RetentionPolicy.Interest,
+};
+export const sweptStreams = [...Object.keys(workedStreams), 'KV_STATE'];
+
+export interface SweptJob {
+  command: string[];
+  /** Creates the job's situation from an account that has been backed up, and whose files are in the folder `nats`. */
+  arrange(site: SweepSite): Promise<void>;
+  /** Brings a result into the account that the job has left elsewhere. */
+  load?(site: SweepSite): Promise<void>;
+  /** Whether the job must succeed by itself after a dropped link. */
+  isUnattended?: true;
+}
+
+const worker = {
+  durable_name: 'worker',
+  ack_policy: AckPolicy.Explicit,
+  deliver_policy: DeliverPolicy.All,
+  max_deliver: 2,
+  ack_wait: 600e9,
+};
+
+/** Creates a limits stream, a work queue, an interest stream with a failed job, and a bucket. */
+export async function createAccount({ url, replicas }: SweepSite): Promise<void> {
+  await withClient(url, async (nc, jsm) => {
+    for (const [name, retention] of Object.entries(workedStreams)) {
+      await jsm.streams.add({ name, subjects: [`${name}.*`], retention, num_replicas: replicas });
+      await jsm.consumers.add(name, worker);
+      await publish(nc, name, numbered('done', 3));
+      await work(nc, name, worker, ['ack', name === 'EVENTS' ? 'fail' : 'ack', 'ack', 'ack']);
+      await publish(nc, name, numbered('waiting', 3));
+    }
+    await putKeys(nc, replicas, numbered('old', 3));
+  });
+}
+
+async function publish(nc: NatsConnection, stream: string, payloads: readonly string[]): Promise<void> {
+  // A cluster can confirm a stream before the connected server knows its subjects.
+  for (const payload of payloads)
+    await eventually(() => nc.jetstream().publish(`${stream}.job`, payload, { msgID: payload }));
+}
+
+async function putKeys(nc: NatsConnection, replicas: number, values: readonly string[]): Promise<void> {
+  const bucket = await nc.jetstream().views.kv('STATE', { replicas });
+  for (const value of values) await eventually(() => bucket.put(value.replaceAll(' ', '_'), value));
+}
+
+async function addMessages({ url, replicas }: SweepSite): Promise<void> {
+  await withClient(url, async (nc) => {
+    for (const name of Object.keys(workedStreams)) await publish(nc, name, numbered('new', 2));
+    await putKeys(nc, replicas, numbered('new', 2));
+  });
+}
+
+async function deleteStreams(_: NatsConnection, jsm: JetStreamManager): Promise<void> {
+  for (const name of sweptStreams) await jsm.streams.delete(name);
+}
+
+function editFile(path: string, changes: object): void {
+  writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), ...changes }));
+}
+
+function defineBackup(...flags: string[]): SweptJob {
+  return {
+    command: ['backup', ...flags],
+    isUnattended: true,
+    arrange: addMessages,
+    load: async (site) => {
+      await withClient(site.url, deleteStreams);
+      await site.succeed('restore', '--yes');
+    },
+  };
+}
+
+export const sweptJobs = {
+  backup: defineBackup(),
+  increment: defineBackup('--incremental'),
+  restore: { command: ['restore'], arrange: ({ url }) => withClient(url, deleteStreams) },
+  replace: { command: ['restore', '--existing', 'replace', '--next-sequence', 'auto'], arrange: addMessages },
+  repair: {
+    command: ['repair'],
+    // The applications have recreated the limits stream and the bucket, but not the queues.
+    arrange: ({ url, replicas }) =>
+      withClient(url, async (nc, jsm) => {
+        await deleteStreams(nc, jsm);
+        await jsm.streams.add({ name: 'ORDERS', subjects: ['ORDERS.*'], num_replicas: replicas });
+        await jsm.consumers.add('ORDERS', worker);
+        await publish(nc, 'ORDERS', numbered('new', 2));
+        await putKeys(nc, replicas, numbered('new', 2));
+      }),
+  },
+  apply: {
+    command: ['apply', 'nats', '--update-streams', '--recreate'],
+    // An update, a recreation and a creation.
+    arrange: async (site) => {
+      editFile(site.folder('nats/stream_JOBS.json'), { max_msgs: 1000 });
+      editFile(site.folder('nats/stream_EVENTS.json'), { retention: RetentionPolicy.Workqueue });
+      await withClient(site.url, (_, jsm) => jsm.consumers.delete('ORDERS', 'worker'));
+    },
+  },
+} satisfies Record<string, SweptJob>;
