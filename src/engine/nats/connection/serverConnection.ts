@@ -95,6 +95,8 @@ export class ServerConnection {
   private readonly permissionErrorListeners = new Set<PermissionErrorListener>();
   /** Callbacks that fail the pending requests on a disconnect. */
   private readonly pendingRequestRejecters = new Set<() => void>();
+  /** Callbacks that fail the pending pings when the connection closes, which the client would leave unsettled. */
+  private readonly pendingPingRejecters = new Set<() => void>();
   private closeReason: BackupError | undefined;
   private cancellationError: BackupError | undefined;
   private isClosing = false;
@@ -327,9 +329,18 @@ export class ServerConnection {
     return this.listen(wildcardSubject, handler);
   }
 
-  /** Resolves when the server has received everything sent so far. */
+  /**
+   * Resolves when the server has received everything sent so far.
+   *
+   * @throws any error of the NATS client, if the connection is interrupted or closed first
+   */
   async flush(): Promise<void> {
-    await this.#client.flush();
+    const pong = this.#client.flush();
+    await new Promise<void>((resolve, reject) => {
+      const onClosed = () => reject(NatsError.errorForCode(ErrorCode.ConnectionClosed));
+      this.pendingPingRejecters.add(onClosed);
+      void pong.then(resolve, reject).finally(() => this.pendingPingRejecters.delete(onClosed));
+    });
   }
 
   /**
@@ -410,6 +421,7 @@ export class ServerConnection {
     if (!this.isClosing) this.closeReason = this.lostError(error);
     this.onStatus({ kind: 'closed', ...(this.closeReason === undefined ? {} : { error: this.closeReason }) });
     resolveClosed(this.closeReason);
+    for (const onClosed of this.pendingPingRejecters) onClosed();
   }
 
   /** Closes a connection that may lack a subscription, whose silence would otherwise be taken for that of the server. */
