@@ -2,6 +2,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { loadWasm } from '../archive/bytes/wasm';
 import { forwardKeyRequests } from '../encryption/keyRequests';
 import { toPlainError } from '../errors';
+import { recordLastAddress } from '../nats/connection/lastAddress';
 import { RateLimiter, type TransferProgress } from '../progress';
 import { BackupReceiver } from './backup/backupReceiver';
 import { SpoolThread } from './backup/spoolThread';
@@ -11,7 +12,12 @@ import { KeyClient } from './threads/keyClient';
 import { TransferConnectionPool } from './threads/transferConnectionPool';
 import type { TransferResult, TransferTask } from './threads/transferTasks';
 import type { WriteOutput } from './threads/workerPool';
-import { progressIntervalMs, type FromWorkerMessage, type ToWorkerMessage } from './threads/workerProtocol';
+import {
+  progressIntervalMs,
+  settingsOfMessage,
+  type FromWorkerMessage,
+  type ToWorkerMessage,
+} from './threads/workerProtocol';
 import { transferVerify } from './transferVerify';
 
 /** Size from which a rewrite takes much longer than the restart of a thread. */
@@ -40,6 +46,9 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
   port.on('message', handleMessage);
 
   function handleMessage(message: ToWorkerMessage): void {
+    const settings = settingsOfMessage(message);
+    const lastAddress = 'lastAddress' in message ? message.lastAddress : undefined;
+    if (settings !== undefined && lastAddress !== undefined) recordLastAddress(settings, lastAddress);
     switch (message.type) {
       case 'prepare':
         loadWasm();

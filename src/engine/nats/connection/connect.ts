@@ -1,11 +1,11 @@
-import type { NatsConnection } from 'nats';
-import type { NatsConnectionImpl } from 'nats/lib/nats-base-client/internal_mod';
 import type { BackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { rememberSecrets } from '../../redact';
 import { onAbort, throwIfAborted } from '../../util/async/abort';
 import { ClientLink } from './clientLink';
 import { toAllServersFailedError, toConnectError } from './connectErrors';
+import { enableReconnect } from './enableReconnect';
+import { lastAddressOf, recordLastAddress } from './lastAddress';
 import { renewCredentials } from './renewCredentials';
 import { ServerConnection, type ConnectionStatus } from './serverConnection';
 import type { DialOptions } from './serverTransport';
@@ -41,8 +41,8 @@ const defaultPingIntervalsMs: Record<ConnectionPurpose, number> = { shared: 15_0
 const maxPingsOut = 2;
 
 /**
- * Connects to the first server of the context that accepts the connection. If TLS is configured, no secrets are sent
- * before the handshake completes.
+ * Connects to the first server of the context that accepts the connection, starting with the one at which the run connected
+ * last. If TLS is configured, no secrets are sent before the handshake completes.
  *
  * @throws BackupError `connectionRefused`, `unauthorized`, `tlsFailed`, `timeout`, `invalidContext` for a damaged seed
  * or a prefix that is not a valid subject, `cancelled`
@@ -62,12 +62,16 @@ export async function connectServer(settings: ConnectionSettings, options: Conne
     registerSecrets(current);
   };
   const failures: BackupError[] = [];
-  for (const [index, server] of settings.servers.entries()) {
+  const last = lastAddressOf(settings);
+  const recordAddress = (index: number) => recordLastAddress(settings, index);
+  const addresses = [...settings.servers.entries()].sort(([a], [b]) => Number(b === last) - Number(a === last));
+  for (const [index, server] of addresses) {
     try {
       const { dial } = await import('./dial.js');
       const dialOptions = { ...buildDialOptions(index, settings, options, lifetime.signal), beforeDial };
       const nc = await dial(dialOptions, () => current.credentials);
-      if (options.purpose === 'shared') enableReconnect(nc, listClientServers(settings), index);
+      recordAddress(index);
+      if (options.purpose === 'shared') enableReconnect(nc, listClientServers(settings), index, recordAddress);
       removeAttemptListener();
       const link = new ClientLink(nc, lifetime, current);
       return cancelOnAbort(new ServerConnection(link, settings, options.onStatus), options);
@@ -139,13 +143,6 @@ function buildDialOptions(
     ...(tls === undefined ? {} : { tls }),
     ...(inboxPrefix === undefined ? {} : { inboxPrefix }),
   };
-}
-
-/** Enables reconnecting to all servers of the context and to those that they advertise. */
-function enableReconnect(nc: NatsConnection, servers: readonly string[], connectedIndex: number): void {
-  const { protocol, options } = nc as NatsConnectionImpl;
-  for (const [index, server] of servers.entries()) if (index !== connectedIndex) protocol.servers.addServer(server);
-  options.reconnect = true;
 }
 
 /** Returns the ping options. A connection counts as dead after two unanswered pings. */

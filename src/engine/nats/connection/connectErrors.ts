@@ -6,6 +6,7 @@ import { isLoopbackAddress } from '../../util/isLoopbackAddress';
 import { joinFirstNames } from '../../util/text/format';
 import { isCommandLine, remoteMachineName } from '../../util/userTerms';
 import { connectionLimitAdvice, isConnectionLimit } from './accountLimits';
+import { lastAddressOf } from './lastAddress';
 import { RouteError } from './routeError';
 import { expiryOfJwt } from './userJwt';
 
@@ -13,6 +14,13 @@ import { expiryOfJwt } from './userJwt';
 export class NoGreetingError extends Error {
   constructor() {
     super('the connection was closed before the server sent its INFO greeting');
+  }
+}
+
+/** The error for a server that did not respond to two pings. */
+export class DeadConnectionError extends Error {
+  constructor() {
+    super('the server stopped responding');
   }
 }
 
@@ -206,6 +214,18 @@ function describeCredentials({ credentials }: ConnectionSettings): string {
 /** Diagnoses an error from the operating system, the resolver or the TLS library. */
 function diagnoseSystemError(code: string, error: unknown, settings: ConnectionSettings): Diagnosis {
   const text = messageOf(error);
+  // The client reports a connection that was closed during its handshake as refused, without a system error.
+  const wasClosed =
+    error === undefined || code === (NatsCode.ConnectionRefused as string) || code === 'EPIPE' || code === 'ECONNRESET';
+  // The same settings have worked in this run, so neither the address nor the certificates are the likely cause.
+  if ((wasClosed || error instanceof NoGreetingError) && lastAddressOf(settings) !== undefined) {
+    return {
+      code: 'connectionRefused',
+      cause: 'the connection was closed during its handshake',
+      advice: `Check the server and the network. If they are up, the server may be at its connection limit. ${connectionLimitAdvice}`,
+      mayBeAtConnectionLimit: true,
+    };
+  }
   if (error instanceof NoGreetingError) {
     const diagnosisAdvice =
       'Check that it is a NATS server. If it expects the TLS handshake first, set "tls_first" in the context.';
@@ -223,13 +243,7 @@ function diagnoseSystemError(code: string, error: unknown, settings: ConnectionS
       advice: 'Check the address and the network.',
     };
   }
-  // The client reports a connection that was closed during its handshake as refused, without a system error.
-  if (
-    error === undefined ||
-    code === (NatsCode.ConnectionRefused as string) ||
-    code === 'EPIPE' ||
-    code === 'ECONNRESET'
-  ) {
+  if (wasClosed) {
     // With TLS 1.3, a server rejects a certificate after the handshake, and its alert may be lost when the connection
     // closes. So may the error of a server that is at its limit of connections.
     const limitAdvice = `The server may be at its connection limit or shutting down. ${connectionLimitAdvice}`;

@@ -8,17 +8,10 @@ import type { SocksProxy, TlsSettings } from '../../model';
 import { onAbort } from '../../util/async/abort';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { createClientTlsContext } from '../../util/createClientTlsContext';
-import { NoGreetingError } from './connectErrors';
+import { DeadConnectionError, NoGreetingError } from './connectErrors';
 import { MessageInterceptor } from './messageInterceptor';
 import { encodeFrame, FrameDecoder, opcodes } from './webSocketFrames';
 import { upgradeToWebSocket } from './webSocketHandshake';
-
-/** The error for a server that did not respond to two pings. */
-class DeadConnectionError extends Error {
-  constructor() {
-    super('the server stopped responding');
-  }
-}
 
 /** Connection options, which the client passes to each transport that it creates for the connection. */
 export interface DialOptions extends ConnectionOptions {

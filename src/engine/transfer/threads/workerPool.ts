@@ -7,13 +7,14 @@ import type { ConnectionSettings } from '../../model';
 import { freeConnectionWait } from '../../nats/connection/accountLimits';
 import { maxTransfersPerConnection } from '../../nats/connection/clientLink';
 import { recordConnectionLimit } from '../../nats/connection/connectOrShare';
+import { lastAddressOf } from '../../nats/connection/lastAddress';
 import type { TransferProgress } from '../../progress';
 import { neverAborted, onAbort, settledWithin } from '../../util/async/abort';
 import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { Semaphore } from '../../util/async/semaphore';
 import { startThread } from '../../util/startThread';
 import type { TransferResult, TransferTask } from './transferTasks';
-import type { FromWorkerMessage, ToWorkerMessage } from './workerProtocol';
+import { settingsOf, settingsOfMessage, type FromWorkerMessage, type ToWorkerMessage } from './workerProtocol';
 import type { WorkerThreads } from './workerThreads';
 
 /**
@@ -311,9 +312,9 @@ class TransferWorker {
 
   post(message: ToWorkerMessage): void {
     this.isSpare &&= message.type === 'prepare' || (message.type === 'run' && message.task.kind === 'verify');
-    this.mayHaveConnection ||=
-      message.type === 'connect' || (message.type === 'run' && settingsOf(message.task) !== undefined);
-    this.worker.postMessage(message);
+    const settings = settingsOfMessage(message);
+    this.mayHaveConnection ||= settings !== undefined;
+    this.worker.postMessage(settings ? { ...message, lastAddress: lastAddressOf(settings) } : message);
   }
 
   private handleMessage(message: FromWorkerMessage): void {
@@ -367,13 +368,6 @@ class TransferWorker {
 function canShareWorker(task: TransferTask): boolean {
   if (task.kind === 'queueRemovals') return true;
   return indexedReadKinds.includes(task.kind) || ('isSmall' in task && task.isSmall === true);
-}
-
-/** Returns the settings of a task that connects to a server. */
-function settingsOf(task: TransferTask): ConnectionSettings | undefined {
-  if ('settings' in task) return task.settings;
-  if ('server' in task) return task.server.settings;
-  return 'bucket' in task && 'from' in task && 'settings' in task.from ? task.from.settings : undefined;
 }
 
 /** Returns the error of a task that reports its failure in its result. */

@@ -13,11 +13,12 @@ export const progressIntervalMs = 100;
  * `turn`. A task that streams its result sends `output`, and continues once it receives `written`.
  * A worker requests `keys` when it needs them; these messages have their own IDs.
  * Before its first task, a worker may be sent `prepare` and `connect`.
+ * A message with connection settings has the run's `lastAddress`, because the worker receives only a copy of them.
  */
 export type ToWorkerMessage =
   | { type: 'prepare'; kind: TransferTask['kind'] }
-  | { type: 'connect'; settings: ConnectionSettings }
-  | { type: 'run'; id: number; task: TransferTask }
+  | { type: 'connect'; settings: ConnectionSettings; lastAddress?: number }
+  | { type: 'run'; id: number; task: TransferTask; lastAddress?: number }
   | { type: 'abort'; id: number }
   | { type: 'turn'; id: number }
   | { type: 'written'; id: number }
@@ -32,3 +33,15 @@ export type FromWorkerMessage =
   | { type: 'output'; id: number; bytes: Uint8Array }
   | { type: 'done'; id: number; result: TransferResult<TransferTask> }
   | { type: 'failed'; id: number; error: PlainError };
+
+/** Returns the settings of a task that connects to a server. */
+export function settingsOf(task: TransferTask): ConnectionSettings | undefined {
+  if ('settings' in task) return task.settings;
+  if ('server' in task) return task.server.settings;
+  return 'bucket' in task && 'from' in task && 'settings' in task.from ? task.from.settings : undefined;
+}
+
+/** Returns the settings with which a message makes the worker connect. */
+export function settingsOfMessage(message: ToWorkerMessage): ConnectionSettings | undefined {
+  return message.type === 'connect' ? message.settings : message.type === 'run' ? settingsOf(message.task) : undefined;
+}
