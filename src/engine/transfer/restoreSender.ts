@@ -3,6 +3,7 @@ import { endOfFirstBlock, firstBlockHeaderEnd } from '../archive/s2/firstBlock';
 import { s2Header } from '../archive/s2/writeS2';
 import { BackupError, toPlainError } from '../errors';
 import type { ServerConnection } from '../nats/connection/serverConnection';
+import { targetsConnectedServer } from '../nats/api/apiServer';
 import { serverRules } from '../nats/api/serverRules';
 import { restoreStream, type UploadSource } from '../nats/stream/restoreStream';
 import { uploadChunkSize } from '../nats/stream/uploadChunkSize';
@@ -60,6 +61,14 @@ export class RestoreSender {
     signal: AbortSignal,
     waitForLock: () => Promise<void>,
   ): Promise<RestoreTaskSuccess> {
+    if (
+      task.serverId !== undefined &&
+      task.serverId !== connection.info.serverId &&
+      targetsConnectedServer(connection)
+    ) {
+      const text = `The restore of stream ${task.stream} was not started, because ${connection.server} has restarted or leads to another server. Check the server, then try again.`;
+      throw new BackupError('connectionLost', text);
+    }
     const rules = serverRules(task.serverVersion);
     const hash = task.sha256 === undefined ? undefined : createHash('sha256');
     const bufferPool = new ChunkBufferPool();

@@ -112,7 +112,7 @@ export function serializeRecord(record: OperationRecord, location: string): stri
   const stored = mapPaths(record, (path) =>
     isInsideFolder(location, path) ? relative(location, path).replaceAll(sep, '/') : path,
   );
-  return `${stringifyJson({ format: recordFormatVersion, ...stored, server: { ...record.server, created } }, 2)}\n`;
+  return `${stringifyJson({ format: recordFormatVersion, ...stored, server: { ...record.server, created, evidence: undefined } }, 2)}\n`;
 }
 
 /**

@@ -11,6 +11,7 @@ import { fenceNameOf } from '../../util/fenceName';
 import { withFinalPeriod } from '../../util/text/format';
 import { awaitSilence, inProgressError, TakenOverError } from '../journal/takeover';
 import { withoutCancellation, type OperationContext } from '../run/operationContext';
+import { assertSameServer } from '../server/knownServer';
 import { awaitStreamLeader, isUnreachable } from '../server/streamAvailability';
 import { withApi, type ServerTarget } from '../server/withApi';
 import { deleteLostStream } from './deleteLostStream';
@@ -51,6 +52,7 @@ export class Fence {
   ) {
     this.stream = stream;
     this.token = owner?.token;
+    if (current?.config.storage === 'file') target.server?.evidence?.fences.add(current.config.name);
     void this.keepBeating();
   }
 
@@ -152,6 +154,7 @@ export class Fence {
       await withDeleteLock(this.target, this.stream, withoutCancellation(this.ctx), (api) =>
         this.writes.run(async () => {
           await this.refresh(api);
+          this.withdrawEvidence();
           if (this.current !== undefined) await deleteStream(api, this.target, name, this.ctx.emit);
           this.current = undefined;
         }),
@@ -204,11 +207,21 @@ export class Fence {
   private async refresh(api: JetStreamApi): Promise<void> {
     if (this.current === undefined) return;
     const found = await findFenceOrDeleteLost(api, this.stream);
+    const { server } = this.target;
+    // The connection may be unchecked, or may have moved since its check.
+    if (found === undefined && server !== undefined) await assertSameServer({ server }, api);
     // A process that has finished the operation has also opened the stream and deleted the fence.
     const isTakenOver = found ? found.state.owner?.token !== this.token : await this.isStreamOpen(api);
     if (isTakenOver) throw new TakenOverError(this.stream);
     this.current = found;
-    if (found === undefined) warnOfMissingFence(this.stream, 'The stream that reserved it is lost.', this.ctx);
+    if (found !== undefined) return;
+    this.withdrawEvidence();
+    warnOfMissingFence(this.stream, 'The stream that reserved it is lost.', this.ctx);
+  }
+
+  /** Stops expecting the fence when the server's identity is checked. */
+  private withdrawEvidence(): void {
+    this.target.server?.evidence?.fences.delete(fenceNameOf(this.stream));
   }
 
   private async isStreamOpen(api: JetStreamApi): Promise<boolean> {

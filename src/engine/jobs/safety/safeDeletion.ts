@@ -8,7 +8,7 @@ import type { OriginalStream, Replacement } from '../journal/operationRecord';
 import { TakenOverError } from '../journal/takeover';
 import type { OperationContext } from '../run/operationContext';
 import { isUnusedStream, stopCreatorAdvice } from '../server/emptyStreams';
-import { assertSameServer, type KnownServer } from '../server/knownServer';
+import { assertSameServer, ServerMismatchError, type KnownServer } from '../server/knownServer';
 import { retryWhileUnavailable, withApi } from '../server/withApi';
 import type { SafetyBackupRequest } from './createSafetyBackup';
 import { deleteLostStream, type LossJustification } from './deleteLostStream';
@@ -225,7 +225,9 @@ export class SafeDeletion {
     const { server, ...uncheckedTarget } = target;
     const resume = () =>
       withApi(uncheckedTarget, neverAborted, async (api) => {
-        await this.guard.fence?.lower(api);
+        await this.guard.fence?.lower(api).catch((error: unknown) => {
+          if (!(error instanceof ServerMismatchError)) throw error;
+        });
         // Finding the placeholder subject proves that this is the right server. Its absence is meaningful only on the
         // planned server, so verify the server in that case.
         if (await restoreOriginalSubjects(api, pause.original, pause.subject)) return true;

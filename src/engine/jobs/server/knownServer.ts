@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Deployment } from '../../catalog/judgement/deployment';
 import { toLiveAccount, type LiveAccount } from '../../catalog/liveState';
+import { hasPlaceholderSubject } from '../../config/names/pausedSubject';
 import { BackupError, isBackupError } from '../../errors';
 import type { ConnectionSettings, Credentials, StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
@@ -8,6 +9,7 @@ import { orDenial } from '../../nats/api/orDenial';
 import { listRoutes } from '../../nats/connection/listRoutes';
 import { accountOfJwt, userOfJwt } from '../../nats/connection/userJwt';
 import { inParallel } from '../../util/async/inParallel';
+import { fenceNameOf } from '../../util/fenceName';
 import { countOf, joinFirstNames } from '../../util/text/format';
 import { assignedStreamsOf } from './findAssignedStream';
 
@@ -40,11 +42,20 @@ export interface KnownServer {
   created: ReadonlyMap<string, string>;
   /**
    * True once the operation has checked the server and deleted a stream there. If no other stream identifies the
-   * server, the same address is then sufficient: otherwise a restart would prevent the rollback.
+   * server, the same address is then sufficient unless `evidence` contradicts it: otherwise a restart would prevent the rollback.
    */
   trustsAddress?: true;
+  /** Evidence that identifies the server if `created` is empty. All copies of an identity share it, and no record stores it. */
+  evidence?: ServerEvidence | undefined;
   /** True if the streams were not listed, for example for lack of permission, so that `created` has only the streams that the plan names. */
   isUnlisted?: true;
+}
+
+interface ServerEvidence {
+  /** Names of the run's current fences in file storage, which survive a restart. */
+  fences: Set<string>;
+  /** The creation times before any stream was omitted. */
+  created: ReadonlyMap<string, string>;
 }
 
 /** The error for a context that no longer connects to the server or account that an operation was planned for. */
@@ -53,12 +64,15 @@ export class ServerMismatchError extends BackupError {
     context: string,
     planned: KnownServer,
     readonly difference: string,
+    { hasStarted = false } = {},
   ) {
     super(
       'changedMeanwhile',
-      `Context ${context} may connect to a different server or account than when the plan was created: ${difference}. ` +
-        `The plan is for ${describeKnownServer(planned)}. Streams are identified by their creation time. ` +
-        `Nothing was sent. Check the context, then create the plan again.`,
+      hasStarted
+        ? `Context ${context} now connects to a different server, or to one that has lost its data: ${difference}. Check its address.`
+        : `Context ${context} may connect to a different server or account than when the plan was created: ${difference}. ` +
+            `The plan is for ${describeKnownServer(planned)}. Streams are identified by their creation time. ` +
+            `Nothing was sent. Check the context, then create the plan again.`,
     );
   }
 }
@@ -72,6 +86,7 @@ export function identifyServer({ connection }: JetStreamApi, streams: readonly S
   const { settings, info } = connection;
   const account = describeAccount(settings.credentials);
   const login = describeLogin(settings, account);
+  const created = new Map(streams.map(({ config, created }) => [config.name, created]));
   return {
     addresses: listRoutes(settings),
     apiPrefix: settings.apiPrefix,
@@ -80,7 +95,8 @@ export function identifyServer({ connection }: JetStreamApi, streams: readonly S
     ...(info.clusterName === undefined ? {} : { clusterName: info.clusterName }),
     ...(account === undefined ? {} : { account }),
     ...(login === undefined ? {} : { login }),
-    created: new Map(streams.map(({ config, created }) => [config.name, created])),
+    created,
+    evidence: { fences: new Set(), created },
   };
 }
 
@@ -136,15 +152,41 @@ export async function assertSameServer({ server }: { server: KnownServer }, api:
   const { context } = api.connection.settings;
   const difference = findConnectionDifference(server, identifyServer(api, []));
   if (difference !== undefined) throw new ServerMismatchError(context, server, difference);
-  if (!isVerified) assertSameServerIdentity(context, server, identifyServer(api, await readStreams(api, server)));
+  if (isVerified) return;
+  const fences = [...(server.evidence?.fences ?? [])];
+  const found = await readStreams(api, server, fences);
+  const current = identifyServer(api, found.streams);
+  assertSameServerIdentity(context, server, current);
+  // The other swaps of a wave may have deleted their fences during the listing.
+  const expected = fences.filter((name) => server.evidence?.fences.has(name));
+  const closed = found.streams.flatMap(({ config }) => (hasPlaceholderSubject(config) ? fenceNameOf(config.name) : []));
+  const isProven = expected.some((name) => found.fences.has(name) || closed.includes(name));
+  if (server.created.size > 0 || expected.length === 0 || isProven) return;
+  const change = findChange(server, current);
+  if (change === undefined) return;
+  const text = `it lacks the temporary streams of this operation, and ${change}`;
+  throw new ServerMismatchError(context, server, text, { hasStarted: true });
 }
 
-/** Lists the streams. If the user may not list them, reads those that identified the planned server. */
-async function readStreams(api: JetStreamApi, { created }: KnownServer): Promise<StreamInfo[]> {
+/** Lists the streams and fences. If the user may not list them, reads those that identify the planned server. */
+async function readStreams(
+  api: JetStreamApi,
+  { created }: KnownServer,
+  fences: string[],
+): Promise<{ streams: StreamInfo[]; fences: Set<string> }> {
   const listing = await orDenial(api.listStreams());
-  if (!isBackupError(listing)) return assignedStreamsOf(listing);
-  const found = await inParallel([...created.keys()], maxConcurrentApiRequests, (name) => api.findStream(name));
-  return found.filter((info) => info !== undefined);
+  if (!isBackupError(listing)) return { streams: assignedStreamsOf(listing), fences: new Set(listing.fences?.keys()) };
+  const read = async (names: string[]) =>
+    (await inParallel(names, maxConcurrentApiRequests, (name) => api.findStream(name))).flatMap((info) => info ?? []);
+  const foundFences = await read(created.size > 0 ? [] : fences);
+  return { streams: await read([...created.keys()]), fences: new Set(foundFences.map(({ config }) => config.name)) };
+}
+
+/** Describes a new name or a new stream. A restart can cause either, so this counts only against a server without the run's fences. */
+function findChange(planned: KnownServer, current: KnownServer): string | undefined {
+  const [added] = [...current.created].find(([stream, time]) => planned.evidence?.created.get(stream) !== time) ?? [];
+  if (added !== undefined) return `its stream ${added} is not from the plan`;
+  return deploymentOf(planned).name === deploymentOf(current).name ? undefined : 'it has another name';
 }
 
 /**

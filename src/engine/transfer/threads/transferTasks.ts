@@ -177,6 +177,8 @@ export interface RestoreTask {
   alone?: boolean;
   /** Whether the server is in a cluster, so that the restoring server may differ from the connected one. */
   clustered?: boolean;
+  /** ID of the standalone server that the run has checked. The worker connects on its own, and sends nothing to another one. */
+  serverId?: string | undefined;
 }
 
 export type RestoreTaskResult = RestoreTaskSuccess | RestoreTaskFailure;
