@@ -118,6 +118,8 @@ export interface LogMessage {
   brief?: string;
   /** True if the message qualifies what was saved or restored, so that it must be shown even if the log is not. */
   affectsResult?: true;
+  /** True if the message reports an outage, which the other streams of a run would report too. Default: false. */
+  isOutage?: boolean;
 }
 
 /** A log message or the progress of an operation. */

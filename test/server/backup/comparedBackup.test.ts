@@ -138,7 +138,7 @@ describe('comparison of a backup with the server state', () => {
         const compare = (messages: number) => {
           const snapshot = { summary: { ...summary, messages }, config, state: source.state ?? {} };
           return compareWithServer(
-            server,
+            { requestWithRetry: (send) => server.requestWithRetry(send) },
             api,
             { info, result: createEmptyStreamResult('BIG'), missingConsumers: [] },
             true,

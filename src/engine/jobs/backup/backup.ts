@@ -9,6 +9,7 @@ import { readKeys } from '../../encryption/keyRequests';
 import {
   BackupError,
   ContextError,
+  fromPlainError,
   isCancelled,
   messageOf,
   toBackupError,
@@ -125,11 +126,11 @@ async function connectAndBackUp(
   const server = await ServerWatch.connect(request, ctx.signal, { prefersSharing: true });
   try {
     pool?.connect(request.settings);
-    const api = await JetStreamApi.open(server.connection);
-    const deployment = identifyDeployment(api);
-    const selected = await (request.selection
-      ? selectMatchingStreams(api, request.selection, ctx.emit)
-      : readSelectedStreams(api, request.streams, request.safety !== undefined));
+    const start = () => readAccount(server, request, ctx.emit);
+    // A safety backup must stay on the server that its operation has checked. A cluster without a leader is not awaited.
+    const { api, deployment, selected } = await (request.safety === undefined
+      ? server.requestWithRetry(start, { afterTimeout: false })
+      : start());
     const { streams, unselected = [], unsure } = selected;
     if (unsure) ctx.emit({ kind: 'message', level: 'warning', text: mayLackStreams });
     for (const text of describeExpectedResets(request.expectResets, streams))
@@ -172,6 +173,22 @@ async function connectAndBackUp(
   } finally {
     await server.close();
   }
+}
+
+/** Selects the streams of the server that the connection leads to now. */
+async function readAccount(
+  { connection }: ServerWatch,
+  request: StartedBackupRequest,
+  emit: Emit,
+): Promise<Pick<BackupRun, 'api' | 'deployment'> & { selected: SelectedStreams }> {
+  const api = await JetStreamApi.open(connection);
+  const deployment = identifyDeployment(api);
+  const selected = await (request.selection
+    ? selectMatchingStreams(api, request.selection, emit)
+    : readSelectedStreams(api, request.streams, request.safety !== undefined));
+  const interrupted = selected.unreachable.find(({ error }) => error?.code === 'connectionLost')?.error;
+  if (interrupted !== undefined && request.safety === undefined) throw fromPlainError(interrupted);
+  return { api, deployment, selected };
 }
 
 /** Backs up the streams into the set, then keeps or discards the set as described in {@link backup}. */

@@ -22,6 +22,8 @@ import { EventLoopYielder, mapYielding } from '../../util/async/eventLoopYielder
 import type { StreamSelection } from '../../util/streamSelection';
 import { hasStartedEmpty, listMissingConsumers } from '../repairPlan/findFreshStart';
 import { readMessageTimes } from '../server/readMessageTimes';
+import type { Reconnection } from '../server/reconnection';
+import type { ServerWatch } from '../server/serverWatch';
 import { contextFolderOf, type StartedBackupRequest } from './backupRequest';
 import type { SelectedStreams } from './backupStreams';
 import { storedSampleOf, type StreamBackup } from './buildBackupManifest';
@@ -34,6 +36,8 @@ type CatalogFindings = Pick<
 interface ComparedRun extends SelectedStreams {
   request: StartedBackupRequest;
   api: JetStreamApi;
+  server: ServerWatch;
+  reconnection: Reconnection;
   /** The deployment at the start. The connection may have been lost since. */
   deployment: Deployment;
   startedAt: Date;
@@ -147,7 +151,7 @@ function selectListedStreams(
 
 /** Returns the state of each stream that exists, with the messages that show whether it was rewound. */
 async function readSightings(
-  { api, startedAt, signal }: ComparedRun,
+  { api, server, reconnection, startedAt, signal }: ComparedRun,
   backups: readonly StreamBackup[],
   catalog: Catalog,
 ): Promise<Map<string, Sighting>> {
@@ -162,7 +166,13 @@ async function readSightings(
       : [];
   });
   const states = verified.flat();
-  const times = await readMessageTimes(api, catalog, states, signal);
+  const times = await readMessageTimes(api, catalog, states, signal, (send) =>
+    server.requestWithRetry(async () => {
+      // The message of another server would look like a rewind.
+      await reconnection.awaitCheckedConnection('The comparison', signal);
+      return await send();
+    }),
+  );
   for (const { info, sample } of states) sample.messageTimes = times.get(info.config.name);
   return sightings;
 }

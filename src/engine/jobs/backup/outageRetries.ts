@@ -4,7 +4,7 @@ import { serverCodes } from '../../nats/api/apiRequest';
 import { isSlowNetworkError } from '../../nats/stream/slowNetwork';
 import { throwIfAborted } from '../../util/async/abort';
 import { unavailableStreamError } from '../server/findAssignedStream';
-import { isFailedDial, isOutage, maxOutageRetries } from '../server/reconnection';
+import { isFailedDial, isOutage, maxOutageRetries } from '../server/outages';
 import { awaitStreamLeader, isUnreachable, type StreamAvailability } from '../server/streamAvailability';
 import type { DataBackupRun } from './backupRequest';
 import { hasRewound, mayHaveLostMessages } from './vanishedMessages';

@@ -1,6 +1,6 @@
 import type { StreamInfo, StreamListing } from '../../model';
 import { fenceNameOf } from '../../util/fenceName';
-import { isOutage } from '../server/reconnection';
+import { isOutage } from '../server/outages';
 import type { DataBackupRun } from './backupRequest';
 import type { SelectedStreams } from './backupStreams';
 import type { StreamBackup } from './buildBackupManifest';

@@ -1,4 +1,4 @@
-import { isDamageCode, type ErrorCode } from '../../errors';
+import { isDamageCode } from '../../errors';
 import { collectSteps, createRepairStep, type NextStep } from '../../nextStep';
 import type { StreamRepair } from '../../results/recoveryResults';
 import type { RepairResult } from '../../results/repairResults';
@@ -18,19 +18,10 @@ import { assessRestore } from '../restore/assessRestore';
 import { countSuperseded } from '../restore/plan/merge/describeMerge';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
 import type { RunStatus } from '../run/exitCodes';
+import { isOutage } from '../server/outages';
 import { hasTooManyReplicas } from '../restore/standaloneReplicas';
 
 const maxListedStreams = 10;
-
-/** The failures after which the same repair can succeed. */
-const transientCodes: readonly ErrorCode[] = [
-  'cancelled',
-  'connectionLost',
-  'connectionRefused',
-  'timeout',
-  'stalled',
-  'storageUnavailable',
-];
 
 /** Assesses a repair or its dry run. The status is `ok` only if no selected stream still needs a repair. */
 export function assessRepair(context: string, result: RepairResult): Assessment {
@@ -71,9 +62,12 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
       { isPlanned: true },
     ),
     ...findMismatch(mismatches),
-    ...losses
-      .filter((each) => each.reason !== 'mqtt' && !each.usedFollower && !replicated.has(each.name))
-      .map((repair) => findRemainingLoss(repair, result)),
+    ...joinRepeatedRepairs(
+      losses
+        .filter((each) => each.reason !== 'mqtt' && !each.usedFollower && !replicated.has(each.name))
+        .map((repair) => findRemainingLoss(repair, result)),
+      failed,
+    ),
     ...followers.map((advice): Finding => ({ severity: 'error', ...advice })),
     ...remaining.filter(({ usedFollower }) => usedFollower).flatMap(findOffers),
     ...toFindings('error', [mqtt?.why], { steps: mqtt ? listRepairSteps(mqtt) : [] }),
@@ -244,6 +238,19 @@ function isLostAgain({ name, backup, actionIfNamed, loss }: StreamRepair, { plan
   return attempt.error === undefined && loss?.isUnrecorded === true && !attempt.merged?.omitted.filtered;
 }
 
+/** Gives the failed streams one step that repeats their repair. The repair of any other stream is a decision of its own. */
+function joinRepeatedRepairs(findings: readonly Finding[], failed: ReadonlySet<string>): Finding[] {
+  const repetitions = findings
+    .flatMap(({ stream = '', steps = [] }) => (failed.has(stream) ? steps : []))
+    .flatMap((step) => (step.kind === 'repair' && step.goal === undefined ? step : []));
+  const joined = new Map<NextStep, NextStep>();
+  for (const group of groupBy(repetitions, ({ existing }) => existing).values()) {
+    const streams = group.flatMap((step) => step.streams ?? []);
+    for (const step of group) joined.set(step, { ...step, streams });
+  }
+  return findings.map((each) => ({ ...each, steps: each.steps?.map((step) => joined.get(step) ?? step) }));
+}
+
 /** Explains a loss that remains. */
 function findRemainingLoss(repair: StreamRepair, result: RepairResult): Finding {
   const { plan, streams, absences = [] } = result;
@@ -285,6 +292,7 @@ function findRemainingLoss(repair: StreamRepair, result: RepairResult): Finding 
         : listAlternativesToMerge(stream, backup),
     );
   }
-  const isRepetition = isSameBackup && tried?.action === actionIfNamed && !transientCodes.includes(error.code);
+  const isTransient = isOutage(error) || error.code === 'cancelled' || error.code === 'storageUnavailable';
+  const isRepetition = isSameBackup && tried?.action === actionIfNamed && !isTransient;
   return report(text, isRepetition ? [] : listRepairSteps(repair));
 }

@@ -9,8 +9,9 @@ import type { RunStatus } from '../run/exitCodes';
 import { clientRestartReminder, describeClientRestart } from '../server/clientRestart';
 import { describeCrashRisk } from '../server/crashProtection';
 import { describeKnownServer } from '../server/knownServer';
-import { isOutage } from '../server/reconnection';
+import { isOutage } from '../server/outages';
 import { keepExpiredAdvice } from './checks/limitRemovals';
+import { combineOutages } from './combineOutages';
 import { describeFewerMessages } from './describeFewerMessages';
 import { describeMerge, describeMergeOmissions, describeRenumbering } from './plan/merge/describeMerge';
 import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
@@ -108,7 +109,11 @@ export function assessRestore(
   { gaps = [], formatPath = (path) => path }: RestoreAssessmentOptions = {},
 ): RestoreAssessment {
   const { refusal, others } = combineReplicaRefusals(streams);
-  const streamFindings = others.flatMap((stream) => findStreamProblems(stream, formatPath));
+  const outages = combineOutages(others, formatPath);
+  const streamFindings = [
+    ...outages.findings,
+    ...outages.others.flatMap((each) => findStreamProblems(each, formatPath)),
+  ];
   if (refusal) streamFindings.push({ severity: 'error', ...refusal });
   // Several streams can have the same next step.
   const distinct = new Map(streamFindings.map((each) => [each.kind === undefined ? each.text : each, each]));

@@ -7,7 +7,7 @@ import { groupBy } from '../../util/groupBy';
 import type { OperationContext } from '../run/operationContext';
 import { recordStreamChanges } from '../safety/createSafetyBackup';
 import { omitStreamFromIdentity, type KnownServer } from '../server/knownServer';
-import { isOutage } from '../server/reconnection';
+import { isOutage, outageTimeoutsMs } from '../server/outages';
 import { reuseConnections } from '../server/reuseConnections';
 import { retryWhileUnavailable, withApi } from '../server/withApi';
 import type { LocalArchives } from '../source/fetchArchives';
@@ -99,9 +99,6 @@ async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: Oper
   return result;
 }
 
-/** Time to wait for the server before the next stream. The stream that has failed may already have waited for 20 seconds. */
-const returnTimeoutMs = 10_000;
-
 /** Runs the stages of a plan, and collects their results. */
 class PlanRun {
   readonly results: StreamRestoreResult[] = [];
@@ -162,7 +159,7 @@ class PlanRun {
   /** Waits for the end of an outage, so that it neither fails nor delays each remaining stream. Returns false if it lasts. */
   private async awaitServer(request: ReplaceRequest, { signal, emit }: OperationContext): Promise<boolean> {
     if (this.mayBeUnreachable && this.outage === undefined) {
-      const { settings, serverAwayMs = returnTimeoutMs } = request;
+      const { settings, serverAwayMs = outageTimeoutsMs.nextStream } = request;
       const connect = () => withApi({ settings }, signal, () => Promise.resolve(undefined));
       this.outage = await retryWhileUnavailable({ serverAwayMs }, 'The restore will continue', emit, connect).catch(
         toBackupError,

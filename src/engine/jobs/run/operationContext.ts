@@ -1,7 +1,7 @@
 import type { TemporaryValue } from '../../config/fields/temporaryValue';
 import { toBackupError } from '../../errors';
 import type { StreamListing } from '../../model';
-import type { Emit, RunProgress } from '../../progress';
+import type { Emit, LogMessage, RunProgress } from '../../progress';
 import type { Runtime } from '../../transfer/threads/workerPool';
 import { neverAborted } from '../../util/async/abort';
 import type { Semaphore } from '../../util/async/semaphore';
@@ -53,6 +53,19 @@ export function withoutEvents(ctx: OperationContext): OperationContext {
 /** Returns the context for a nested operation whose messages the outer operation reports in its own words. */
 export function withoutMessages(ctx: OperationContext): OperationContext {
   return { ...ctx, emit: (event) => void (event.kind === 'progress' && ctx.emit(event)) };
+}
+
+/** Returns the context for work that meets one outage many times. Logs only its first warning and its first error. */
+export function withoutRepeatedOutages(ctx: OperationContext): OperationContext {
+  const logged = new Set<LogMessage['level']>();
+  const emit: Emit = (event) => {
+    if (event.kind === 'message' && event.isOutage === true) {
+      if (logged.has(event.level)) return;
+      logged.add(event.level);
+    }
+    ctx.emit(event);
+  };
+  return { ...ctx, emit };
 }
 
 export function reportProgress({ emit }: Pick<OperationContext, 'emit'>, progress: RunProgress): void {

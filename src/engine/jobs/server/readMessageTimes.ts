@@ -30,6 +30,7 @@ const maxBlockBytes = 8 * 1024 * 1024;
  * that was removed or may not be read, because that is no evidence.
  *
  * @param streams `replacing` is a message that an increment has already read.
+ * @param repeat Sends a request, and repeats it after an outage. Default: one attempt.
  * @throws BackupError `cancelled`
  */
 export async function readMessageTimes(
@@ -37,11 +38,14 @@ export async function readMessageTimes(
   catalog: Catalog,
   streams: readonly (TimedState & { info: StreamInfo; replacing?: KnownMessage | undefined })[],
   signal: AbortSignal,
+  repeat: <T>(send: () => Promise<T>) => Promise<T> = (send) => send(),
 ): Promise<Map<string, MessageTimes>> {
   const inFlight = new Semaphore(maxBytesInFlight);
   const readTime = async (stream: string, seq: string) => {
     throwIfAborted(signal, 'The comparison');
-    const request = requestMessage(api.connection, stream, `Reading stream ${stream}`, { seq: BigInt(seq) });
+    const request = repeat(() =>
+      requestMessage(api.connection, stream, `Reading stream ${stream}`, { seq: BigInt(seq) }),
+    );
     return await request.then(
       (message) => textOf(message?.['time']),
       (error: unknown) => (['permissionDenied', 'streamNotFound'].includes(toBackupError(error).code) ? '' : undefined),

@@ -1,13 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import {
-  ContextError,
-  fromPlainError,
-  isBackupError,
-  type BackupError,
-  type ErrorCode,
-  type PlainError,
-} from '../../errors';
-import { serverCodes } from '../../nats/api/apiRequest';
+import { ContextError, fromPlainError, isBackupError, type BackupError, type PlainError } from '../../errors';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
 import { toNatsError } from '../../nats/connection/requestErrors';
@@ -15,33 +7,13 @@ import type { ServerFacts } from '../../nats/connection/serverConnection';
 import { raceWithAbort } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
 import { poll } from '../../util/async/retry';
+import { isFailedDial, outageTimeoutsMs } from './outages';
 import { retryRequest } from './retryRequest';
-import { defaultUnreachableTimeoutMs } from './serverWatch';
 
-/** Maximum number of times that one stream's transfer is repeated after an outage. */
-export const maxOutageRetries = 3;
 /** Pause after a failed transfer, in which the run's own connection notices the outage too. */
 const retryDelayMs = 1000;
 
 const unnamed = 'an unnamed server';
-
-const outageCodes = new Set<ErrorCode>([
-  'connectionRefused',
-  'connectionLost',
-  'timeout',
-  'stalled',
-  'jetStreamNotEnabled',
-]);
-
-/** Returns whether an unreachable or restarting server can cause an error. */
-export function isOutage({ code, serverCode }: Pick<PlainError, 'code' | 'serverCode'>): boolean {
-  return outageCodes.has(code) || serverCode === serverCodes.noMetaLeader;
-}
-
-/** Returns whether a transfer did not start, because its worker could not connect. */
-export function isFailedDial(error: PlainError): boolean {
-  return isOutage(error) && error.context !== undefined;
-}
 
 /**
  * Decides whether the transfers of a run may continue after an outage. Its limits apply to all streams together. The
@@ -65,7 +37,7 @@ export class Reconnection {
     private readonly api: JetStreamApi,
     private readonly witnesses: ReadonlyMap<string, string>,
     private readonly signal: AbortSignal,
-    readonly timeoutMs = defaultUnreachableTimeoutMs,
+    readonly timeoutMs: number = outageTimeoutsMs.connection,
     private readonly plannedStreams: readonly string[] = [],
   ) {
     this.check = { serverId: api.server.serverId, done: Promise.resolve() };

@@ -3,11 +3,10 @@ import { isOutOfSpace } from '../../nats/api/apiRequest';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { raceWithAbort, withTimeout } from '../../util/async/abort';
 import { retry } from '../../util/async/retry';
+import { outageTimeoutsMs } from './outages';
 
 /** Maximum time to keep retrying while the server is reachable. */
 const retryTimeoutMs = 60_000;
-/** Default time to wait for an unreachable server. */
-const defaultUnreachableTimeoutMs = 5_000;
 const retryDelayMs = 500;
 const pingTimeoutMs = 2000;
 
@@ -32,7 +31,7 @@ export async function retryRequest<T>(
   description: string,
   signal: AbortSignal,
   sendRequest: () => Promise<T>,
-  unreachableTimeoutMs = defaultUnreachableTimeoutMs,
+  unreachableTimeoutMs: number = outageTimeoutsMs.request,
 ): Promise<T> {
   const deadline = performance.now() + retryTimeoutMs;
   let lastPongAt = performance.now();

@@ -1,19 +1,14 @@
-import { ContextError, isBackupError, type ErrorCode } from '../../errors';
+import { ContextError, isBackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { toNatsError } from '../../nats/connection/requestErrors';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { onAbort, throwIfAborted } from '../../util/async/abort';
 import { connectForRun } from './connectForRun';
 import { poll } from '../../util/async/retry';
+import { isOutage, outageTimeoutsMs } from './outages';
 import { releaseConnection, takeIdleConnection } from './reuseConnections';
 
 const heartbeatIntervalMs = 500;
-
-/**
- * How long a server may be unresponsive before the run aborts. This allows for a server restart or a reconnect after a
- * dead connection.
- */
-export const defaultUnreachableTimeoutMs = 20_000;
 
 /**
  * Ping interval. A connection counts as dead after two intervals, so the client reconnects well before the run aborts.
@@ -33,9 +28,6 @@ const changeGraceMs = 15_000;
  * Maximum number of attempts in `requestWithRetry`. Requests are retried because hours of work may depend on one reply.
  */
 const maxAttempts = 3;
-
-/** Transient error codes, for which a retry may succeed. */
-const transientCodes = new Set<ErrorCode>(['timeout', 'connectionLost']);
 
 /** The fields of a run's request that {@link ServerWatch} needs. */
 interface WatchOptions {
@@ -59,8 +51,7 @@ export class ServerWatch {
   private readonly heartbeatTimer: NodeJS.Timeout;
   private readonly removeAbortListener: () => void;
   private readonly removeCloseListener: () => void;
-  private markClosed: () => void = () => undefined;
-  private readonly whenClosed: Promise<false>;
+  private graceTimer: NodeJS.Timeout | undefined;
 
   private constructor(
     readonly connection: ServerConnection,
@@ -69,20 +60,11 @@ export class ServerWatch {
     graceMs: number,
   ) {
     this.heartbeatTimer = setInterval(() => this.handleHeartbeat(), heartbeatIntervalMs);
-    let graceTimer: NodeJS.Timeout | undefined;
     this.removeAbortListener = onAbort(signal, () => {
       this.unreachableTimeoutMs = unreachableAfterCancelTimeoutMs;
-      graceTimer = setTimeout(() => this.abort(), graceMs);
+      this.graceTimer = setTimeout(() => this.abort(), graceMs);
     });
-    this.whenClosed = new Promise((resolve) => {
-      this.markClosed = () => {
-        this.isClosed = true;
-        clearTimeout(graceTimer);
-        clearInterval(this.heartbeatTimer);
-        resolve(false);
-      };
-    });
-    this.removeCloseListener = connection.onClosed(this.markClosed);
+    this.removeCloseListener = connection.onClosed(() => this.markClosed());
   }
 
   /**
@@ -101,7 +83,7 @@ export class ServerWatch {
     const idle = signal.aborted ? undefined : takeIdleConnection(request.settings);
     const connection = idle ?? (await connectForRun(request.settings, signal, { pingIntervalMs, prefersSharing }));
     const graceMs = changes ? changeGraceMs : queryGraceMs;
-    return new ServerWatch(connection, signal, request.serverAwayMs ?? defaultUnreachableTimeoutMs, graceMs);
+    return new ServerWatch(connection, signal, request.serverAwayMs ?? outageTimeoutsMs.connection, graceMs);
   }
 
   /** Records activity from the server. Call this whenever another connection of the run receives something. */
@@ -129,18 +111,19 @@ export class ServerWatch {
   }
 
   /**
-   * Sends a request. After a timeout or lost connection, retries it once the server responds again.
+   * Sends requests that change nothing. After an outage, repeats them once the server responds again.
    *
+   * @param afterTimeout Whether a timeout also counts as an outage. Default: true.
    * @throws BackupError from the last attempt
    */
-  async requestWithRetry<T>(send: () => Promise<T>): Promise<T> {
+  async requestWithRetry<T>(send: () => Promise<T>, { afterTimeout = true } = {}): Promise<T> {
     for (let attempt = 1; ; attempt += 1) {
       try {
         return await send();
       } catch (error) {
-        const isRetryable =
-          isBackupError(error) && transientCodes.has(error.code) && this.connection.lostReason === undefined;
-        if (!isRetryable || attempt === maxAttempts || this.signal.aborted) throw error;
+        const isRetryable = isBackupError(error) && isOutage(error) && (afterTimeout || error.code !== 'timeout');
+        const hasEnded = this.connection.lostReason !== undefined || this.signal.aborted;
+        if (!isRetryable || hasEnded || attempt === maxAttempts) throw error;
         await this.waitForResponse();
       }
     }
@@ -151,6 +134,12 @@ export class ServerWatch {
     this.removeCloseListener();
     this.markClosed();
     await (this.signal.aborted ? this.connection.close() : releaseConnection(this.connection));
+  }
+
+  private markClosed(): void {
+    this.isClosed = true;
+    clearTimeout(this.graceTimer);
+    clearInterval(this.heartbeatTimer);
   }
 
   private handleHeartbeat(): void {
@@ -187,10 +176,9 @@ export class ServerWatch {
   /** Sends a ping. Returns false if the client disconnects or the connection closes before the reply. */
   private async ping(): Promise<boolean> {
     try {
-      // A ping that is pending when the connection closes never settles.
-      const hasResponded = await Promise.race([this.connection.flush().then(() => true), this.whenClosed]);
-      if (hasResponded) this.recordActivity();
-      return hasResponded;
+      await this.connection.flush();
+      this.recordActivity();
+      return true;
     } catch {
       return false;
     }

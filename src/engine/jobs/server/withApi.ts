@@ -4,7 +4,7 @@ import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { Emit } from '../../progress';
 import { retry } from '../../util/async/retry';
 import { assertSameServer, type KnownServer } from './knownServer';
-import { isOutage } from './reconnection';
+import { isOutage, outageTimeoutsMs } from './outages';
 import { ServerWatch } from './serverWatch';
 
 /** The server that an operation works on. */
@@ -36,8 +36,6 @@ export async function withApi<T>(
   }
 }
 
-/** Time to wait for a server to restart, including one that has a lot of data to recover. */
-const defaultRestartTimeoutMs = 60_000;
 const retryDelayMs = 500;
 
 /**
@@ -47,7 +45,7 @@ const retryDelayMs = 500;
  * @throws BackupError from the last attempt.
  */
 export async function retryWhileUnavailable<T>(
-  { serverAwayMs = defaultRestartTimeoutMs }: Pick<ServerTarget, 'serverAwayMs'>,
+  { serverAwayMs = outageTimeoutsMs.essentialStep }: Pick<ServerTarget, 'serverAwayMs'>,
   description: string,
   emit: Emit,
   work: () => Promise<T>,
@@ -62,6 +60,7 @@ export async function retryWhileUnavailable<T>(
         kind: 'message',
         level: 'warning',
         text: `${description} as soon as the server responds. ${error.message}`,
+        isOutage: true,
       });
     }
     firstFailureAt ??= now;

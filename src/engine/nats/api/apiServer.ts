@@ -58,7 +58,7 @@ export class ApiServer {
   /**
    * Detects the server with at most two small requests. Sends none if only the connected server can handle the API.
    *
-   * @throws BackupError `timeout` if a server other than the connected one should reply and does not
+   * @throws BackupError `connectionLost`; `timeout` if a server other than the connected one should reply and does not
    */
   static async detect(connection: ServerConnection): Promise<ApiServer> {
     const { jetstream, domain, clusterName, serverName } = connection.info;
@@ -131,7 +131,8 @@ async function readAccountInfo(
   try {
     return await apiRequest(connection, ['INFO'], 'Reading the JetStream account', undefined, timeoutMs);
   } catch (error) {
-    if (!isLocal && isBackupError(error) && ['timeout', 'connectionLost'].includes(error.code)) throw error;
+    if (isBackupError(error) && (error.code === 'connectionLost' || (error.code === 'timeout' && !isLocal)))
+      throw error;
     return undefined;
   }
 }

@@ -14,7 +14,7 @@ import type { IncrementParent, ReadStreamTask, StreamArchiveWritten } from '../.
 import { countOf, formatBytes } from '../../../util/text/format';
 import { maxSmallStreamBytes } from '../../run/inFlightLimiter';
 import { hasNoConsumers } from '../../server/hasNoConsumers';
-import { isFailedDial, isOutage } from '../../server/reconnection';
+import { isFailedDial, isOutage } from '../../server/outages';
 import { buildNotRestorableField } from '../../source/notRestorable';
 import type { DataBackupRun } from '../backupRequest';
 import { createArchiveResult, getDurableConsumerConfigs } from '../backupStreams';

@@ -10,6 +10,7 @@ import type { OperationContext } from '../../run/operationContext';
 import { recordStreamChanges, type SafetyBackupRequest } from '../../safety/createSafetyBackup';
 import { SafeDeletion } from '../../safety/safeDeletion';
 import type { KnownServer } from '../../server/knownServer';
+import { isOutage } from '../../server/outages';
 import { withApi } from '../../server/withApi';
 import { withConnectionReserve } from '../../server/withConnectionReserve';
 import { hasEquivalentV1 } from '../plan/copyUpload';
@@ -185,7 +186,7 @@ function reportFailedDeletion(
   const sentences = [error.message];
   if (isDeleted) sentences.push(`Its safety backup is ${savedIn}`);
   if (isUnchanged) sentences.push(`Stream ${planned.name} is unchanged.`);
-  emit({ kind: 'message', level: 'error', text: sentences.join(' ') });
+  emit({ kind: 'message', level: 'error', text: sentences.join(' '), isOutage: isOutage(error) });
   const replaced = buildReplacedReport(deletion, isUnchanged ? 'asItWas' : 'unknown');
   return { ...createFailedResult(planned, thrown), replaced, ...adviseResolution(deletion) };
 }

@@ -11,6 +11,8 @@ import { SafeDeletion } from '../../safety/safeDeletion';
 import { readFingerprint, type StreamFingerprint } from '../../safety/streamFingerprint';
 import type { SwapGuard } from '../../safety/swapGuard';
 import { unavailableStreamError } from '../../server/findAssignedStream';
+import { ServerMismatchError } from '../../server/knownServer';
+import { isOutage } from '../../server/outages';
 import { awaitStreamLeader } from '../../server/streamAvailability';
 import { withApi } from '../../server/withApi';
 import { startsWithArchiveData } from '../plan/archiveData';
@@ -26,6 +28,9 @@ import {
   rollBackStream,
   type FailedUpload,
 } from './rollback';
+
+const otherServerAdvice =
+  'The context now connects to a different server, or to one that has lost its data. Check its address before you resolve the operation.';
 
 /**
  * Puts a deleted stream back after the restore of its replacement failed. Ends or interrupts `deletion`.
@@ -79,7 +84,9 @@ export async function rollBackReplacement(
       return { now: 'putBack', nextSteps: [...nextSteps, ...advice, ...describeMqttRestart(name)], steps };
     } catch (thrown) {
       const text = `The original stream ${name} was deleted and could not be rolled back. Restore it from ${savedIn}.`;
-      ctx.emit({ kind: 'message', level: 'error', text: `${text} ${toPlainError(thrown).message}` });
+      const error = toPlainError(thrown);
+      ctx.emit({ kind: 'message', level: 'error', text: `${text} ${error.message}`, isOutage: isOutage(error) });
+      if (thrown instanceof ServerMismatchError) nextSteps.push(otherServerAdvice);
     }
   }
   await deletion.interrupt();

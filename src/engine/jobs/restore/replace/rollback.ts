@@ -4,13 +4,13 @@ import { offlineDetectionTimeoutMs } from '../../../nats/cluster/replicaHealth';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import { neverAborted } from '../../../util/async/abort';
 import { retry } from '../../../util/async/retry';
-import { withoutCancellation, type OperationContext } from '../../run/operationContext';
+import { withoutCancellation, withoutRepeatedOutages, type OperationContext } from '../../run/operationContext';
 import { undecryptableSafetyBackupError } from '../../safety/assertKeyAvailable';
 import { withDeleteLock } from '../../safety/deleteStreamIfUnchanged';
 import { unusableSafetyBackupError } from '../../safety/deletionErrors';
 import type { SwapGuard } from '../../safety/swapGuard';
 import { describeCrashRisk } from '../../server/crashProtection';
-import { isFailedDial } from '../../server/reconnection';
+import { isFailedDial } from '../../server/outages';
 import { retryWhileUnavailable, withApi, type ServerTarget } from '../../server/withApi';
 import { planRestore } from '../plan/planRestore';
 import type { EmptyOriginal, PlannedStream, PlannedUpload, RestoreRequest } from '../plan/restorePlan';
@@ -64,14 +64,14 @@ export async function rollBackStream(
   { upload, removeLeftover }: FailedUpload,
   cancelableContext: OperationContext,
 ): Promise<string[]> {
-  const ctx = withoutCancellation(cancelableContext);
+  const ctx = withoutRepeatedOutages(withoutCancellation(cancelableContext));
   const { target: request, stream, readableLastSeq: lastSeq } = guard;
   const restoreRequest = buildRollbackRequest(request, source, stream);
   const uploadRequest = { ...restoreRequest, safetyFolder: request.safetyFolder };
   let unfinishedUpload = upload;
   const attempt = async () => {
-    // The rollbacks of a wave would otherwise wait for an unreachable server one after another.
-    if (ctx.slot) await withApi({ settings: request.settings }, neverAborted, () => Promise.resolve());
+    // Check the server before the slot, or the rollbacks of a wave would wait for an unreachable one in turn.
+    await withApi(request, neverAborted, () => Promise.resolve());
     await ctx.slot?.acquire();
     if (unfinishedUpload !== undefined) await removeLeftover(unfinishedUpload);
     unfinishedUpload = undefined;

@@ -6,6 +6,7 @@ import type { StreamRestoreResult } from '../../../results/runResults';
 import type { OperationContext } from '../../run/operationContext';
 import type { SwapGuard } from '../../safety/swapGuard';
 import { ServerMismatchError } from '../../server/knownServer';
+import { isOutage } from '../../server/outages';
 import { findSingleReplicaNeeds } from '../plan/planClosedSwap';
 import {
   createFailedResult,
@@ -109,7 +110,8 @@ async function uploadAndOpen(
     const filled = await fillLastSequence(guard.target, planned, opened, ctx.emit);
     return { result: isProtected ? filled : { ...filled, mayBeLostInCrash: true }, hadSingleReplica };
   } catch (thrown) {
-    ctx.emit({ kind: 'message', level: 'error', text: toPlainError(thrown).message });
+    const error = toPlainError(thrown);
+    ctx.emit({ kind: 'message', level: 'error', text: error.message, isOutage: isOutage(error) });
     return { result: { ...createFailedResult(planned, thrown), leftBehind: 'unknown' }, hadSingleReplica };
   }
 }

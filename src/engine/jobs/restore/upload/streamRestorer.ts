@@ -22,7 +22,8 @@ import type { RunMeter } from '../../run/runMeter';
 import type { TransferSlot } from '../../run/transferSlot';
 import { findLiveStream } from '../../server/findAssignedStream';
 import { omitStreamFromIdentity, type KnownServer } from '../../server/knownServer';
-import { isFailedDial, isOutage, Reconnection } from '../../server/reconnection';
+import { isFailedDial, isOutage } from '../../server/outages';
+import { Reconnection } from '../../server/reconnection';
 import { retryRequest } from '../../server/retryRequest';
 import type { ServerLockHandle } from '../../server/serverLock';
 import {
@@ -94,6 +95,7 @@ export class StreamRestorer {
   private readonly conversions = new Semaphore(1);
   /** Undefined after a deletion, which is rolled back after an outage, so that the publishers wait no longer. */
   private readonly reconnection: Reconnection | undefined;
+  private readonly checkedRetry: typeof retryRequest;
   private readonly disk: { hasStalled: boolean };
 
   constructor(
@@ -113,6 +115,7 @@ export class StreamRestorer {
     const { assertOwner } = request;
     const server = omitStreamFromIdentity(request.server, ...names);
     const retry = createCheckedRetry(api, server, assertOwner ? undefined : this.reconnection);
+    this.checkedRetry = retry;
     this.finisher = new RestoreFinisher(api, pool, ctx, this.querySignal, this.cleanupSignal, assertOwner, retry);
   }
 
@@ -272,7 +275,7 @@ export class StreamRestorer {
       : explainTakenName(name, mismatch ? toPlainError(mismatch) : failure.error);
     const prefix = isFailedDial(error) ? `${name}: ` : '';
     const text = `${prefix}${withFinalPeriod(error.message)} ${describeLeftBehind(name, leftBehind)}`;
-    this.ctx.emit({ kind: 'message', level: 'error', text });
+    this.ctx.emit({ kind: 'message', level: 'error', text, isOutage: isOutage(error) });
     const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
     const isKept = leftBehind !== 'nothing' && !isSwap && mismatch === undefined;
     const steps = isKept ? await listCompletionSteps(this.api, this.plan, planned, { ...failure, leftBehind }) : [];
@@ -332,14 +335,18 @@ export class StreamRestorer {
     const archive = { archivePath, format, sha256, identity, archiveBytes, changes, ...renamed };
     const isExclusive = this.api.requiresExclusiveRestore;
     const description = `The restore of stream ${stream}`;
+    let serverId: string | undefined;
     try {
       throwIfAborted(this.ctx.signal, description);
       await this.reconnection?.awaitSameServer(description);
       // The plan may be minutes old. A stream that was created since then must not be mistaken for the leftover of a
       // failure.
-      const existing = await retryRequest(this.api.connection, description, this.ctx.signal, () =>
-        findLiveStream(this.api, stream),
-      );
+      const existing = await this.checkedRetry(this.api.connection, description, this.ctx.signal, async () => {
+        const found = await findLiveStream(this.api, stream);
+        const { info } = this.api.connection;
+        if (this.api.isHandledLocally && info.clusterName === undefined) serverId = info.serverId;
+        return found;
+      });
       if (existing !== undefined) {
         throw new BackupError('streamExists', `Stream ${stream} already exists`, { serverCode: 10058 });
       }
@@ -356,6 +363,7 @@ export class StreamRestorer {
           ...archive,
           ...idleTimeoutOption,
           ...abortOptions,
+          serverId,
           alone: isExclusive,
           isSmall: isExclusive || isSmallUpload(planned),
         },

@@ -17,6 +17,7 @@ import { reportProgress, reportWait, type OperationContext } from '../../run/ope
 import { RunMeter } from '../../run/runMeter';
 import type { TransferSlot } from '../../run/transferSlot';
 import { assertSameServer } from '../../server/knownServer';
+import { isOutage } from '../../server/outages';
 import { ServerLock } from '../../server/serverLock';
 import { ServerWatch } from '../../server/serverWatch';
 import { openBackup } from '../../source/openBackup';
@@ -167,7 +168,8 @@ async function restoreIfReachable(
     return await restoreStream();
   } catch (thrown) {
     const error = toPlainError(thrown);
-    if (error.code !== 'cancelled') emit({ kind: 'message', level: 'error', text: error.message });
+    if (error.code !== 'cancelled')
+      emit({ kind: 'message', level: 'error', text: error.message, isOutage: isOutage(error) });
     return createFailedResult(planned, thrown);
   }
 }

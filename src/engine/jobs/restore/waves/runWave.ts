@@ -5,9 +5,9 @@ import { throwIfAborted } from '../../../util/async/abort';
 import { Semaphore } from '../../../util/async/semaphore';
 import { findInterruptedUploads } from '../../journal/findOperations';
 import { InFlightLimiter, maxSmallStreamBytes } from '../../run/inFlightLimiter';
-import type { OperationContext, Wave } from '../../run/operationContext';
+import { withoutRepeatedOutages, type OperationContext, type Wave } from '../../run/operationContext';
 import { omitStreamFromIdentity, type KnownServer } from '../../server/knownServer';
-import { isOutage } from '../../server/reconnection';
+import { isOutage } from '../../server/outages';
 import { ServerLock, type ServerLockHandle } from '../../server/serverLock';
 import { withApi } from '../../server/withApi';
 import { withConnectionReserve } from '../../server/withConnectionReserve';
@@ -63,7 +63,7 @@ export async function runWave(
     try {
       // A swap that runs alone waits for a server, or reports the error for its stream.
       const admitted = await prepare().catch(() => undefined);
-      return admitted && lock ? await swapTogether(target, admitted, lock, swap, shared) : [];
+      return admitted && lock ? await swapTogether(target, admitted, lock, swap, withoutRepeatedOutages(shared)) : [];
     } finally {
       await lock?.release();
     }

@@ -6,7 +6,7 @@ import type { LeftBehind } from '../../../../results/runResults';
 import type { RestoreTaskFailure } from '../../../../transfer/threads/transferTasks';
 import { neverAborted } from '../../../../util/async/abort';
 import { isAssignedInCluster } from '../../../server/findAssignedStream';
-import { isOutage } from '../../../server/reconnection';
+import { isOutage } from '../../../server/outages';
 import { retryRequest } from '../../../server/retryRequest';
 import { awaitStreamLeader } from '../../../server/streamAvailability';
 import { holdsOnlyArchiveData } from '../../plan/archiveData';

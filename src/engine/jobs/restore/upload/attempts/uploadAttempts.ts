@@ -4,7 +4,7 @@ import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { isStalledRestore, isTooLargeToPlace } from '../../../../nats/api/serverTexts';
 import type { StreamRestoreResult } from '../../../../results/runResults';
 import type { RestoreTaskFailure } from '../../../../transfer/threads/transferTasks';
-import { isFailedDial, maxOutageRetries } from '../../../server/reconnection';
+import { isFailedDial, maxOutageRetries } from '../../../server/outages';
 import { mayIgnoreTtls } from '../../checks/limitRemovals';
 import { reservedBytesOf, type UploadVariant } from '../../checks/listUploadVariants';
 import { hasEquivalentV1, raiseEndDuringUpload, withCopy, type UploadedStream } from '../../plan/copyUpload';

@@ -6,7 +6,7 @@ import type { StreamFigures } from '../../../../results/runResults';
 import type { RestoreTaskFailure, RestoreTaskResult } from '../../../../transfer/threads/transferTasks';
 import { countOf, withFinalPeriod } from '../../../../util/text/format';
 import { stopCreatorAdvice } from '../../../server/emptyStreams';
-import { isOutage } from '../../../server/reconnection';
+import { isOutage } from '../../../server/outages';
 import type { PlannedUpload } from '../../plan/restorePlan';
 
 /** Returns why an upload failed, without the advice that a retry makes unnecessary. */
