@@ -131,10 +131,10 @@ function listRemainderSteps(
   const step = { kind: 'restore', ...backups, isAlternative: true, goal: 'restore the remaining streams' } as const;
   if (existing === 'fail' || existing === 'skip') return [{ ...step, existing: 'skip' }];
   const approved = new Set(changed.map(({ name }) => name));
-  // A stream with a step of its own, such as an unfinished rollback, needs that step first.
-  const streams = result.streams.flatMap(({ name, restoredAs, outcome, steps }) =>
-    outcome === 'failed' && steps === undefined && approved.has(restoredAs) ? name : [],
-  );
+  const streams = result.streams.flatMap((each) => {
+    const remains = isMissingAfterOutage(each) || (each.outcome === 'failed' && each.steps === undefined);
+    return remains && approved.has(each.restoredAs) ? each.name : [];
+  });
   return streams.length === 0 ? [] : [{ ...step, existing, streams }];
 }
 

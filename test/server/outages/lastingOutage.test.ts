@@ -49,8 +49,10 @@ describe('the output after an outage that fails many streams', () => {
     const result = /^An outage [^]*/m.exec(out)?.[0] ?? assert.fail(out);
     assert.ok(result.split('\n').length <= 16, result);
     for (const command of listPrintedCommands(result)) await tool.runInShell(`${command} ${approval.join(' ')}`);
-    const counts = await countMessages();
-    assert.equal(counts.filter((count) => count > 0).length, 16, String(counts));
+    assert.deepEqual(
+      await countMessages(),
+      names.map(() => 1),
+    );
   });
 
   it('has one command that repairs three streams', async () => {

@@ -187,9 +187,10 @@ export function assessRestore(
   return { ...createAssessment(status, summary, remaining), conclusion: undefined, summarized };
 }
 
-/** Returns whether an outage has kept a stream from being restored, and no step of its own completes it. */
-export function isMissingAfterOutage({ error, steps }: StreamRestoreResult): boolean {
-  return error !== undefined && isOutage(error) && steps === undefined;
+/** Returns whether an outage has kept a stream from being restored, and no step of its own completes it. A rollback does not. */
+export function isMissingAfterOutage({ error, steps = [] }: StreamRestoreResult): boolean {
+  const isCompleted = steps.some((step) => step.kind !== 'resolve' || step.resolution !== 'roll-back');
+  return error !== undefined && isOutage(error) && !isCompleted;
 }
 
 /** Returns how long publishers were rejected and which clients need a restart, once for all streams. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join, resolve } from 'node:path';
 import { BackupError, type ErrorCode } from '../../../../src/engine/errors';
 import { assessRepair } from '../../../../src/engine/jobs/recovery/assessRepair';
-import { assessRestore } from '../../../../src/engine/jobs/restore/assessRestore';
+import { assessRestore, isMissingAfterOutage } from '../../../../src/engine/jobs/restore/assessRestore';
 import { createNotRestoredResult, createRejectedStream } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { withoutRepeatedOutages } from '../../../../src/engine/jobs/run/operationContext';
 import type { StreamRepair, VerifiedBackup } from '../../../../src/engine/results/recoveryResults';
@@ -50,6 +50,14 @@ describe('the assessment of a restore after an outage', () => {
       ['A', 'B', 'C', 'D'],
     );
     assert.equal(status, 'failed');
+  });
+
+  it('counts a stream as remaining if its step only rolls it back', () => {
+    const finished: StreamRestoreResult = {
+      ...fail('B'),
+      steps: [{ kind: 'resolve', stream: 'B', resolution: 'finish' }],
+    };
+    assert.deepEqual([failReplace('A', 'unknown'), finished].map(isMissingAfterOutage), [true, false]);
   });
 
   it('keeps any other error, and the only copy of a damaged stream', () => {
