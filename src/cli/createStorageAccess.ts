@@ -6,9 +6,10 @@ import { usageError, type Invocation } from './readArguments';
 /**
  * Returns the access to object storage that the flags describe. It applies to every bucket of the command.
  *
+ * @param signal Cancels the command, which is one run.
  * @throws BackupError `invalidOption`
  */
-export function createStorageAccess({ flags, allowPrograms }: Invocation): StorageAccess {
+export function createStorageAccess({ flags, allowPrograms }: Invocation, signal: AbortSignal): StorageAccess {
   if (flags['s3-path-style'] && flags['no-s3-path-style'])
     throw usageError('Use either --s3-path-style or --no-s3-path-style.');
   const { 's3-sse': serverSideEncryption, 's3-sse-kms-key-id': kmsKeyId } = flags;
@@ -30,6 +31,7 @@ export function createStorageAccess({ flags, allowPrograms }: Invocation): Stora
   return {
     workerFile,
     settingsOf: () => Promise.resolve(settings),
+    currentRun: () => signal,
     approveProgram: () =>
       allowPrograms ? Promise.resolve() : Promise.reject(new BackupError('storageDenied', refusal)),
   };

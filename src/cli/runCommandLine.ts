@@ -65,7 +65,7 @@ export async function runCommandLine(args: string[], threads: WorkerThreads): Pr
     if (needsRelaunch()) return await relaunch(signal);
     const invocation = interpretFlags(parsed);
     const { command } = invocation;
-    configureStorage(createStorageAccess(invocation));
+    configureStorage(createStorageAccess(invocation, signal));
     const keyring = createKeyring(invocation, threads, signal);
     const ctx = { signal, emit: createEventLogger(invocation), threads, keyring };
     // Reject an unreadable key file before any work. A backup does so itself, because it records its failure.

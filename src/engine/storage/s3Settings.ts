@@ -50,4 +50,9 @@ export interface StorageAccess {
    * @throws BackupError if the user has not allowed the command.
    */
   approveProgram(command: string, path: string): Promise<void>;
+  /**
+   * Returns the signal that identifies the caller's run, and that is aborted once the run is canceled or has ended. Only
+   * the requests of a run wait for the end of an outage.
+   */
+  currentRun?(): AbortSignal | undefined;
 }

@@ -12,9 +12,13 @@ export type StorageCall = { path: string } & (
   | { method: 'stat' | 'remove' | 'removeFolder' }
 );
 
-/** Messages to the storage thread. `approval` replies to `approve`, with an error if the program must not run. */
+/**
+ * Messages to the storage thread. `approval` replies to `approve`, with an error if the program must not run. `endRun`
+ * reports that a run was canceled or has ended, and no later call has its ID.
+ */
 export type ToStorageThread =
-  | { type: 'call'; id: number; call: StorageCall; settings: S3Settings }
+  | { type: 'call'; id: number; call: StorageCall; settings: S3Settings; runId: number | undefined }
+  | { type: 'endRun'; runId: number }
   | { type: 'abort'; id: number }
   | { type: 'approval'; id: number; error?: PlainError };
 

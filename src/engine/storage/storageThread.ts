@@ -22,6 +22,7 @@ interface PendingCall {
 export class StorageThread {
   private worker: Worker | undefined;
   private readonly pending = new Map<number, PendingCall>();
+  private readonly runIds = new WeakMap<AbortSignal, number>();
   private nextId = 0;
   private isEnded = false;
 
@@ -40,7 +41,7 @@ export class StorageThread {
     const worker = (this.worker ??= this.start(path));
     const result = new Promise((resolve, reject) => this.pending.set(id, { path, resolve, reject, onProgress }));
     worker.ref();
-    post(worker, { type: 'call', id, call, settings });
+    post(worker, { type: 'call', id, call, settings, runId: this.identifyRun() });
     const stopListening = onAbort(signal, () => post(worker, { type: 'abort', id }));
     try {
       return await result;
@@ -55,6 +56,17 @@ export class StorageThread {
   end(): void {
     this.isEnded = true;
     this.stop((path) => new BackupError('cancelled', `Accessing ${path} was canceled.`));
+  }
+
+  private identifyRun(): number | undefined {
+    const run = this.access.currentRun?.();
+    if (run === undefined || run.aborted) return undefined;
+    if (!this.runIds.has(run)) {
+      const runId = this.nextId++;
+      this.runIds.set(run, runId);
+      onAbort(run, () => this.worker && post(this.worker, { type: 'endRun', runId }));
+    }
+    return this.runIds.get(run);
   }
 
   private start(path: string): Worker {

@@ -17,12 +17,14 @@ const verbs = {
 
 export type S3Action = keyof typeof verbs;
 
-interface Diagnosis {
+export interface Diagnosis {
   /**
    * The remedy: another attempt (`retry`, or `reconnect` if the endpoint may be wrong), fresh credentials (`renew`),
    * reloaded certificate authorities (`trust`), or nothing.
    */
   recovery: 'retry' | 'reconnect' | 'renew' | 'trust' | 'none';
+  /** Present if waiting can help: `reported` in an S3 error, or `suspected`, which a wrong endpoint can also cause. */
+  outage?: 'reported' | 'suspected';
   isDenied?: boolean;
   isOverQuota?: true;
   /** The cause and the next step. */
@@ -109,12 +111,16 @@ function diagnoseReply(error: unknown, status: number, action: S3Action): Diagno
       action === 'PutObject' ? ` If the bucket's policy demands server-side encryption, ${setEncryption}` : '';
     return denied(`access was denied (${reply}). Check that the credentials have the permission s3:${action}.${hint}`);
   }
-  if ((status >= 500 && status !== 501) || status === 408 || status === 429 || transientCodes.includes(code ?? '')) {
-    return { recovery: 'retry', text: `the service keeps failing (${reply}). Try again later.` };
-  }
+  const failing: Diagnosis = { recovery: 'retry', text: `the service keeps failing (${reply}). Try again later.` };
+  if (isUnavailableStatus(status)) return { ...failing, outage: code === undefined ? 'suspected' : 'reported' };
+  if (status === 408 || transientCodes.includes(code ?? '')) return failing;
   const text = `the service rejected the request (${reply}). Check the endpoint, the region and the bucket.`;
   // The body that names the error, such as NoSuchKey, may have been cut off or corrupted.
   return code === undefined || status === 404 ? { recovery: 'reconnect', text } : permanent(text);
+}
+
+function isUnavailableStatus(status: number): boolean {
+  return status === 429 || (status >= 500 && status !== 501);
 }
 
 /**
@@ -124,7 +130,7 @@ function diagnoseReply(error: unknown, status: number, action: S3Action): Diagno
  * @param reply The reply as it is shown to the user.
  */
 function diagnoseFeature(text: string, status: number, action: S3Action, reply: string): Diagnosis | undefined {
-  if (status === 429 || (status >= 500 && status !== 501)) return undefined;
+  if (isUnavailableStatus(status)) return undefined;
   if (quotaPattern.test(text)) {
     return {
       ...permanent(`the bucket's quota is exceeded (${reply}). Prune backups, or raise the quota.`),
@@ -138,7 +144,8 @@ function diagnoseFeature(text: string, status: number, action: S3Action, reply: 
     );
   }
   if (/^(KMS\.)?ThrottlingException:/.test(text)) {
-    return { recovery: 'retry', text: `the key management service is limiting requests (${reply}). Try again later.` };
+    const cause = `the key management service is limiting requests (${reply}). Try again later.`;
+    return { recovery: 'retry', outage: 'reported', text: cause };
   }
   if (status === 403 && /\bkms:[A-Z]/.test(text)) {
     return denied(
@@ -170,12 +177,13 @@ function diagnoseTransport(error: unknown, { code = '' }: Failure, hasReply: boo
   if (unreachablePattern.test(code) || (error instanceof StallError && !error.wasConnected)) {
     return {
       recovery: 'reconnect',
+      outage: 'suspected',
       text: `the service is unreachable (${code || 'timeout'}). Check the endpoint and the network.`,
     };
   }
   if (code !== '' || error instanceof StallError) {
     const cause = code === '' ? 'the service stopped responding' : `the connection was interrupted (${code})`;
-    return { recovery: 'retry', text: `${cause}. Check the network, then try again.` };
+    return { recovery: 'retry', outage: 'suspected', text: `${cause}. Check the network, then try again.` };
   }
   if (!hasReply && !(error instanceof InvalidReplyError)) return permanent(`${quote(message)}. Check the S3 settings.`);
   // A parser's message may quote the reply.

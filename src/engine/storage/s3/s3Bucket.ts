@@ -10,10 +10,11 @@ import { retry } from '../../util/async/retry';
 import { Semaphore } from '../../util/async/semaphore';
 import { createClientTlsContext } from '../../util/createClientTlsContext';
 import type { S3Settings } from '../s3Settings';
-import type { StoredFile } from '../storage';
+import { isStorageFailure, type StoredFile } from '../storage';
 import { diagnoseFailure, toStorageError, type S3Action } from './diagnoseFailure';
 import { HttpTransport, StallError } from './httpTransport';
 import { readEnvironment, resolveCredentials, withProfiles } from './resolveCredentials';
+import type { RunPatience } from './runPatience';
 
 /** The object or prefix that a call of the storage concerns. */
 export interface S3Call {
@@ -22,16 +23,20 @@ export interface S3Call {
   /** The address, for error messages. */
   path: string;
   signal: AbortSignal;
+  /** Present if the call belongs to a run. */
+  patience?: RunPatience | undefined;
   /** The version to read instead of the current one, and its entry in the listing. */
   version?: { id: string; file: StoredFile };
 }
 
+/** Attempts for one request, unless its run waits for the end of an outage. */
 const maxAttempts = 7;
 /** Attempts for a service that has never replied, whose address is probably wrong. */
 const maxFirstContactAttempts = 2;
 /** Attempts that may stall. Each has already waited long. No limit depends on how long a transfer takes. */
 const maxStalledAttempts = 3;
 const firstRetryDelayMs = 100;
+const maxRetryDelayMs = 3200;
 
 const requestSlots = new Semaphore(64);
 
@@ -60,7 +65,7 @@ export class S3Bucket {
    * @throws BackupError `storageDenied`, `storageUnavailable`, `cancelled`, or the BackupError of `attempt`.
    */
   async request<T>(
-    { path, signal }: S3Call,
+    { path, signal, patience }: S3Call,
     action: S3Action,
     attempt: (client: S3Client, options: { abortSignal: AbortSignal }) => Promise<T>,
     hasProgressed = () => false,
@@ -69,6 +74,7 @@ export class S3Bucket {
     let failures = 0;
     let renewals = 0;
     let stalls = 0;
+    let firstFailureTime = 0;
     let connecting: Promise<Connection> | undefined;
     let connection: Connection | undefined;
     const tryOnce = async () => {
@@ -79,11 +85,15 @@ export class S3Bucket {
       await raceWithAbort(client.config.credentials(), signal, what);
       const result = await requestSlots.run(() => attempt(client, { abortSignal: signal }));
       this.hasReplied = true;
+      patience?.recordSuccess();
       return result;
     };
     const shouldRetry = async (error: unknown) => {
       if (signal.aborted) return false;
-      const { recovery, region } = diagnoseFailure(error, action);
+      // An error such as that of a missing file shows a working service.
+      if (isBackupError(error) && !isStorageFailure(error)) patience?.recordSuccess();
+      const diagnosis = diagnoseFailure(error, action);
+      const { recovery, region } = diagnosis;
       const isMoved = region !== undefined && region !== connection?.region;
       if (isMoved) this.region = region;
       if (recovery === 'trust' && renewals === 0) await reloadSystemAuthorities();
@@ -94,13 +104,18 @@ export class S3Bucket {
       if (isStale && this.connection === connecting) this.connection = undefined;
       if (isRenewable) return ++renewals <= (isMoved ? 2 : 1);
       if (recovery === 'none') return false;
-      if (hasProgressed()) failures = stalls = 0;
-      failures++;
+      if (hasProgressed()) {
+        failures = stalls = 0;
+        patience?.recordSuccess();
+      }
+      if (++failures === 1) firstFailureTime = performance.now();
       if (error instanceof StallError && error.wasConnected) stalls++;
       const limit = recovery === 'reconnect' && !this.hasReplied ? maxFirstContactAttempts : maxAttempts;
-      return failures < limit && stalls < maxStalledAttempts;
+      const shouldWait = patience?.shouldWait(diagnosis, firstFailureTime) ?? false;
+      return (failures < limit || shouldWait) && stalls < maxStalledAttempts;
     };
-    const delayMs = () => firstRetryDelayMs * 2 ** (failures - 1) * (0.5 + Math.random() / 2);
+    const delayMs = () =>
+      Math.min(firstRetryDelayMs * 2 ** (failures - 1), maxRetryDelayMs) * (0.5 + Math.random() / 2);
     try {
       return await retry(tryOnce, { shouldRetry, delayMs, abort: { signal, what } });
     } catch (error) {

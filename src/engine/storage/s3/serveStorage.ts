@@ -7,6 +7,7 @@ import type { FromStorageThread, StorageCall, ToStorageThread } from '../storage
 import { createMissingError, downloadObject, readObject } from './downloadObject';
 import { listFolder, statObject } from './listObjects';
 import { removeFolder, removeObject, removeObjects } from './removeObjects';
+import { RunPatience } from './runPatience';
 import { S3Bucket, type S3Call } from './s3Bucket';
 import { uploadFile, writeObject } from './uploadObject';
 import { VersionHistory } from './versionHistory';
@@ -27,6 +28,7 @@ export function serveStorage(port: MessagePort): void {
   const buckets = new Map<string, S3Bucket>();
   const aborts = new Map<number, AbortController>();
   const approvals = new Map<number, (error: PlainError | undefined) => void>();
+  const runs = new Map<number, { end: AbortController; patiences: WeakMap<S3Bucket, RunPatience> }>();
   let nextApprovalId = 0;
 
   async function approveProgram(command: string, path: string): Promise<void> {
@@ -45,7 +47,20 @@ export function serveStorage(port: MessagePort): void {
     return bucket;
   }
 
-  async function serve(id: number, call: StorageCall, settings: S3Settings): Promise<void> {
+  function patienceOf(runId: number, bucket: S3Bucket): RunPatience {
+    const state = runs.get(runId) ?? { end: new AbortController(), patiences: new WeakMap<S3Bucket, RunPatience>() };
+    const patience = state.patiences.get(bucket) ?? new RunPatience(state.end.signal);
+    runs.set(runId, state);
+    state.patiences.set(bucket, patience);
+    return patience;
+  }
+
+  function endRun(runId: number): void {
+    runs.get(runId)?.end.abort();
+    runs.delete(runId);
+  }
+
+  async function serve({ id, call, settings, runId }: ToStorageThread & { type: 'call' }): Promise<void> {
     const abort = new AbortController();
     setMaxListeners(0, abort.signal);
     aborts.set(id, abort);
@@ -59,11 +74,13 @@ export function serveStorage(port: MessagePort): void {
     };
     try {
       const { path } = call;
-      const { bucket, key, asOf } = parseS3Address(path);
-      const target = { bucket: bucketOf(bucket, settings, path), key, path, signal: abort.signal };
+      const { bucket: name, key, asOf } = parseS3Address(path);
+      const bucket = bucketOf(name, settings, path);
+      const patience = runId === undefined ? undefined : patienceOf(runId, bucket);
+      const target = { bucket, key, path, signal: abort.signal, patience };
       const result = await (asOf === undefined
         ? run(call, target, onProgress)
-        : runAsOf(historyOf(target.bucket, asOf), call, target, onProgress));
+        : runAsOf(historyOf(bucket, asOf), call, target, onProgress));
       if (bytes >= 0) post({ type: 'progress', id, bytes });
       post({ type: 'done', id, result });
     } catch (error) {
@@ -80,7 +97,8 @@ export function serveStorage(port: MessagePort): void {
   }
 
   port.on('message', (message: ToStorageThread) => {
-    if (message.type === 'call') void serve(message.id, message.call, message.settings);
+    if (message.type === 'call') void serve(message);
+    else if (message.type === 'endRun') endRun(message.runId);
     else if (message.type === 'abort') aborts.get(message.id)?.abort();
     else approvals.get(message.id)?.(message.error);
   });

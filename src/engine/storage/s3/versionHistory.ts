@@ -66,7 +66,7 @@ export class VersionHistory {
   }
 
   /** Returns the call with the version that it must read, or undefined if the object did not exist at the time. */
-  async pin(call: S3Call): Promise<Required<S3Call> | undefined> {
+  async pin(call: S3Call): Promise<(S3Call & Required<Pick<S3Call, 'version'>>) | undefined> {
     const found = (await this.viewOf(call, call.key)).versionsByKey.get(call.key);
     return found && { ...call, version: { id: found.id, file: toFile(found) } };
   }

@@ -5,6 +5,7 @@ import type { Log } from '../../ui/log';
 import { setRunningContextKey, withRunProgress } from '../../ui/progress';
 import { endBackNavigation } from '../../ui/questions/backNavigation';
 import type { Settings } from '../settings';
+import { currentRun } from '../storage/currentRun';
 import { SharedCancellationToken, signalOf } from './cancellation';
 
 /** An engine operation in progress, such as a backup or restore. */
@@ -48,13 +49,17 @@ export class Runner implements Disposable {
         controller.abort();
       },
     };
+    // Work that the run has only triggered, such as the refresh of a view, can outlast it.
+    const end = new AbortController();
+    onAbort(controller.signal, () => end.abort());
     const ui = { log: this.log, cancel: run.cancel };
     const result = withRunProgress(this.settings.progress(), title, ui, async (report) => {
       const emit: Emit = (event) => {
         if (event.kind === 'progress') report(event.progress);
         else this.log[event.level === 'info' ? 'info' : 'warn'](event.text);
       };
-      return await runOperation({ ...this.runtime, signal: controller.signal, emit }, start);
+      const ctx = { ...this.runtime, signal: controller.signal, emit };
+      return await currentRun.run(end.signal, () => runOperation(ctx, start));
     });
     this.running.set(run, result);
     void setRunningContextKey(true);
@@ -62,6 +67,7 @@ export class Runner implements Disposable {
       return await result;
     } finally {
       stopListening();
+      end.abort();
       this.running.delete(run);
       void setRunningContextKey(this.running.size > 0);
     }

@@ -12,6 +12,7 @@ import { t } from '../../ui/l10n';
 import type { ProgramConsent } from '../contexts/programConsent';
 import type { RefreshRequests } from '../refreshRequests';
 import type { CachedSecrets } from './cachedSecrets';
+import { currentRun } from './currentRun';
 import {
   describeUnknownLocation,
   findLocation,
@@ -48,6 +49,10 @@ export class RemoteLocations implements StorageAccess {
     if (tested !== undefined) return tested;
     const location = requireLocation(path);
     return toS3Settings(location, await this.readCredentials(location));
+  }
+
+  currentRun(): AbortSignal | undefined {
+    return currentRun.getStore();
   }
 
   async approveProgram(command: string, path: string): Promise<void> {
