@@ -105,6 +105,19 @@ describe('a request to a bucket', () => {
     assert.equal(await countAttempts(slowDown), 7);
   });
 
+  for (const variable of ['HTTPS_PROXY', 'https_proxy'])
+    it(`reports that ${variable} is not used if the service is unreachable, without its value`, async () => {
+      const explain = async (failure: Error) => (await request(() => failure)).error?.message ?? '';
+      assert.doesNotMatch(await explain(refused), /prox/i);
+      process.env[variable] = 'http://joe:hunter2@127.0.0.2:1';
+      for (const failure of [refused, new StallError(false)]) {
+        const message = await explain(failure);
+        assert.match(message, /is unreachable .* HTTPS_PROXY is set, but .* does not use proxies/);
+        assert.doesNotMatch(message, /joe|hunter2|127\.0\.0\.2/);
+      }
+      assert.doesNotMatch(await explain(slowDown), /prox/i);
+    });
+
   it('gets no more attempts after a stall or an invalid reply', async () => {
     await succeed();
     assert.equal(await countAttempts(new StallError(true)), 3);

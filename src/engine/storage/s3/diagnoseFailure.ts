@@ -2,6 +2,7 @@ import { BackupError, isBackupError, messageOf, toPlainError } from '../../error
 import { escapeInvisible } from '../../util/text/escape';
 import { isStorageFailure } from '../storage';
 import { StallError } from './httpTransport';
+import { readEnvironment } from './resolveCredentials';
 
 /** The verb for each request in an error message, by the name of the permission that it needs. */
 const verbs = {
@@ -175,10 +176,15 @@ function diagnoseTransport(error: unknown, { code = '' }: Failure, hasReply: boo
     return { recovery: 'reconnect', text: 'the TLS connection failed. Check whether the endpoint uses https or http.' };
   }
   if (unreachablePattern.test(code) || (error instanceof StallError && !error.wasConnected)) {
+    // The variable is not quoted, because it may contain a password.
+    const advice =
+      readEnvironment('HTTPS_PROXY', 'https_proxy') === undefined
+        ? 'Check the endpoint and the network.'
+        : 'HTTPS_PROXY is set, but JetStream Backup does not use proxies for object storage. Check the endpoint, and allow direct connections to it.';
     return {
       recovery: 'reconnect',
       outage: 'suspected',
-      text: `the service is unreachable (${code || 'timeout'}). Check the endpoint and the network.`,
+      text: `the service is unreachable (${code || 'timeout'}). ${advice}`,
     };
   }
   if (code !== '' || error instanceof StallError) {
