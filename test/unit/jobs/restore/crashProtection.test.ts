@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { BackupError, type ErrorCode } from '../../../../src/engine/errors';
 import { protectRestoredStream, protectUpdatedStream } from '../../../../src/engine/jobs/server/crashProtection';
+import type { ArchiveSummary } from '../../../../src/engine/model';
 import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import { serverRules } from '../../../../src/engine/nats/api/serverRules';
 
@@ -13,7 +14,8 @@ async function listChanges(
     clustered = true,
     config = restored,
     code = 'permissionDenied',
-  }: { clustered?: boolean; config?: object; code?: ErrorCode } = {},
+    format = serverRules(version).archiveFormat,
+  }: { clustered?: boolean; config?: object; code?: ErrorCode; format?: ArchiveSummary['format'] } = {},
 ): Promise<string[]> {
   const changes: string[] = [];
   const reject = (change: string) => () => {
@@ -23,7 +25,7 @@ async function listChanges(
   const rules = serverRules(version);
   const streamInfo = () => Promise.resolve({ config });
   const api = { clustered, rules, streamInfo, createStream: reject('create'), updateStream: reject('update') };
-  const isProtected = await protectRestoredStream(api as unknown as JetStreamApi, restored, rules.archiveFormat);
+  const isProtected = await protectRestoredStream(api as unknown as JetStreamApi, restored, format);
   assert.equal(isProtected, changes.length === 0, 'a failed request must be reported, and nothing else');
   return changes;
 }
@@ -62,6 +64,10 @@ describe('the protection of a restored stream from a crash', () => {
     const events: unknown[] = [];
     await protectUpdatedStream(api as unknown as JetStreamApi, 'ORDERS', (event) => events.push(event));
     assert.match(JSON.stringify(events), /ORDERS may be lost.*"affectsResult":true/);
+  });
+
+  it('updates a stream from a V1 archive even on a server that does not repeat its last change', async () => {
+    assert.deepEqual(await listChanges('2.15.2', { format: 'v1' }), ['update']);
   });
 
   it('sends no change to a server without the fault', async () => {
