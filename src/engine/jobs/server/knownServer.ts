@@ -161,7 +161,8 @@ export async function assertSameServer({ server }: { server: KnownServer }, api:
   const expected = fences.filter((name) => server.evidence?.fences.has(name));
   const closed = found.streams.flatMap(({ config }) => (hasPlaceholderSubject(config) ? fenceNameOf(config.name) : []));
   const isProven = expected.some((name) => found.fences.has(name) || closed.includes(name));
-  if (server.created.size > 0 || expected.length === 0 || isProven) return;
+  // A cluster loses a fence with its servers, and has already been identified by its name.
+  if (server.created.size > 0 || expected.length === 0 || isProven || server.clusterName !== undefined) return;
   const change = findChange(server, current);
   if (change === undefined) return;
   const text = `it lacks the temporary streams of this operation, and ${change}`;
