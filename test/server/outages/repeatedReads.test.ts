@@ -39,6 +39,17 @@ describe('the reads of a backup', () => {
     assertQuiet(await tool.run(0, 'status'));
   });
 
+  it('do not continue on a server with another name after a drop at the first listing @quick', async () => {
+    const { url } = await link.startServer('server_name: other');
+    await withClient(url, (_, jsm) => jsm.streams.add({ name: 'ORDERS' }));
+    faults.set('STREAM.LIST', () => {
+      relay.redirect(new URL(url).host);
+      relay.dropConnections();
+    });
+    const { out, log } = await tool.run(1, 'backup');
+    assert.match(out + log, /different server/);
+  });
+
   it('do not take the message of another server for a rewind', async () => {
     const other = await startServer();
     faults.set('STREAM.MSG.GET', () => {

@@ -28,7 +28,7 @@ import { checkStreamNames } from '../../util/existingName';
 import { findTemporaryLimitWarnings } from '../journal/operationWarnings';
 import type { OperationContext } from '../run/operationContext';
 import { identifyDeployment } from '../server/knownServer';
-import { Reconnection } from '../server/reconnection';
+import { nameOf, Reconnection } from '../server/reconnection';
 import { ServerWatch } from '../server/serverWatch';
 import { contextFolderOf, type BackupRequest, type StartedBackupRequest } from './backupRequest';
 import { BackupScheduler } from './backupScheduler';
@@ -126,7 +126,8 @@ async function connectAndBackUp(
   const server = await ServerWatch.connect(request, ctx.signal, { prefersSharing: true });
   try {
     pool?.connect(request.settings);
-    const start = () => readAccount(server, request, ctx.emit);
+    const name = nameOf(server.connection.info);
+    const start = () => readAccount(server, name, request, ctx.emit);
     // A safety backup must stay on the server that its operation has checked. A cluster without a leader is not awaited.
     const { api, deployment, selected } = await (request.safety === undefined
       ? server.requestWithRetry(start, { afterTimeout: false })
@@ -175,13 +176,18 @@ async function connectAndBackUp(
   }
 }
 
-/** Selects the streams of the server that the connection leads to now. */
+/** Selects the streams. `name` is the server or cluster that the run first connected to, before any reconnect. */
 async function readAccount(
   { connection }: ServerWatch,
+  name: string,
   request: StartedBackupRequest,
   emit: Emit,
 ): Promise<Pick<BackupRun, 'api' | 'deployment'> & { selected: SelectedStreams }> {
   const api = await JetStreamApi.open(connection);
+  if (nameOf(connection.info) !== name) {
+    const reason = `after an outage, the connection leads to a different server: it is ${nameOf(connection.info)} instead of ${name}. Check the server.`;
+    throw new ContextError('changedMeanwhile', connection.settings.context, reason);
+  }
   const deployment = identifyDeployment(api);
   const selected = await (request.selection
     ? selectMatchingStreams(api, request.selection, emit)

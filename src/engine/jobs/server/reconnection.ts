@@ -130,7 +130,8 @@ export class Reconnection {
   }
 }
 
-function nameOf({ clusterName, serverName, serverId }: ServerFacts): string {
+/** Returns the name that a server or cluster keeps when it restarts. */
+export function nameOf({ clusterName, serverName, serverId }: ServerFacts): string {
   if (clusterName !== undefined) return `cluster ${clusterName}`;
   return serverName === serverId ? unnamed : `server ${serverName}`;
 }
