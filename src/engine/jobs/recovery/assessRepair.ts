@@ -243,12 +243,13 @@ function joinRepeatedRepairs(findings: readonly Finding[], failed: ReadonlySet<s
   const repetitions = findings
     .flatMap(({ stream = '', steps = [] }) => (failed.has(stream) ? steps : []))
     .flatMap((step) => (step.kind === 'repair' && step.goal === undefined ? step : []));
-  const joined = new Map<NextStep, NextStep>();
+  const joined = new Map<NextStep, NextStep[]>();
   for (const group of groupBy(repetitions, ({ existing }) => existing).values()) {
     const streams = group.flatMap((step) => step.streams ?? []);
-    for (const step of group) joined.set(step, { ...step, streams });
+    // A copy for each of thousands of streams would need quadratic memory.
+    for (const step of group) joined.set(step, step === group[0] ? [{ ...step, streams }] : []);
   }
-  return findings.map((each) => ({ ...each, steps: each.steps?.map((step) => joined.get(step) ?? step) }));
+  return findings.map((each) => ({ ...each, steps: each.steps?.flatMap((step) => joined.get(step) ?? step) }));
 }
 
 /** Explains a loss that remains. */

@@ -19,7 +19,7 @@ export function combineOutages(
   formatPath: (path: string) => string,
 ): { findings: Finding[]; others: StreamRestoreResult[] } {
   const interrupted = streams.filter(({ error, actual }) => error && isOutage(error) && actual === undefined);
-  const causes = listGroups(interrupted, ({ error }) => error?.code);
+  const causes = listGroups(interrupted, causeKeyOf);
   const originals = listGroups(interrupted, ({ replaced }) => replaced && stateKeyOf(replaced));
   const withCause = new Set(causes.flat());
   const withOriginal = new Set(originals.flat());
@@ -43,6 +43,12 @@ function listGroups(
   keyOf: (stream: StreamRestoreResult) => string | undefined,
 ): StreamRestoreResult[][] {
   return [...groupBy(streams, keyOf)].flatMap(([key, group]) => (key !== undefined && group.length > 1 ? [group] : []));
+}
+
+/** Unrelated faults end in a timeout, so two of them are the same cause only if their messages differ in nothing but the stream. */
+function causeKeyOf({ error, restoredAs }: StreamRestoreResult): string | undefined {
+  const isSilence = error?.code === 'timeout' || error?.code === 'stalled';
+  return isSilence ? error.message.replaceAll(` ${restoredAs}`, ' ') : error?.code;
 }
 
 /** Returns undefined for an original that needs sentences of its own. */
@@ -81,7 +87,8 @@ function findOriginals(group: readonly StreamRestoreResult[], formatPath: (path:
     now === 'onlyInBackup'
       ? `The original streams ${names} were deleted and could not be rolled back.`
       : `The replacements of ${names} did not finish, and the streams may be missing or reject publishers.`;
-  const text = `${state} Their backups are in ${formatPath(dirname(savedIn))}`;
+  const isOneSet = group.every(({ replaced }) => replaced?.savedIn === savedIn);
+  const text = `${state} Their backups are in ${formatPath(isOneSet ? savedIn : dirname(savedIn))}`;
   return [{ severity: 'urgent', kind: 'loss', text, ...stepsFieldOf(group) }];
 }
 

@@ -52,6 +52,28 @@ describe('the assessment of a restore after an outage', () => {
     assert.equal(status, 'failed');
   });
 
+  it('keeps the timeouts apart that have different causes', () => {
+    const timeOut = (name: string, text: string) => ({
+      ...fail(name),
+      error: { code: 'timeout' as const, message: text },
+    });
+    const { details } = assess(
+      timeOut('ONE', 'Stream ONE has no leader.'),
+      timeOut('TWO', 'Stream TWO has no leader.'),
+      timeOut('THREE', 'The cluster still lists stream THREE.'),
+    );
+    assert.match(details.join('\n'), /of ONE and TWO\. Stream ONE has no leader[^]*still lists stream THREE/);
+  });
+
+  it('names the backup itself if the streams share it', () => {
+    const savedIn = join(folder, 'set');
+    const { details } = assess(...['A', 'B'].map((name) => failReplace(name, 'onlyInBackup', { savedIn })));
+    assert.ok(
+      details.some((each) => each.endsWith(` in ${savedIn}`)),
+      details.join('\n'),
+    );
+  });
+
   it('counts a stream as remaining if its step only rolls it back', () => {
     const finished: StreamRestoreResult = {
       ...fail('B'),
