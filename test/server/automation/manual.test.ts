@@ -76,6 +76,8 @@ describe('the shell examples of the task pages', () => {
   let local: NatsServer;
   /** Replaces the time after `--before` in an example. */
   let timeBeforeDamage = '';
+  /** Replaces the time that a `jq` example compares with. */
+  let searchStartTime = '';
 
   const startServer = async (options: Partial<NatsServerOptions> = {}) =>
     cleanUp(await startNatsServer({ version, ...options }), (server) => server.stop());
@@ -201,6 +203,27 @@ describe('the shell examples of the task pages', () => {
     'Remove old backups': { prepare: () => backUp().then(backUp) },
     // Restore
     'Find a backup': { prepare: backUp },
+    'Search a backup': {
+      prepare: async () => {
+        await withClient(prod.url, async (nc, jsm) => {
+          searchStartTime = (await jsm.streams.getMessage('ORDERS', { seq: 500 })).timestamp.replace('Z', '');
+          await jsm.streams.update('KV_CONFIG', { max_msgs_per_subject: 2 });
+          const bucket = await nc.jetstream().views.kv('CONFIG');
+          await bucket.put('db.url', 'outdated');
+          await bucket.put('db.url', 'postgres://db.example.com/shop');
+          await bucket.put('deleted', 'outdated');
+          await bucket.delete('deleted');
+        });
+        await backUp();
+      },
+      // The next sections expect a bucket with one entry, and a history without a loss.
+      check: async () => {
+        await withClient(prod.url, (_, jsm) => jsm.streams.delete('KV_CONFIG'));
+        await putUrl('postgres://db.example.com/shop');
+        rmSync(backups(), { recursive: true });
+        await backUp();
+      },
+    },
     'Restore streams': { answers: { '[y/N]': 'y' }, check: assertMigrated },
     'Replace an existing stream': { prepare: () => publishOrders(501, 530), check: () => assertOrders(500) },
     'Restore next to the original': { check: () => assertOrders(100, prod, 'ORDERS_EU') },
@@ -287,7 +310,8 @@ describe('the shell examples of the task pages', () => {
   function insertTimes(script: string): string {
     return script
       .replace(/(undo\/)?\d{4}-[\d-]+T[\d-]+Z(-\d+)?/, (_, undo: string = '') => undo + findNewest(backups(undo)))
-      .replace(/(?<=--before )\S+/, timeBeforeDamage);
+      .replace(/(?<=--before )\S+/, timeBeforeDamage)
+      .replace(/(?<=\.time >= ")[^"]+/, searchStartTime);
   }
 
   for (const page of listTaskPages()) {
