@@ -95,6 +95,9 @@ const restoreFlagGroups = {
   'Change the restored streams': ['rename-to', 'keep-outputs', ...placement],
 } as const;
 
+const parallelSwapHelp =
+  'Concurrent large streams (default: 2). Above 1, a replace closes up to 16 streams together, each for longer';
+
 export const commandTable = {
   backup: {
     arguments: [],
@@ -136,6 +139,7 @@ export const commandTable = {
       'parallel',
     ],
     flagGroups: restoreFlagGroups,
+    flagHelp: { parallel: parallelSwapHelp },
     modes: restoreModes,
     examples: [
       'restore --context new --name prod --directory /mnt/backups',
@@ -166,6 +170,7 @@ export const commandTable = {
       confirm: "Allow the merge or replace of this stream; '*' allows each that loses no message",
       existing: 'merge a lost stream that has new messages (default), or replace it',
       'next-sequence': 'Give new messages sequences from n (default: auto)',
+      parallel: parallelSwapHelp,
     },
     examples: [
       'repair --context prod --dry-run',
