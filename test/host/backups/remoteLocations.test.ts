@@ -72,6 +72,18 @@ describe('a remote backup location', () => {
     assert.deepEqual(await Promise.all([first, second, newest].map(hasManifest)), [false, false, true]);
   });
 
+  it('receives a backup although the service is unavailable for more attempts than a view makes', async () => {
+    const proxy = cleanUp(await startFaultyProxy(s3.endpoint), (each) => each.stop());
+    await addLocation(prompts, url, { endpoint: proxy.endpoint, credentials: s3.credentials });
+    let attempts = 0;
+    proxy.inject(({ method, key }) =>
+      method === 'PUT' && key.endsWith('/manifest.json') && ++attempts <= 8 ? 'unavailable' : undefined,
+    );
+    const set = await backUp(url);
+    assert.equal(attempts, 9);
+    assert.ok(await hasManifest(set));
+  });
+
   describe('in the settings', () => {
     it('is saved only after a passed test, without its access keys', async () => {
       const command = prompts.run('addBackupLocation');
