@@ -106,8 +106,8 @@ describe('the failed jobs of an interest stream on nats-server 2.15.2', () => {
     await site.kill(['restore'], 'directly after the upload');
     // A kill during a long upload leaves only the first messages.
     await site.connect(async (_, jsm) => jsm.streams.deleteMessage('ORDERS', (await site.readInfo()).state.last_seq));
-    const { out, log } = await site.run(0, ...mergeCommand);
-    assert.match(out + log, /--resolve finish/);
+    const { out } = await site.run(0, ...mergeCommand);
+    assert.match(out, /still has retention limits instead of interest[^]*--resolve finish/);
     await site.run(0, 'restore', '--resolve', 'finish');
     await site.assertOpen();
     await site.assertKept();

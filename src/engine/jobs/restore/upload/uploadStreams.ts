@@ -1,6 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { textOfWarning } from '../../run/planNotes';
-import type { TemporaryValue } from '../../../config/fields/temporaryValue';
 import { BackupError, isBackupError, messageOf, toPlainError } from '../../../errors';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
@@ -25,12 +24,12 @@ import {
   createFailedResult,
   createNotRestoredResult,
   type PlannedStream,
-  type PlannedUpload,
   type RestorePlan,
   type RestoreRequest,
 } from '../plan/restorePlan';
 import { isSpaceTight, selectFittingVariant } from '../plan/space/uploadSpace';
 import { buildUpdateResult } from '../plan/updateExisting';
+import { listInheritedValues, withResetAdvice } from './inheritedLimits';
 import { RestoreScheduler } from './restoreScheduler';
 import { restoreWithSourceStarts } from './sourceStarts';
 import { StreamRestorer } from './streamRestorer';
@@ -71,8 +70,11 @@ async function runRestore(request: RestoreRequest, plan: RestorePlan, ctx: Opera
     await withWorkers(ctx, 'restore', (pool) => restoreAll(request, plan, toRestore, pool, recordResult, ctx));
     for (const { stream, folder, limits } of earlier) {
       const { upload } = toRestore.find(({ name }) => name === stream) ?? {};
-      if (upload && results.get(stream)?.outcome === 'restored' && !inheritsTemporaryValue(upload, limits))
-        await removeRecord(folder).catch(() => undefined);
+      const result = results.get(stream);
+      if (upload === undefined || result?.outcome !== 'restored') continue;
+      const inherited = listInheritedValues(upload, limits);
+      if (inherited.length === 0) await removeRecord(folder).catch(() => undefined);
+      else recordResult(withResetAdvice(result, inherited, safetyFolder));
     }
   }
   const updates = plan.streams.filter((planned) => planned.action === 'update');
@@ -82,11 +84,6 @@ async function runRestore(request: RestoreRequest, plan: RestorePlan, ctx: Opera
     }
   }
   return { streams: [...results.values()], seconds: (performance.now() - startTime) / 1000 };
-}
-
-/** Returns whether an upload keeps a limit that an interrupted one had relaxed, as a merge or a rollback of that stream does. */
-function inheritsTemporaryValue({ source, config }: PlannedUpload, limits: readonly TemporaryValue[] = []): boolean {
-  return limits.some(({ field, relaxed }) => source.config[field] === relaxed && config[field] === relaxed);
 }
 
 async function restoreAll(
