@@ -21,7 +21,7 @@ describe('a stream with 1,010 consumers on nats-server 2.15.2, which allows that
       await deleteStream(url, 'ORDERS');
 
       const { out } = await tool.run(0, 'restore', ...target, '--yes');
-      assert.match(out, /ORDERS: The stream gets max_consumers 1,000,000.*10058/);
+      assert.match(out, /ORDERS: .*10058 because of max_consumers 1,000,000/);
       await assert.rejects(declare(), /already in use with a different configuration/);
 
       const [, command = ''] = /jetstream-backup (apply .*)/.exec(out) ?? assert.fail(out);

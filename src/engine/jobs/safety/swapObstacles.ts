@@ -54,7 +54,7 @@ export async function findFenceObstacle(
   if (config.subjects?.some((subject) => subjectsOverlap(subject, name))) return `its subjects leave none for ${fence}`;
   // A read-only context can show a plan, but never runs it.
   if (api.connection.settings.readOnly === true) return undefined;
-  const denial = `this user may not manage ${fence}`;
+  const denial = `this user may not manage ${fence}, which needs STREAM.INFO, CREATE, UPDATE and DELETE for any name`;
   const account = await orDenial(api.accountInfo());
   if (isBackupError(account)) return denial;
   const addedBytes =

@@ -56,11 +56,11 @@ export async function protectUpdatedStream(api: JetStreamApi, stream: string, em
   }
 }
 
-/** Returns the warning about the streams that could not be protected. */
+/** Returns the warning about the streams that could not be protected. A notification shows only its first sentence. */
 export function describeCrashRisk(streams: readonly string[]): string {
   return (
-    `A server crash in the next two minutes can lose ${joinFirstNames(streams, 5)}, because the request that prevents this was rejected or got no reply. ` +
-    'Wait that long before you start the publishers, and restore again if a server crashes. To avoid the wait next time, allow this user to update and create streams.'
+    `Wait two minutes before you publish to ${joinFirstNames(streams, 5)}, because a server crash can lose a restored stream until then. ` +
+    'If a server does crash, restore again. The request that prevents such a loss was rejected or got no reply; it needs the permissions to update and create streams.'
   );
 }
 

@@ -23,8 +23,8 @@ describe('the protection of restored streams from a crash on a cluster of nats-s
     };
 
     const { out, log } = await site.tool.run(0, ...(await prepareRestore('no_update')));
-    assert.deepEqual((out + log).match(/crash in the next two minutes can lose [^,]*/g), [
-      'crash in the next two minutes can lose AUDIT and ORDERS',
+    assert.deepEqual((out + log).match(/Wait two minutes before you publish to [^,]*/g), [
+      'Wait two minutes before you publish to AUDIT and ORDERS',
     ]);
 
     const allowed = await site.tool.runWithJson<RestoreResult>(0, ...(await prepareRestore('admin')));

@@ -19,13 +19,16 @@ export function raiseConsumerLimit(stream: PreparedStream, server: TargetServer)
   const rules = { ...server, version: server.rules.version, stream: config };
   if (defaultConsumerLimitWarning(rules, 0, count - 1) === undefined) return stream;
   const text =
-    `The stream gets max_consumers ${groupDigits(effectivelyUnlimitedConsumers)}, because it has ${groupDigits(count)} consumers, and by default the server allows only 1,000 without that setting. ` +
-    "An application that creates the stream without that setting then fails with error 10058. If the server's default_max_consumers is high enough, set max_consumers back to -1.";
+    `An application's create request fails with error 10058 because of max_consumers ${groupDigits(effectivelyUnlimitedConsumers)}, so set that back to -1 if the server's default_max_consumers is high enough. ` +
+    `The stream gets this limit because it has ${groupDigits(count)} consumers, and by default the server allows only 1,000.`;
   return {
     ...stream,
     upload: { ...upload, config: { ...config, max_consumers: effectivelyUnlimitedConsumers } },
     warnings: [...warnings, text],
     advice: [...advice, { text }],
-    displaced: { config: { ...config, max_consumers: -1 }, goal: `set max_consumers of ${name} back to -1` },
+    displaced: {
+      config: { ...config, max_consumers: -1 },
+      goal: `set max_consumers of ${name} back to -1, if the server allows that many consumers`,
+    },
   };
 }
