@@ -50,3 +50,13 @@ export function buildLimitedAccountConfig({ connections = -1, subscriptions = -1
     }
     no_auth_user: hosted`;
 }
+
+/** Returns the configuration of a server with a user who may not publish to `subject`. Clients without credentials may do anything. */
+export function buildDeniedUserConfig(user: string, subject: string): string {
+  return `
+    no_auth_user: admin
+    authorization { users: [
+      { user: admin, password: secret }
+      { user: ${user}, password: secret, permissions: { publish: { deny: "${subject}" } } }
+    ] }`;
+}

@@ -7,6 +7,7 @@ import { restore } from '../../../../src/engine/jobs/restore/restore';
 import { drainConsumer } from '../../../support/application/checkAftermath';
 import { backlog, describeServers, useSwapSite, type SwapStep } from '../../../support/application/useSwapSite';
 import { createContext, plainSettings, restoreRequest } from '../../../support/engine/engineRun';
+import { buildDeniedUserConfig } from '../../../support/servers/limitedAccounts';
 import { watchRequests } from '../../../support/servers/watchRequests';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
@@ -66,12 +67,7 @@ for (const [version, replicas] of [
       });
   });
 
-const withoutDeletion = `
-  no_auth_user: admin
-  authorization { users: [
-    { user: admin, password: secret }
-    { user: restore, password: secret, permissions: { publish: { deny: "$JS.API.STREAM.DELETE.*" } } }
-  ] }`;
+const withoutDeletion = buildDeniedUserConfig('restore', '$JS.API.STREAM.DELETE.*');
 
 describe('a plain restore of an interest stream on nats-server 2.14.9', () => {
   const site = useSwapSite('2.14.9', 1, withoutDeletion);
@@ -154,12 +150,7 @@ for (const [version, size, title] of [
     });
   });
 
-const withoutUpdates = `
-  no_auth_user: admin
-  authorization { users: [
-    { user: admin, password: secret }
-    { user: no_update, password: secret, permissions: { publish: { deny: "$JS.API.STREAM.UPDATE.*" } } }
-  ] }`;
+const withoutUpdates = buildDeniedUserConfig('no_update', '$JS.API.STREAM.UPDATE.*');
 
 describe('a plain restore of an interest stream with a memory consumer on a cluster of nats-server 2.14.9', () => {
   const site = useSwapSite('2.14.9', 3, withoutUpdates);

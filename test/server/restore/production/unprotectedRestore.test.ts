@@ -1,14 +1,10 @@
 import assert from 'node:assert/strict';
 import type { RestoreResult } from '../../../../src/engine';
 import { useSwapSite } from '../../../support/application/useSwapSite';
+import { buildDeniedUserConfig } from '../../../support/servers/limitedAccounts';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
-const users = `
-  no_auth_user: admin
-  authorization { users: [
-    { user: admin, password: secret }
-    { user: no_update, password: secret, permissions: { publish: { deny: "$JS.API.STREAM.UPDATE.*" } } }
-  ] }`;
+const users = buildDeniedUserConfig('no_update', '$JS.API.STREAM.UPDATE.*');
 
 describe('the protection of restored streams from a crash on a cluster of nats-server 2.14.9', () => {
   const site = useSwapSite('2.14.9', 3, users);
