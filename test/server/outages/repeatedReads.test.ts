@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { useConfigurationTool } from '../../support/cli/useConfigurationTool';
+import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
 import type { Relay } from '../../support/servers/network/relay';
 import { useFlakyLink } from '../../support/servers/network/useFlakyLink';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -50,7 +51,13 @@ describe('the reads of a backup', () => {
     assert.match(out + log, /different server/);
   });
 
-  it('do not take the message of another server for a rewind', async () => {
+  it('are repeated if the link drops at the first read of a named stream @quick', async () => {
+    faults.set('STREAM.INFO', () => relay.dropConnections());
+    const request = backupRequest(plainSettings(relay.url), tool.folder('sets'), { streams: ['ORDERS'] });
+    assert.equal((await runBackup(request)).result.streams[0]?.outcome, 'backedUp');
+  });
+
+  it('do not take the message of another server for a rewind @quick', async () => {
     const other = await startServer();
     faults.set('STREAM.MSG.GET', () => {
       relay.redirect(new URL(other).host);
