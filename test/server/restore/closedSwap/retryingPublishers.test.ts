@@ -66,9 +66,8 @@ for (const version of ['2.12.15', '2.14.9', '2.15.2'])
       for (const source of hasArchiveV2(version) ? ['2.14.9', version] : [version])
         for (const replicas of new Set([1, size])) {
           const format = hasArchiveV2(source) ? 'V2' : 'V1';
-          const tag = size === 1 && version === '2.14.9' ? ' @quick' : '';
 
-          it(`loses no acknowledged message with num_replicas ${replicas} and ${format} archives${tag}`, async () => {
+          it(`loses no acknowledged message with num_replicas ${replicas} and ${format} archives`, async () => {
             const names = await withNatsServer({ version: source }, async ({ url }) => {
               const streams = kinds.map((kind) => ({ ...kind, otherConsumers: replicas > 1 ? 0 : 5 }));
               const created = await createStreams(url, size > 1 ? [...streams, ...clusterKinds] : streams);

@@ -10,7 +10,7 @@ describe('the protection of restored streams from a crash on a cluster of nats-s
   const site = useSwapSite('2.14.9', 3, users);
   const names = ['AUDIT', 'ORDERS'];
 
-  it('causes one warning for the run if it is denied, and none otherwise @quick', async () => {
+  it('causes one warning for the run if it is denied, and none otherwise', async () => {
     await withClient(site.url(), (_, jsm) => Promise.all(names.map((name) => jsm.streams.add({ name }))));
     await site.tool.run(0, 'backup', ...site.target());
     const prepareRestore = async (user: string) => {

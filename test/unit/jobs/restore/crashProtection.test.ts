@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { BackupError, type ErrorCode } from '../../../../src/engine/errors';
+import { assessRestore } from '../../../../src/engine/jobs/restore/assessRestore';
 import { protectRestoredStream, protectUpdatedStream } from '../../../../src/engine/jobs/server/crashProtection';
 import type { ArchiveSummary } from '../../../../src/engine/model';
+import { emptyStatistics } from '../../../../src/engine/jobs/sets/verify/archiveStatistics';
 import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import { serverRules } from '../../../../src/engine/nats/api/serverRules';
+import type { StreamRestoreResult } from '../../../../src/engine/results/runResults';
 
 const restored = { name: 'ORDERS', max_msgs: -1 };
 
@@ -68,6 +71,23 @@ describe('the protection of a restored stream from a crash', () => {
 
   it('updates a stream from a V1 archive even on a server that does not repeat its last change', async () => {
     assert.deepEqual(await listChanges('2.15.2', { format: 'v1' }), ['update']);
+  });
+
+  it('warns once for all streams that it could not protect, and keeps the status', () => {
+    const streams = ['A', 'B', 'C'].map((name): StreamRestoreResult => ({
+      name,
+      restoredAs: name,
+      outcome: 'restored',
+      expected: emptyStatistics,
+      compared: 'equal',
+      differences: [],
+      explained: [],
+      leftBehind: 'nothing',
+      ...(name !== 'C' && { mayBeLostInCrash: true }),
+    }));
+    const { status, findings } = assessRestore('prod', { streams, seconds: 1 });
+    assert.deepEqual([status, findings.map(({ severity }) => severity)], ['ok', ['warning']]);
+    assert.match(findings[0]?.text ?? '', /^Wait two minutes before you publish to A and B,/);
   });
 
   it('sends no change to a server without the fault', async () => {
