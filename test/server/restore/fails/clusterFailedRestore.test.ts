@@ -140,7 +140,10 @@ eachCluster('a restore that fails', (cluster, version) => {
     for (const confirmed of [[], ['BIG']])
       it(`because the connection was lost is repeated on another server ${confirmed.length > 0 ? 'with' : 'without'} a confirmation`, async () => {
         const [stream] = (await disconnectMidUpload(confirmed)).streams;
-        assert.deepEqual([stream?.error, stream?.outcome, stream?.compared], [undefined, 'restored', 'equal']);
+        assert.deepEqual(
+          [stream?.error, stream?.outcome, stream?.compared, stream?.leftBehind],
+          [undefined, 'restored', 'equal', 'nothing'],
+        );
       });
   }
 
