@@ -1,5 +1,6 @@
 import { mayHoldMarkedJobs } from '../../../archive/merge/failedJobs';
 import type { TemporaryValue } from '../../../config/fields/temporaryValue';
+import { mirrorAndSourcesOf } from '../../../config/names/origins';
 import { isSourcingConsumer } from '../../../config/names/serverOwned';
 import { defaultMaxConsumers } from '../../../config/verdict/consumers/consumerLimitRules';
 import type { ArchiveSummary, ConsumerSnapshot, StreamConfig } from '../../../model';
@@ -56,17 +57,24 @@ export function findRelaxedLimits(
   return limits;
 }
 
-/** Returns why a cluster would remove needed messages. A new leader removes those that no existing consumer needs (`checkInterestState`). */
+/** Returns why a cluster would remove needed messages from an interest stream during its upload, if it would. */
 function findClusterInterestRisk(
-  { num_replicas: replicas = 1 }: StreamConfig,
+  config: StreamConfig,
   { messages, consumers }: ArchiveSummary,
   lateConsumers: readonly ConsumerSnapshot[],
   rules: ServerRules,
 ): string | undefined {
+  if (!rules.canUpdateRetention) return undefined;
+  const isReplicated = (config.num_replicas ?? 1) > 1;
+  const isDurable = (consumer: ConsumerSnapshot) => consumer.config.durable_name !== undefined;
+  const all = [...consumers, ...lateConsumers];
+  // A follower cannot be closed, and starts to copy immediately.
+  if (isReplicated && mirrorAndSourcesOf(config).length > 0 && all.some(isDurable))
+    return 'its replicas would otherwise discard the messages that it copies before they have its consumers';
   // With limits retention, an ephemeral consumer gets one replica, and would keep that. A closed upload starts with one anyway.
-  if (replicas > 1 && [...consumers, ...lateConsumers].some(({ config }) => config.durable_name === undefined))
-    return undefined;
-  return rules.canUpdateRetention && messages > 0 && consumers.length > 0 && lateConsumers.length > 0
+  if (isReplicated && !all.every(isDurable)) return undefined;
+  // A new leader removes the messages that no existing consumer needs (`checkInterestState`).
+  return messages > 0 && consumers.length > 0 && lateConsumers.length > 0
     ? 'the server would otherwise remove the messages of the consumers that are created after the upload'
     : undefined;
 }

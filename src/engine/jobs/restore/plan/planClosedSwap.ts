@@ -1,5 +1,5 @@
 import { isClosedUpload } from '../../../config/names/pausedSubject';
-import type { StreamListing } from '../../../model';
+import type { StreamConfig, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { stepsFieldOf, type NextStep } from '../../../nextStep';
 import { inParallel } from '../../../util/async/inParallel';
@@ -21,7 +21,7 @@ import {
   findConsumerObstacle,
   type SingleReplicaNeeds,
 } from '../../safety/swapObstacles';
-import { acceptsPublishes } from '../../safety/intakeWarnings';
+import { acceptsPublishes, buildCopiedMessageWarnings } from '../../safety/intakeWarnings';
 import { hasResettablePolicy } from '../../server/consumerPositioning';
 import { findRelaxedLimits } from '../checks/findRelaxedLimits';
 import { minPeakBytesOf } from '../checks/listUploadVariants';
@@ -69,10 +69,7 @@ export async function planClosedSwaps(
         ? undefined
         : await findFenceObstacle(api, upload.config, { isMissing, listing, planned: configs, earlier }));
     if (!isAlwaysClosed && fenceObstacle !== undefined)
-      return keepOpen(
-        planned,
-        `Stop the publishers of ${name} first, or it can lose their first messages. It cannot stay closed until its consumers are ready, because ${fenceObstacle}.`,
-      );
+      return keepOpen(planned, describeOpenUpload(upload.config, fenceObstacle));
     const needs = findSingleReplicaNeeds(planned);
     const obstacle = fenceObstacle ?? (needs && (await findConsumerObstacle(api, upload.config, needs)));
     const warnings = [
@@ -98,16 +95,25 @@ export async function planClosedSwaps(
  */
 function mayDiscardNewMessages(api: JetStreamApi, upload: PlannedUpload): boolean {
   const { config, summary, source } = upload;
-  if (!dependsOnInterest(upload) || !acceptsPublishes(config)) return false;
-  if (api.clustered && (config.num_replicas ?? 1) > 1) return true;
+  const isFollower = buildCopiedMessageWarnings(config).length > 0;
+  const isReplicated = api.clustered && (config.num_replicas ?? 1) > 1;
+  if (!dependsOnInterest(upload) || !(acceptsPublishes(config) || (isFollower && isReplicated))) return false;
+  if (isReplicated && !isFollower) return true;
   const limits = findRelaxedLimits({ ...upload, missingConsumers: source.missingConsumers }, api);
   if (limits.some(({ field }) => field === 'retention')) return false;
-  return source.missingConsumers.length > 0 || (!api.clustered && summary.format === 'v1');
+  return isReplicated || source.missingConsumers.length > 0 || (!api.clustered && summary.format === 'v1');
 }
 
 /** Returns whether a stream keeps a new message only because of the consumers that it is restored with. */
 export function dependsOnInterest(upload: PlannedUpload): boolean {
   return upload.config.retention === 'interest' && listNeededConsumers(upload).length > 0;
+}
+
+function describeOpenUpload(config: StreamConfig, obstacle: string): string {
+  const risk = acceptsPublishes(config)
+    ? `Stop the publishers of ${config.name} first, or it can lose their first messages.`
+    : `The replicas of ${config.name} can lose the first messages that it copies.`;
+  return `${risk} It cannot stay closed until its consumers are ready, because ${obstacle}.`;
 }
 
 function keepOpen(planned: PlannedStream, ...warnings: string[]): PlannedStream {

@@ -12,9 +12,9 @@ export async function probeRetention(api: JetStreamApi, prepared: PreparedStream
   if (!('upload' in prepared)) return prepared;
   const { config, summary, source } = prepared.upload;
   // In a cluster, the retention depends on which of the omitted consumers the plan can add to the archive later.
-  const mayBeRelaxed = api.clustered
-    ? config.retention === 'interest' && source.missingConsumers.length > 0
-    : findRelaxedLimits({ config, summary, missingConsumers: [] }, api).some(({ field }) => field === 'retention');
+  const mayBeRelaxed =
+    (api.clustered && config.retention === 'interest' && source.missingConsumers.length > 0) ||
+    findRelaxedLimits({ config, summary, missingConsumers: [] }, api).some(({ field }) => field === 'retention');
   if (!mayBeRelaxed) return prepared;
   // Such an upload would lose messages that its consumers have not received yet.
   const isFollowed = summary.consumers.some((each) => isSourcingConsumer(each.config));

@@ -1,12 +1,11 @@
 import { toBackupError } from '../../../errors';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { neverAborted } from '../../../util/async/abort';
-import { poll } from '../../../util/async/retry';
 import { retryRequest } from '../../server/retryRequest';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
-import { groupPollIntervalMs, hasAllReplicas, readGroups, replicaStallTimeoutMs, type Group } from './readGroups';
+import { awaitGroups, readGroups } from './readGroups';
 import type { Shortfall } from './withShortfall';
 
 /** Name of the consumer of {@link holdMessages}. */
@@ -56,20 +55,6 @@ export async function releaseHeldMessages(target: ServerTarget, upload: PlannedU
       `${describeUnreplicatedInterest(name)} The consumer ${holderName} keeps all messages for up to 10 minutes.`,
     ],
   };
-}
-
-/** Returns whether all groups get their replicas in time. */
-async function awaitGroups(read: () => Promise<Group[]>): Promise<boolean> {
-  const deadline = performance.now() + replicaStallTimeoutMs;
-  const check = () =>
-    read().then(
-      (groups) => groups.every(hasAllReplicas),
-      () => false,
-    );
-  return await poll(check, {
-    delayMs: groupPollIntervalMs,
-    isDone: (isReady) => isReady || performance.now() > deadline,
-  });
 }
 
 export function describeUnreplicatedInterest(stream: string): string {

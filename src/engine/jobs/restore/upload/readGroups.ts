@@ -3,6 +3,7 @@ import type { ClusterInfo } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { numberOf } from '../../../nats/api/replies';
 import { inParallel } from '../../../util/async/inParallel';
+import { poll } from '../../../util/async/retry';
 import { listNeededConsumers, type PlannedUpload } from '../plan/restorePlan';
 
 export const groupPollIntervalMs = 250;
@@ -38,6 +39,20 @@ export async function readGroups(api: JetStreamApi, upload: PlannedUpload, repli
     }
   });
   return [own, ...consumers.flat()];
+}
+
+/** Returns whether all groups get their replicas in time. */
+export async function awaitGroups(read: () => Promise<Group[]>, signal?: AbortSignal): Promise<boolean> {
+  const deadline = performance.now() + replicaStallTimeoutMs;
+  const check = () =>
+    read().then(
+      (groups) => groups.every(hasAllReplicas),
+      () => false,
+    );
+  return await poll(check, {
+    delayMs: groupPollIntervalMs,
+    isDone: (isReady) => isReady || signal?.aborted === true || performance.now() > deadline,
+  });
 }
 
 export function countCurrentReplicas({ cluster }: Group): number {

@@ -14,7 +14,7 @@ import { retryRequest } from '../../server/retryRequest';
 import type { RelaxedLimit } from '../checks/findRelaxedLimits';
 import { listDurableConsumers, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
-import { groupPollIntervalMs } from './readGroups';
+import { awaitGroups, groupPollIntervalMs, hasQuorum, readGroups } from './readGroups';
 
 /** Time in which a cluster assigns the consumers of an archive, which it starts to do after its reply. */
 const consumerAssignmentTimeoutMs = 10_000;
@@ -69,7 +69,10 @@ export class TemporaryLimits {
     const { config } = upload;
     if (limits.length === 0) return { differences: [] };
     try {
-      if (limits.some(({ field }) => field === 'retention')) await assertConsumersExist(api, upload, signal);
+      if (limits.some(({ field }) => field === 'retention')) {
+        await assertConsumersExist(api, upload, signal);
+        await assertConsumersReplicated(api, upload, signal);
+      }
       await retry(api.connection, `Updating stream ${config.name}`, signal, async () => {
         // A client may have opened a closed upload. Closing it again would make it look as if it had accepted no message.
         const { subjects } = hasPlaceholderSubject(config) ? (await api.streamInfo(config.name)).config : config;
@@ -115,6 +118,20 @@ async function assertConsumersExist(api: JetStreamApi, upload: PlannedUpload, si
   if (missing.length === 0) return;
   const text = `Restore these consumers first, because interest retention would delete their messages: ${joinFirstNames(missing, 10)}.`;
   throw new BackupError('restoredDiffers', text);
+}
+
+/** @throws BackupError `timeout` if a replica still lacks a durable consumer, and would discard its messages under interest retention. */
+async function assertConsumersReplicated(api: JetStreamApi, upload: PlannedUpload, signal: AbortSignal): Promise<void> {
+  const { name, num_replicas: replicas = 1 } = upload.config;
+  if (replicas <= 1) return;
+  const current = { ...upload, config: { ...upload.config, retention: 'limits' as const } };
+  // The stream's own replicas need not have caught up.
+  const readConsumers = async () => {
+    const [own, ...consumers] = await readGroups(api, current, replicas);
+    return own && !hasQuorum(own) ? [own] : consumers;
+  };
+  if (await awaitGroups(readConsumers, signal)) return;
+  throw new BackupError('timeout', `The consumers of stream ${name} do not have all their replicas yet.`);
 }
 
 async function listMissingConsumers(api: JetStreamApi, upload: PlannedUpload, signal: AbortSignal): Promise<string[]> {
