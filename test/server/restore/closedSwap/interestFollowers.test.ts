@@ -7,7 +7,7 @@ import { moveLeader } from '../../../support/streams/moveLeader';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 const origin = { name: 'ORDERS' };
-/** The loss is a race, so there are several followers. */
+/** The loss is a race that needs a busy machine, so there are several followers. */
 const followers = [1, 2, 3].flatMap((id) => [
   { name: `SOURCING${id}`, sources: [origin] },
   { name: `MIRROR${id}`, mirror: origin },
@@ -29,47 +29,50 @@ for (const version of ['2.12.15', '2.14.9', '2.15.2'])
             await eventually(async () => assert.ok((await jsm.streams.info(name)).state.last_seq >= count, name));
         });
 
-      it('keeps the messages that they copy first', async () => {
-        await connect(async (_, jsm) => {
-          await jsm.streams.add({ ...origin, num_replicas: replicas });
-          for (const follower of followers) {
-            await jsm.streams.add({ ...follower, retention: RetentionPolicy.Interest, num_replicas: replicas });
-            // A server adds the other consumers before `worker`, which widens the race.
-            for (let index = 0; index < (replicas > 1 ? 0 : 20); index += 1)
+      for (const operation of replicas > 1 ? ['restore', 'replace'] : ['restore'])
+        it(`keeps the messages that they copy first after a ${operation}`, async () => {
+          await connect(async (_, jsm) => {
+            await jsm.streams.add({ ...origin, num_replicas: replicas });
+            for (const follower of followers) {
+              await jsm.streams.add({ ...follower, retention: RetentionPolicy.Interest, num_replicas: replicas });
+              // A server adds the other consumers before `worker`, which widens the race.
+              for (let index = 0; index < (replicas > 1 ? 0 : 20); index += 1)
+                await jsm.consumers.add(follower.name, {
+                  durable_name: `other${index}`,
+                  ack_policy: AckPolicy.Explicit,
+                  filter_subject: 'other',
+                });
               await jsm.consumers.add(follower.name, {
-                durable_name: `other${index}`,
+                durable_name: 'worker',
                 ack_policy: AckPolicy.Explicit,
-                filter_subject: 'other',
+                ack_wait: 2e9,
               });
-            await jsm.consumers.add(follower.name, {
-              durable_name: 'worker',
-              ack_policy: AckPolicy.Explicit,
-              ack_wait: 2e9,
-            });
-          }
-        });
-        await publish(backlog);
-        await awaitCopies(backlog.length);
-        await site.tool.run(0, 'backup', ...site.target());
-        for (const { name } of followers) await deleteStream(site.url(), name);
-        const newer = ['new 1', 'new 2', 'new 3'];
-        await publish(newer);
+            }
+          });
+          await publish(backlog);
+          await awaitCopies(backlog.length);
+          await site.tool.run(0, 'backup', ...site.target());
+          if (operation === 'restore') for (const { name } of followers) await deleteStream(site.url(), name);
+          const newer = ['new 1', 'new 2', 'new 3'];
+          await publish(newer);
+          if (operation === 'replace') await awaitCopies(backlog.length + newer.length);
 
-        await site.run(0, 'restore', '--existing', 'skip');
-        await awaitCopies(backlog.length + newer.length);
-        if (replicas === 1) await site.restart();
-        const findLoss = async ({ name }: { name: string }) => {
-          if (replicas > 1)
-            await connect(async (nc) => {
-              await moveLeader(nc, 'STREAM', name);
-              await moveLeader(nc, 'CONSUMER', `${name}.worker`);
-            });
-          assert.equal(await connect(async (_, jsm) => (await jsm.streams.info(name)).config.retention), 'interest');
-          const received = await drainConsumer(site.url(), name, 'worker');
-          return [...backlog, ...newer].flatMap((payload) =>
-            received.includes(payload) ? [] : `${name} lost ${payload}`,
-          );
-        };
-        assert.deepEqual((await Promise.all(followers.map(findLoss))).flat(), []);
-      });
+          const selection = followers.flatMap(({ name }) => ['--stream', name, '--confirm', name]);
+          await site.run(0, 'restore', ...(operation === 'replace' ? ['--existing', 'replace'] : []), ...selection);
+          await awaitCopies(backlog.length + newer.length);
+          if (replicas === 1) await site.restart();
+          const findLoss = async ({ name }: { name: string }) => {
+            if (replicas > 1)
+              await connect(async (nc) => {
+                await moveLeader(nc, 'STREAM', name);
+                await moveLeader(nc, 'CONSUMER', `${name}.worker`);
+              });
+            assert.equal(await connect(async (_, jsm) => (await jsm.streams.info(name)).config.retention), 'interest');
+            const received = await drainConsumer(site.url(), name, 'worker');
+            return [...backlog, ...newer].flatMap((payload) =>
+              received.includes(payload) ? [] : `${name} lost ${payload}`,
+            );
+          };
+          assert.deepEqual((await Promise.all(followers.map(findLoss))).flat(), []);
+        });
     });
