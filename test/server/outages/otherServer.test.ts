@@ -156,3 +156,17 @@ for (const [situation, version, config] of [
       assert.match(out, /(was|were) rolled back/);
     });
   });
+
+describe('a replace whose link drops while it removes its fences', () => {
+  const site = useWholeAccountReplace('2.15.2');
+
+  it('succeeds, and prints the command that removes them', async () => {
+    const { server, relay } = await site.start();
+    const { code, out, log } = await site.replace(/STREAM\.DELETE\._JETSTREAM_BACKUP_FENCE_/, () =>
+      relay.dropFor(1000),
+    );
+    assert.equal(code, 0, out + log);
+    await site.tool.runInShell(`${findPrintedCommand(out)} --yes`);
+    assert.deepEqual(await describeStreams(server.url), ['A: 1', 'B: 1', 'C: 1'], out + log);
+  });
+});

@@ -268,7 +268,7 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
     ...toFindings('warning', [replaced?.reusedSequences && describeReusedSequences(stream, replaced.reusedSequences)], {
       brief: 'Sequences are used again, so connected clients can silently miss messages.',
     }),
-    ...toFindings('urgent', replaced?.warnings),
+    ...toFindings('urgent', replaced?.warnings, stepsFieldOf([result])),
     ...toFindings('urgent', [leftover], stepsFieldOf([result])),
     ...toFindings('urgent', result.nextSteps, stepsFieldOf([result])),
   ];

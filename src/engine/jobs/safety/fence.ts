@@ -5,6 +5,7 @@ import { messageOf, toBackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import { serverCodes } from '../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { Advice } from '../../nextStep';
 import { neverAborted } from '../../util/async/abort';
 import { Semaphore } from '../../util/async/semaphore';
 import { fenceNameOf } from '../../util/fenceName';
@@ -148,7 +149,7 @@ export class Fence {
   }
 
   /** Deletes the fence unless it was taken over. Ignores cancellation, and returns a warning if the fence remains. */
-  async remove(): Promise<string | undefined> {
+  async remove(): Promise<Advice | undefined> {
     const name = fenceNameOf(this.stream);
     try {
       await withDeleteLock(this.target, this.stream, withoutCancellation(this.ctx), (api) =>
@@ -162,7 +163,13 @@ export class Fence {
       return undefined;
     } catch (error) {
       if (error instanceof TakenOverError) return undefined;
-      return `Could not remove stream ${name}, which guarded stream ${this.stream}. ${withFinalPeriod(messageOf(error))} The next repair removes it.`;
+      const { stream } = this;
+      return {
+        text: `Could not remove stream ${name}, which guarded stream ${stream}. ${withFinalPeriod(messageOf(error))} The next repair removes it.`,
+        steps: [
+          { kind: 'resolve', stream, resolution: 'finish', goal: `remove the temporary stream that guarded ${stream}` },
+        ],
+      };
     } finally {
       this.stopHeartbeat.abort();
     }

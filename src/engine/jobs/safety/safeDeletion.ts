@@ -1,6 +1,7 @@
 import { encodeLiveSample } from '../../catalog/streamSample';
 import { BackupError, toBackupError, toPlainError } from '../../errors';
 import type { StreamConfig, StreamInfo } from '../../model';
+import type { Advice } from '../../nextStep';
 import type { ReplacedStream, ReplacementStep } from '../../results/runResults';
 import { neverAborted } from '../../util/async/abort';
 import { optionName } from '../../util/userTerms';
@@ -113,11 +114,13 @@ export class SafeDeletion {
     }
   }
 
-  /** Removes the record and the fence of an operation that is finished or rolled back. */
-  async end(): Promise<void> {
+  /** Removes the record and the fence of an operation that is finished or rolled back. Returns the warnings that it adds to the report. */
+  async end(): Promise<Advice[]> {
     this.endPause();
     const warnings = await this.guard.end();
-    if (warnings.length > 0) this.report.warnings = [...(this.report.warnings ?? []), ...warnings];
+    if (warnings.length > 0)
+      this.report.warnings = [...(this.report.warnings ?? []), ...warnings.map(({ text }) => text)];
+    return warnings;
   }
 
   /** Reports the time for which publishers were rejected. */
@@ -219,7 +222,7 @@ export class SafeDeletion {
    */
   private async rollBack(pause: IntakePause, failure?: BackupError): Promise<void> {
     const isDeletePending = failure instanceof DeletionPendingError;
-    if (pause.state === 'open') return await (isDeletePending ? this.interrupt() : this.end());
+    if (pause.state === 'open') return void (await (isDeletePending ? this.interrupt() : this.end()));
     const { stream } = this;
     const target = withoutStreamIdentity(this.request, stream);
     const { server, ...uncheckedTarget } = target;

@@ -5,6 +5,7 @@ import { isBackupError, toBackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
+import type { Advice } from '../../nextStep';
 import type { StreamFigures } from '../../results/runResults';
 import { neverAborted } from '../../util/async/abort';
 import { maxBigint } from '../../util/bigintBounds';
@@ -206,7 +207,7 @@ export class SwapGuard {
   }
 
   /** Removes the fence and the record. Never throws, and returns a warning if the fence remains. */
-  async end({ keepsFence = false } = {}): Promise<string[]> {
+  async end({ keepsFence = false } = {}): Promise<Advice[]> {
     if (keepsFence) await this.fence?.abandon();
     const warning = keepsFence ? undefined : await this.fence?.remove();
     await this.record?.end();

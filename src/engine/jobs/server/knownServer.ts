@@ -211,6 +211,14 @@ export function assertSameServerIdentity(context: string, planned: KnownServer, 
   if (difference !== undefined) throw new ServerMismatchError(context, planned, difference);
 }
 
+/** Returns whether more than their address shows that two identities belong to the same server and account. */
+export function isProvenSameServer(earlier: KnownServer, current: KnownServer): boolean {
+  if (findConnectionDifference(earlier, current) !== undefined) return false;
+  if (earlier.serverId === current.serverId) return true;
+  const hasEvidence = earlier.created.size > 0 || earlier.clusterName !== undefined;
+  return hasEvidence && findStreamDifference(earlier, current) === undefined;
+}
+
 function findConnectionDifference(planned: KnownServer, current: KnownServer): string | undefined {
   if (planned.apiPrefix !== current.apiPrefix)
     return `its JetStream API is ${current.apiPrefix}, not ${planned.apiPrefix}`;

@@ -9,6 +9,7 @@ import { dismissOperation } from '../../../../src/engine/jobs/recovery/interrupt
 import { planResolution } from '../../../../src/engine/jobs/recovery/interrupted/planResolution';
 import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import { resolveOperation } from '../../../../src/engine/jobs/recovery/interrupted/resolveOperation';
+import { autoNextSequence } from '../../../../src/engine/jobs/restore/rewrite/nextSequence';
 import { deleteSet } from '../../../../src/engine/jobs/sets/prune/assessSetDeletion';
 import { planPruning } from '../../../../src/engine/jobs/sets/prune/planPruning';
 import { useTempDir } from '../../../support/disk/tempDir';
@@ -98,6 +99,38 @@ eachServerTiered('an operation that is killed', (server, version) => {
     await resolveFirstOperation('rollBack', []);
     assert.deepEqual(await readOrderPayloads(), ['old', 'new']);
     assert.equal((await publish('next')).seq, 3);
+  });
+
+  it('is finished by the same replace, which continues after the deleted stream @quick', async () => {
+    await killReplace('DELETE', { nextSequence: autoNextSequence });
+    const planned = await plan({ nextSequence: autoNextSequence });
+    assert.match(planned.plan.streams[0]?.unfinished?.join() ?? '', /This restore finishes it\.$/);
+    assert.equal((await runReplace(planned)).outcome, 'restored');
+    assert.deepEqual(await listOperations(), []);
+    assert.equal((await publish('next')).seq, 3);
+  });
+
+  it('has its sequences reported if the same replace uses them again', async () => {
+    await killReplace('DELETE');
+    const result = await runReplace(await plan());
+    assert.match(result.advice?.[0]?.text ?? '', /uses sequence 2 again/);
+  });
+
+  it('keeps its record if another backup is restored', async () => {
+    const later = await backUpStream(server().url, 'ORDERS', temp('later'));
+    await killReplace('DELETE');
+    source = later;
+    assert.equal((await runReplace(await plan())).outcome, 'restored');
+    assert.equal((await listOperations()).length, 1);
+  });
+
+  it('keeps its record if the same replace runs on another server at the same address', async () => {
+    await killReplace('DELETE');
+    await withNatsServer({ version }, async ({ url }) => {
+      relay.redirect(new URL(url).host);
+      assert.equal((await runReplace(await plan())).outcome, 'restored');
+    });
+    assert.equal((await listOperations()).length, 1);
   });
 
   it('can be finished with the planned configuration if the stream was already deleted', async () => {

@@ -55,7 +55,7 @@ export async function dismissOperation({ folder, settings }: DismissRequest, ctx
       awaitAbandonedOperation(api, operation, ctx),
     );
     const warning = await (await takeOverOperation({ settings }, operation, heartbeat, ctx))?.remove();
-    if (warning !== undefined) throw new BackupError('serverError', warning);
+    if (warning !== undefined) throw new BackupError('serverError', warning.text);
   }
   await closeOperation(operation);
   return [];

@@ -27,7 +27,7 @@ import { awaitStreamLeader, isUnreachable, readAvailability } from '../../server
 import { withApi } from '../../server/withApi';
 import { openBackup } from '../../source/openBackup';
 import { awaitAbandonedOperation } from './abandonedOperation';
-import { readDeletedLastSequence, warnOfDeletedSequences } from './deletedSequences';
+import { readDeletedLastSequence, warnOfDeletedSequences } from '../../restore/plan/effects/deletedSequences';
 import { planLimitReset, type LimitReset } from './limitReset';
 import { listSafetyMerges, type MergeResolution } from './mergeResolution';
 import { describeLeftover } from './uploadLeftover';
@@ -172,7 +172,7 @@ async function planSteps(
       ...(planned?.warnings.map(textOfWarning) ?? []),
       ...warnings,
       ...deleted.warnings,
-      ...warnOfDeletedSequences(restore, plan),
+      ...warnOfDeletedSequences(deleted.lastSeq, plan.streams),
     ],
   };
 }

@@ -174,7 +174,7 @@ async function reopen(
       await endBucketWithMessage(target, stream, ctx.emit);
     }
     const warning = await fence.remove();
-    if (warning !== undefined) return { outcome: 'closed', text: warning };
+    if (warning !== undefined) return { outcome: 'closed', text: warning.text };
     const contents = phase === 'verified' ? 'had restored and verified it' : 'had not deleted it';
     const texts = {
       open: `Stream ${stream} accepts messages again. The interrupted operation ${contents}.`,

@@ -21,7 +21,7 @@ import { describeCrashRisk, protectUpdatedStream } from '../../server/crashProte
 import { omitStreamFromIdentity } from '../../server/knownServer';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import { takeOverOperation } from './abandonedOperation';
-import { warnOfDeletedSequences } from './deletedSequences';
+import { warnOfDeletedSequences } from '../../restore/plan/effects/deletedSequences';
 import { applyLimitReset } from './limitReset';
 import { resetLimitsBeforeMerge, runMerges } from './mergeResolution';
 import type { ResolutionPlan, ResolutionRequest } from './planResolution';
@@ -63,7 +63,8 @@ export async function resolveOperation(
   const target = { ...request, resolves, ...(plan.original && { server: plan.original.server }) };
   const removeLeftover = () =>
     deleteLeftover({ ...request, server: omitStreamFromIdentity(server, stream) }, stream, ctx);
-  const warnings = await releaseStream(request, { ...plan, operation }, removeLeftover, ctx);
+  const released = await releaseStream(request, { ...plan, operation }, removeLeftover, ctx);
+  const warnings = released.map(({ text }) => text);
   if (plan.original === undefined && plan.verified === undefined) await recordOriginalState(request, operation);
   let result: ResolutionResult = { isResolved: true };
   if (plan.verified !== undefined) {
@@ -86,7 +87,7 @@ export async function resolveOperation(
       // The user confirmed the deletion of the leftover only, not of a stream that has taken its name since.
       restorePlan = await planRestore({ ...plan.restore.request, existing: 'fail' }, ctx);
     }
-    warnings.push(...warnOfDeletedSequences(replaceRequest, restorePlan));
+    warnings.push(...warnOfDeletedSequences(replaceRequest.deletedLastSeq, restorePlan.streams));
     const restored = await restore(replaceRequest, restorePlan, ctx);
     result = { isResolved: restored.streams.every(({ outcome }) => outcome === 'restored'), restore: restored };
   } else if (plan.deletesStream) {
@@ -98,7 +99,7 @@ export async function resolveOperation(
   await closeOperation(operation);
   const advice = plan.merges === undefined ? describeAttempts(operation) : [];
   warnings.push(...advice.map(({ text }) => text));
-  return { ...result, ...(warnings.length > 0 && { warnings }), ...stepsFieldOf(advice) };
+  return { ...result, ...(warnings.length > 0 && { warnings }), ...stepsFieldOf([...released, ...advice]) };
 }
 
 /**
@@ -110,14 +111,14 @@ async function releaseStream(
   plan: ResolutionPlan,
   removeLeftover: () => Promise<void>,
   ctx: OperationContext,
-): Promise<string[]> {
+): Promise<Advice[]> {
   const { operation, original, verified } = plan;
   const fence = await takeOverOperation(request, operation, plan.heartbeat, ctx);
   if (plan.isVacant) {
     await fence?.abandon();
     return [];
   }
-  const warnings: string[] = [];
+  const warnings: Advice[] = [];
   try {
     if (plan.merges?.hasLeftover === true) await removeLeftover();
     await withApi({ ...request, ...(original && { server: original.server }) }, ctx.signal, async (api) => {
@@ -131,7 +132,7 @@ async function releaseStream(
           : [])
         await restoreOriginalSubjects(api, config, pausedSubject);
       if (verified && !(await protectUpdatedStream(api, operation.stream, ctx.emit)))
-        warnings.push(describeCrashRisk([operation.stream]));
+        warnings.push({ text: describeCrashRisk([operation.stream]) });
     });
   } catch (error) {
     await fence?.abandon();

@@ -7,7 +7,6 @@ import type { StreamInfo } from '../../../model';
 import { assertOwnAccount } from '../../../nats/api/importedApi';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
 import { toStreamState } from '../../../nats/api/replies';
-import { stepsFieldOf } from '../../../nextStep';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
 import { onAbort } from '../../../util/async/abort';
 import { EventLoopYielder, mapYielding } from '../../../util/async/eventLoopYielder';
@@ -17,7 +16,6 @@ import {
   validateAllOnServer,
   type ServerValidations,
 } from '../../configuration/plan/validateOnServer';
-import { findOperationWarnings } from '../../journal/operationWarnings';
 import type { OperationContext } from '../../run/operationContext';
 import { connectForRun } from '../../server/connectForRun';
 import { describeSkippedEmptyStream, isUnusedStream } from '../../server/emptyStreams';
@@ -35,6 +33,7 @@ import type { StoredBytes, TargetServer } from '../checks/targetServer';
 import { addOmittedConsumers } from './addOmittedConsumers';
 import { chooseStreams } from './chooseStreams';
 import { describeConsumerStarts } from './effects/consumerRecreation';
+import { EarlierOperations } from './effects/earlierOperations';
 import { ArchiveLookup } from './effects/archiveLookup';
 import { planDependents } from './effects/dependents';
 import { describeConversion, describeUploadLoss, mayDropByTtl } from './effects/describeUploadLoss';
@@ -164,13 +163,14 @@ async function createPlan(
     if (merges.archives.length > 0 || toVerify.some((source) => !listed.has(restoredNameOf(source))))
       await assertOwnAccount(connection);
     const declared = await Declarations.readAll(api, isEmptyOnly && request.isRepair ? going : []);
+    const earlier = await EarlierOperations.read(request);
     // A stream that exists and stays is skipped or rejected, so a copy of its archive would not be used.
     const findChanges: FindChanges = (source, summary) => {
       const name = restoredNameOf(source);
       return listed.has(name)
         ? undefined
         : findArchiveChanges(
-            request,
+            { ...request, deletedLastSeq: request.deletedLastSeq ?? earlier.deletedLastSeqOf(name) },
             api,
             source,
             { name, live: replaced.get(name), declared: declared.get(name) },
@@ -262,14 +262,17 @@ async function createPlan(
     const configs = new Map(chosen.map((source) => [restoredNameOf(source), source.config]));
     for (const { config } of listing.streams) configs.set(config.name, config);
     const withConfig = (stream: PlannedStream) => ({ ...stream, knownConfig: configs.get(stream.name) });
-    return {
+    const plan: Omit<RestorePlan, 'streams'> = {
       context: request.settings.context,
       server: { ...identifyServer(api, listing.streams), ...(found.isUnlisted && { isUnlisted: true }) },
       source: request.source,
       backups: [backup],
+    };
+    return {
+      ...plan,
       ...(request.isRepair && { isRepair: true }),
-      streams: await withOperationWarnings(
-        [...merges.finished, ...streams, ...(update?.planned ?? []), ...absent].map((each) =>
+      streams: [...merges.finished, ...streams, ...(update?.planned ?? []), ...absent]
+        .map((each) =>
           withRepairDetails(
             withConfig(each),
             replaced.get(each.name) ?? kept.get(each.name),
@@ -277,9 +280,8 @@ async function createPlan(
             api,
             server.streams,
           ),
-        ),
-        request,
-      ),
+        )
+        .map((each) => earlier.addWarnings(plan, each)),
       ...(api.requiresExclusiveRestore && uploadsOf(streams).length > 0 ? { caution: standaloneRestoreWarning } : {}),
       ...(update === undefined ? {} : { configuration: update.configuration }),
     };
@@ -287,25 +289,6 @@ async function createPlan(
     removeAbortListener();
     await releaseConnection(connection);
   }
-}
-
-/** Adds a warning to each stream that has an unfinished replace or delete. */
-async function withOperationWarnings(
-  streams: PlannedStream[],
-  { safetyFolder, settings }: RestoreRequest,
-): Promise<PlannedStream[]> {
-  const found = await findOperationWarnings(safetyFolder, settings.context);
-  return streams.map((stream) => {
-    const advice = found.get(stream.name);
-    if (advice === undefined) return stream;
-    const unfinished = advice.map(({ text }) => text);
-    return {
-      ...stream,
-      unfinished,
-      ...stepsFieldOf([stream, ...advice]),
-      warnings: [...unfinished, ...stream.warnings],
-    };
-  });
 }
 
 function storedBytesOf(upload: PlannedUpload): StoredBytes {

@@ -245,7 +245,7 @@ async function restoreDeletedStream(
   if (result.actual !== undefined) {
     deletion.endPause();
     await recordStreamChanges(request, plan, observe(result));
-    await deletion.end();
+    const steps = stepsFieldOf([result, ...(await deletion.end())]);
     const ends = { restored: BigInt(planned.expected.lastSeq), live: deletion.original?.state.lastSeq ?? 0n };
     const reusedSequences = planned.upload && findReusedSequences(planned.upload.config, ends);
     const setAsideMessages = countSetAsideMessages(planned, deletion);
@@ -254,7 +254,7 @@ async function restoreDeletedStream(
       ...(setAsideMessages > 0 && { setAsideMessages }),
       ...(reusedSequences && { reusedSequences }),
     };
-    return { ...result, consumersInUse, replaced, ...(merge && { merged: merge.report }) };
+    return { ...result, ...steps, consumersInUse, replaced, ...(merge && { merged: merge.report }) };
   }
   // The rollback skips the upload's sequences, so only the earlier state shows that the stream had been rewound.
   if (deletion.original !== undefined && guard.readableLastSeq > deletion.original.state.lastSeq)

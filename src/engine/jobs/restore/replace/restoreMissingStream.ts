@@ -1,6 +1,6 @@
 import { BackupError, fromPlainError } from '../../../errors';
 import { assertWritable } from '../../../nats/connection/readOnly';
-import { createSafetyMergeStep, type NextStep } from '../../../nextStep';
+import { createSafetyMergeStep, stepsFieldOf, type NextStep } from '../../../nextStep';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import { neverAborted } from '../../../util/async/abort';
 import { isInsideFolder } from '../../../util/paths';
@@ -62,7 +62,9 @@ export async function restoreMissingStream(
   // Without a fence and a record, the upload was open. The plan cannot predict every obstacle to the fence.
   if (guard.fence === undefined && !guard.hasRecord && upload && dependsOnInterest(upload))
     result = { ...result, advice: [...(result.advice ?? []), { text: openUploadWarning }] };
-  const nextSteps = [...(result.nextSteps ?? []), ...(await guard.end())];
+  const warnings = await guard.end();
+  const nextSteps = [...(result.nextSteps ?? []), ...warnings.map(({ text }) => text)];
+  result = { ...result, ...stepsFieldOf([result, ...warnings]) };
   const savedIn = stranded?.state.safetyBackup?.path;
   if (stranded && savedIn !== undefined && !isInsideFolder(savedIn, upload?.source.archivePath ?? '')) {
     nextSteps.push(`${describeFence(stranded)} That backup may have messages that the stream lacks.`);

@@ -1,9 +1,9 @@
-import { readManifest } from '../../../backupSet/manifest/manifestFile';
-import { messageOf } from '../../../errors';
-import { maxBigint } from '../../../util/bigintBounds';
-import type { UnfinishedOperation } from '../../journal/findOperations';
-import type { RestorePlan, RestoreRequest } from '../../restore/plan/restorePlan';
-import { describeReusedSequences, findReusedSequences } from '../../restore/rewrite/nextSequence';
+import { readManifest } from '../../../../backupSet/manifest/manifestFile';
+import { messageOf } from '../../../../errors';
+import { maxBigint } from '../../../../util/bigintBounds';
+import type { UnfinishedOperation } from '../../../journal/findOperations';
+import type { PlannedStream } from '../restorePlan';
+import { describeReusedSequences, findReusedSequences } from '../../rewrite/nextSequence';
 
 /**
  * Returns the highest sequence in the safety backups of an operation. An unreadable backup is only a warning, because
@@ -28,11 +28,15 @@ export async function readDeletedLastSequence(
   return { lastSeq, warnings };
 }
 
-/** Warns if a resolution reuses sequences of the deleted stream, unless the replace of an existing stream reports them. */
-export function warnOfDeletedSequences({ deletedLastSeq = 0n }: RestoreRequest, { streams }: RestorePlan): string[] {
+/** Warns if a restore reuses sequences of a deleted stream, unless the replace of an existing stream reports them. */
+export function warnOfDeletedSequences(
+  deletedLastSeq: bigint | undefined,
+  streams: readonly PlannedStream[],
+): string[] {
+  const live = deletedLastSeq ?? 0n;
   return streams.flatMap(({ name, upload, replaces }) => {
-    if (upload === undefined || (replaces?.state.lastSeq ?? 0n) >= deletedLastSeq) return [];
-    const reused = findReusedSequences(upload.config, { restored: upload.summary.lastSeq, live: deletedLastSeq });
+    if (upload === undefined || (replaces?.state.lastSeq ?? 0n) >= live) return [];
+    const reused = findReusedSequences(upload.config, { restored: upload.summary.lastSeq, live });
     return reused === undefined ? [] : describeReusedSequences(name, reused);
   });
 }
