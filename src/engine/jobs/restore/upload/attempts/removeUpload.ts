@@ -41,9 +41,14 @@ export async function removeUpload(api: JetStreamApi, upload: PlannedUpload, cle
   const isClosed = upload.openConfig !== undefined;
   // The other replicas of a failed upload elect a leader, and then accept messages.
   const mayOpen = replicas > 1 && !isClosed && !isConfirmed;
-  const found = await (isClosed
-    ? readAvailability(api, name)
-    : awaitStreamLeader(api, name, ctx.signal, mayOpen ? undefined : 0));
+  const read = () =>
+    isClosed ? readAvailability(api, name) : awaitStreamLeader(api, name, ctx.signal, mayOpen ? undefined : 0);
+  let found = await read();
+  // Only the reply "not found" shows that the name has no data. This request waits longer, so an election can end during it.
+  if (found.kind !== 'deleted' && !('info' in found) && (await api.findStream(name)) !== undefined) {
+    found = await read();
+    if (found.kind !== 'deleted' && !('info' in found)) return false;
+  }
   if (found.kind === 'deleted') return true;
   if ('info' in found) {
     const { info } = found;
@@ -57,8 +62,7 @@ export async function removeUpload(api: JetStreamApi, upload: PlannedUpload, cle
       if (!isBackupError(listing)) return await pauseAndDelete(api, toFingerprint(info, listing), cleanup);
     }
     if (found.kind !== 'unlisted' && !isClosed && !isConfirmed) return false;
-    // Only the reply "not found" shows that the name has no data. A stream that does not reply may have some.
-  } else if ((await api.findStream(name)) !== undefined) return false;
+  }
   await assertOwner(api);
   await api.deleteStream(name).catch((error: unknown) => {
     if (toBackupError(error).code !== 'streamNotFound') throw error;
