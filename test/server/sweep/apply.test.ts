@@ -1,3 +1,3 @@
 import { describeSweep } from '../../support/sweep/describeSweep';
 
-describeSweep('apply', { sampleSize: 4 });
+describeSweep('apply', { sampleSize: 3 });

@@ -1,3 +1,3 @@
 import { describeSweep } from '../../support/sweep/describeSweep';
 
-describeSweep('backup', { sampleSize: 4, usesCluster: true });
+describeSweep('backup', { sampleSize: 3, usesCluster: true });

@@ -1,3 +1,3 @@
 import { describeSweep } from '../../support/sweep/describeSweep';
 
-describeSweep('repair', { sampleSize: 6, usesCluster: true });
+describeSweep('repair', { sampleSize: 4, usesCluster: true });

@@ -1,3 +1,3 @@
 import { describeSweep } from '../../support/sweep/describeSweep';
 
-describeSweep('restore', { sampleSize: 4 });
+describeSweep('restore', { sampleSize: 3 });

@@ -134,9 +134,7 @@ async function runDisturbed(
     assert.equal(run.code, 0, 'The job has not survived.');
     assertQuiet(run);
   }
-  await followAdvice(site, job, run);
-  // The deletion of a fence is not repeated after an outage, even if the job has succeeded.
-  if (site.transcript.join().includes('The next repair removes')) await site.succeed(...approve(['repair']));
+  await followAdvice(site, job, run, position % 2 === 0 ? 'finish' : 'roll-back');
   await site.assertNoRecord();
   await job.load?.(site);
   assert.deepEqual(await readAccount(site), reference.account);
@@ -146,17 +144,33 @@ async function runDisturbed(
   await checkAftermath(site.toAftermathSite(), reference.streams);
 }
 
-/** Runs the commands that a failed run has printed, or else the job again, until nothing fails. */
-async function followAdvice(site: SweepSite, job: SweptJob, first: ToolRun): Promise<void> {
-  let failed = [first].filter(({ code }) => code !== 0);
-  for (let round = 1; failed.length > 0; round += 1) {
+/**
+ * Runs the commands that a run has printed, until nothing fails and no advice is left. Repeats a failed job if its advice
+ * does not complete it.
+ *
+ * @param choice The resolution to choose if both are offered.
+ */
+async function followAdvice(site: SweepSite, job: SweptJob, first: ToolRun, choice: string): Promise<void> {
+  let runs = [first];
+  for (let round = 1; ; round += 1) {
+    const failed = runs.findLast(({ code }) => code !== 0);
+    const advised = chooseResolution((failed ? [failed] : runs).flatMap(listAdvisedCommands), choice);
+    if (failed === undefined && advised.length === 0) return;
     assert.ok(round <= maxRounds, 'The advice does not lead to a success.');
-    const advised = listAdvisedCommands(failed.at(-1)!);
     // A resolution can be a rollback, and concerns only its own streams.
-    const commands = advised.every((each) => each.includes('--resolve')) ? [...advised, job.command] : advised;
-    const runs = await inParallel(commands, 1, (command) => site.run(approve(command)));
-    failed = runs.filter(({ code }) => code !== 0);
+    const isRepeated = failed !== undefined && advised.every((each) => each.includes('--resolve'));
+    runs = await inParallel(isRepeated ? [...advised, job.command] : advised, 1, (each) => site.run(approve(each)));
   }
+}
+
+/** Leaves out the other resolution of the streams that have the chosen one. */
+function chooseResolution(commands: string[][], choice: string): string[][] {
+  const chosen = commands.filter((each) => each.includes(choice)).flat();
+  const isAlternative = (command: string[]) =>
+    command.includes('--resolve') &&
+    !command.includes(choice) &&
+    command.every((word) => !sweptStreams.includes(word) || chosen.includes(word));
+  return commands.filter((command) => chosen.length === 0 || !isAlternative(command));
 }
 
 /** Returns the commands at the end of the output, without those that give data up or undo the job. */

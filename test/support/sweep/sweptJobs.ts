@@ -32,14 +32,16 @@ const worker = {
   ack_wait: 600e9,
 };
 
-/** Creates a limits stream, a work queue, an interest stream with a failed job, and a bucket. */
+/** Creates a limits stream, a work queue, an interest stream, a failed job and a bucket. */
 export async function createAccount({ url, replicas }: SweepSite): Promise<void> {
+  // A cluster removes the failed jobs of an interest stream by itself, at each election of a consumer and every two minutes.
+  const failing = replicas > 1 ? 'JOBS' : 'EVENTS';
   await withClient(url, async (nc, jsm) => {
     for (const [name, retention] of Object.entries(workedStreams)) {
       await jsm.streams.add({ name, subjects: [`${name}.*`], retention, num_replicas: replicas });
       await jsm.consumers.add(name, worker);
       await publish(nc, name, numbered('done', 3));
-      await work(nc, name, worker, ['ack', name === 'EVENTS' ? 'fail' : 'ack', 'ack', 'ack']);
+      await work(nc, name, worker, ['ack', name === failing ? 'fail' : 'ack', 'ack', 'ack']);
       await publish(nc, name, numbered('waiting', 3));
     }
     await putKeys(nc, replicas, numbered('old', 3));
