@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
-import { RetentionPolicy, type NatsConnection } from 'nats';
+import { RetentionPolicy, type NatsConnection, type StreamConfig } from 'nats';
 import { drainConsumer } from '../../support/application/checkAftermath';
 import { useFollowedStream } from '../../support/application/useFollowedStream';
 import { backlog, useSwapSite } from '../../support/application/useSwapSite';
+import { readPayloads } from '../../support/engine/replaceRun';
 import { eventually } from '../../support/eventually';
+import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 import { moveLeader } from '../../support/streams/moveLeader';
 import { withClient } from '../../support/streams/sampleStreams';
 
@@ -60,3 +62,45 @@ describe('a followed work queue on a cluster of nats-server 2.12.15', () => {
     });
   });
 });
+
+for (const version of natsServerVersions.slice(1))
+  describe(`a stream with a filtered source and a subject transform on nats-server ${version} @versions`, () => {
+    const site = useSwapSite(version, 1);
+    const readCopy = () => readPayloads(site.url(), 'COPY');
+    const events = {
+      'a restart': () => site.restart(),
+      'a repair': async () => {
+        await site.tool.run(0, 'backup', ...site.target());
+        await withClient(site.url(), (_, jsm) => jsm.streams.delete('COPY'));
+        await site.run(0, 'repair', '--stream', 'COPY');
+      },
+    };
+    const isAffected = !hasArchiveV2(version);
+
+    const transform = { src: 'ORDERS.a', dest: 'copied' };
+    const assertCopies = async (config: Partial<StreamConfig>, cause: () => Promise<void>, expected: string[]) => {
+      const publish = (payload: string) => withClient(site.url(), (nc) => nc.jetstream().publish('ORDERS.a', payload));
+      await site.declare();
+      await publish('first');
+      await withClient(site.url(), (_, jsm) => jsm.streams.add({ name: 'COPY', ...config }));
+      await eventually(async () => assert.deepEqual(await readCopy(), ['first']));
+      await cause();
+      await publish('second');
+      await eventually(async () => assert.ok((await readCopy()).includes('second')));
+      assert.deepEqual(await readCopy(), expected);
+    };
+
+    for (const [event, cause] of Object.entries(events))
+      it(`copies its origin ${isAffected ? 'again' : 'once'} after ${event}`, () =>
+        assertCopies(
+          { sources: [{ name: 'ORDERS', filter_subject: 'ORDERS.a' }], subject_transform: transform },
+          cause,
+          isAffected ? ['first', 'first', 'second'] : ['first', 'second'],
+        ));
+
+    it('copies its origin once after a repair if the source has the transform', () =>
+      assertCopies({ sources: [{ name: 'ORDERS', subject_transforms: [transform] }] }, events['a repair'], [
+        'first',
+        'second',
+      ]));
+  });

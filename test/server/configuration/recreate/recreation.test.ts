@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { AckPolicy, DeliverPolicy, headers, StorageType } from 'nats';
+import { AckPolicy, DeliverPolicy, headers, RetentionPolicy, StorageType } from 'nats';
+import { drainConsumer } from '../../../support/application/checkAftermath';
 import { useRecreationSite } from '../../../support/application/useRecreationSite';
 import { backlog, history } from '../../../support/application/useSwapSite';
 import { findPrintedCommand, listPrintedCommands } from '../../../support/cli/useConfigurationTool';
@@ -203,4 +204,25 @@ describe('the recreation of a consumer that snapshots omit', () => {
     assert.match((await site.run(3, ...site.command())).out, /a new start would move it/);
     assert.equal((await site.readWorker()).num_pending, 10);
   });
+});
+
+describe('a work queue', () => {
+  const site = useRecreationSite('2.15.2', 1);
+  const isDuplicate = () =>
+    withClient(
+      site.url(),
+      async (nc) => (await nc.jetstream().publish('ORDERS.job', 'job', { msgID: 'job' })).duplicate,
+    );
+
+  for (const event of ['a recreation', 'a plain restart'])
+    it(`accepts the message IDs of finished jobs again after ${event}`, async () => {
+      await site.declare({ retention: RetentionPolicy.Workqueue });
+      await isDuplicate();
+      await drainConsumer(site.url(), 'ORDERS', 'worker');
+      await eventually(async () => assert.equal((await site.readInfo()).state.messages, 0));
+      assert.equal(await isDuplicate(), true);
+      await site.edit({ consumer: { max_waiting: 7 } });
+      await (event === 'a recreation' ? site.run(0, ...site.command()) : site.restart());
+      assert.equal(await isDuplicate(), false);
+    });
 });
