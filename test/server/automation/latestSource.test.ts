@@ -55,7 +55,7 @@ describe('the source latest', () => {
     assert.deepEqual(await readLatest(), [3, newest]);
   });
 
-  it('yields to a set or a path of that name, even a broken link @quick', async () => {
+  it('yields to a set or a path of that name, even a broken link', async () => {
     const set = await site.backUp();
     await site.publish('ORDERS', 2);
     await site.backUp();

@@ -20,8 +20,9 @@ for (const { folder, record } of readFixtures()) {
       useToolSite((started) => (site = started), record.serverVersion);
       beforeEach(() => recreateInterruption(site, folder, operation));
 
-      for (const [resolution, expected] of Object.entries(operation.outcomes)) {
-        it(`protects its newest set until it is resolved with ${resolution}`, async () => {
+      for (const [index, [resolution, expected]] of Object.entries(operation.outcomes).entries()) {
+        // One resolution shows that the record can still be read.
+        it(`protects its newest set until it is resolved with ${resolution}${index > 0 ? ' @full' : ''}`, async () => {
           await assert.rejects(deleteSet(site.listSets().at(-1) ?? ''), /needed by an unfinished operation/);
           await site.run(0, 'restore', '--resolve', resolution, '--confirm', 'ORDERS', '--yes');
           assert.deepEqual(await readServerContents(site.server.url), expected);

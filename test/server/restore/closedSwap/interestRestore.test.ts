@@ -108,7 +108,7 @@ describe('a plain restore into an account with at most 8 streams on nats-server 
     assert.match((await restoreAndWatch(site)).output, /Stop the publishers of ORDERS first.*no room/);
   });
 
-  it('closes the stream if only the streams after it fill the account @quick', async () => {
+  it('closes the stream if only the streams after it fill the account', async () => {
     await loseStreams(site, limitsStreams(...'PQRSTUV'));
     assert.doesNotMatch((await restoreAndWatch(site)).output, /Stop the|could not stay closed/);
   });
@@ -127,7 +127,7 @@ describe('a plain restore into an account with at most 8 streams on nats-server 
     assert.match(result.advice?.[0]?.text ?? '', /could not stay closed/);
   });
 
-  it('closes interest streams together although plain uploads lie between them @quick', async () => {
+  it('closes interest streams together although plain uploads lie between them', async () => {
     await loseStreams(site, { AUDIT: RetentionPolicy.Interest, ...limitsStreams('B', 'C') });
     const { subjects } = await restoreAndWatch(site);
     const uploads = subjects.flatMap((each) => /^STREAM\.RESTORE\.(AUDIT|ORDERS|B|C)$/.exec(each)?.[1] ?? []);
