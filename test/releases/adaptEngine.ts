@@ -12,6 +12,7 @@ const operationNames = [
   'applyConfiguration',
   'backup',
   'backupConfiguration',
+  'copyStandaloneSet',
   'exportTgz',
   'planConfiguration',
   'planRestore',

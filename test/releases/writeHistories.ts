@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { AckPolicy } from 'nats';
 import { createKeyring, setKeyring, testKey } from '../support/encryption/testKeys';
 import { createContext, finishRun } from '../support/engine/engineRun';
@@ -11,7 +12,7 @@ import { readServerConfigurations } from './serverConfigurations';
 const stream = 'LEDGER';
 const consumer = 'BILLING';
 
-/** Writes an encrypted base and two increments, with new messages, acks and a deletion between them. */
+/** Writes an encrypted base and two increments, with new messages, acks and a deletion between them, and a full copy. */
 export async function writeEncryptedChain(run: FixtureRun): Promise<WrittenItem[]> {
   const context = 'chain';
   setKeyring(createKeyring([testKey], [testKey]));
@@ -24,10 +25,19 @@ export async function writeEncryptedChain(run: FixtureRun): Promise<WrittenItem[
     await withClient(run.url, (_, jsm) => jsm.streams.deleteMessage(stream, 4, false));
     const second = await runJob(run, context, 'second increment of an encrypted chain', 2);
     await deleteStream(run.url, stream);
-    return [base, first, second];
+    return [base, first, second, ...(await writeFullCopy(run, second))];
   } finally {
     setKeyring(undefined);
   }
+}
+
+/** Combines a chain into one unencrypted set in a location of its own, as `copy --full` does. */
+async function writeFullCopy({ release, folder, signal }: FixtureRun, increment: WrittenItem): Promise<WrittenItem[]> {
+  const { copyStandaloneSet } = release.engine;
+  if (copyStandaloneSet === undefined) return [];
+  const request = { source: increment.path ?? '', target: join(folder, 'combined') };
+  const { directory } = await copyStandaloneSet(request, createContext(signal));
+  return [{ ...increment, title: 'full copy of a chain', path: directory }];
 }
 
 /** Backs up a stream before and after it is recreated, verifies both sets, and accepts the reset. */
