@@ -24,7 +24,7 @@ import { runTimed } from '../tools/say.mjs';
 export async function reflectServers(versions) {
   const folder = mkdtempSync(join(tmpdir(), 'fields-'));
   const runGo = (/** @type {string[]} */ ...args) =>
-    runProgramOrThrow('go', args, { cwd: folder, env: { GOFLAGS: '' } });
+    runProgramOrThrow('go', args, { cwd: folder, env: { GOFLAGS: '', GOTOOLCHAIN: 'auto' } });
   /** @type {Map<string, ReflectedStruct[]>} */
   const structsByVersion = new Map();
   try {

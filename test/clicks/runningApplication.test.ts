@@ -8,6 +8,7 @@ import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
 import { backUpStream, readPayloads } from '../support/engine/replaceRun';
 import { startNatsServer } from '../support/servers/natsServer';
+import { newestV1Version } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 
@@ -17,7 +18,7 @@ describe('a stream whose application is running', () => {
   const temp = useTempDir();
 
   it('is repaired after a wipe with the default choices, and keeps the messages that were published since', async () => {
-    const server = cleanUp(await startNatsServer({ version: '2.14.9' }), (each) => each.stop());
+    const server = cleanUp(await startNatsServer({ version: newestV1Version }), (each) => each.stop());
     const { url } = server;
     await TestApplication.run(url, {}, async (app) => {
       const { ORDERS: orders, KV_STATE: values } = app.ledgers;
@@ -59,7 +60,7 @@ describe('a stream whose application is running', () => {
   });
 
   it('is replaced and rolled back with the default choices, and no reader misses a message', async () => {
-    const { url } = cleanUp(await startNatsServer({ version: '2.14.9' }), (each) => each.stop());
+    const { url } = cleanUp(await startNatsServer({ version: newestV1Version }), (each) => each.stop());
     await TestApplication.run(url, {}, async (app) => {
       const sets = join(await backUpStream(url, 'ORDERS', temp('workspace', 'jetstream-backups')), '..');
       const vscode = cleanUp(await openWithContexts(temp(), { test: { url } }), (each) => each.close());

@@ -6,10 +6,10 @@ import { rejectionsOf, useConfigurationRuns } from '../support/engine/configurat
 import { forceRejectedRestore, plainSettings, restoreRequest, runRestore } from '../support/engine/engineRun';
 import { backUpStream } from '../support/engine/replaceRun';
 import { startNatsServer, withNatsServer, type NatsServer } from '../support/servers/natsServer';
-import { intermediateServerVersions, latestServerVersions, natsServerVersions } from '../support/servers/tools';
+import { intermediateServerVersions, natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
 
-const [oldestVersion = '', ...newerVersions] = [...natsServerVersions, ...latestServerVersions];
+const [oldestVersion = '', ...newerVersions] = natsServerVersions;
 
 describe('consumers from nats-server 2.11', () => {
   const temp = useTempDir();

@@ -3,10 +3,8 @@ import { plainSettings } from '../support/engine/engineRun';
 import { startCluster } from '../support/servers/cluster';
 import { startHubAndLeaf } from '../support/servers/hubAndLeaf';
 import { startNatsServer } from '../support/servers/natsServer';
-import { intermediateServerVersions, latestServerVersions, natsServerVersions } from '../support/servers/tools';
+import { intermediateServerVersions, newestV1Version, newestVersion } from '../support/servers/tools';
 import { itChecksPredictions } from '../support/verdicts/itChecksPredictions';
-
-const [, archiveV1ServerVersion = '', archiveV2ServerVersion = ''] = natsServerVersions;
 
 interface RunningSetup {
   settings: ConnectionSettings;
@@ -37,13 +35,13 @@ async function toRunningSetup<T extends { url: string; stop(): Promise<void> }>(
   return { settings: plainSettings(server.url), stop: () => server.stop() };
 }
 
-for (const version of [...intermediateServerVersions, ...latestServerVersions])
+for (const version of intermediateServerVersions)
   describeSetup(`nats-server ${version}`, () => toRunningSetup(startNatsServer({ version })));
-describeSetup(`a hub ${archiveV1ServerVersion} behind a leaf node ${archiveV2ServerVersion}`, () =>
-  startHubAndLeaf(archiveV1ServerVersion, archiveV2ServerVersion),
+describeSetup(`a hub ${newestV1Version} behind a leaf node ${newestVersion}`, () =>
+  startHubAndLeaf(newestV1Version, newestVersion),
 );
-describeSetup(`a hub ${archiveV2ServerVersion} behind a leaf node ${archiveV1ServerVersion}`, () =>
-  startHubAndLeaf(archiveV2ServerVersion, archiveV1ServerVersion),
+describeSetup(`a hub ${newestVersion} behind a leaf node ${newestV1Version}`, () =>
+  startHubAndLeaf(newestVersion, newestV1Version),
 );
-for (const version of [archiveV1ServerVersion, archiveV2ServerVersion, ...latestServerVersions])
+for (const version of [newestV1Version, newestVersion])
   describeSetup(`a cluster of nats-server ${version}`, () => toRunningSetup(startCluster({ version })));

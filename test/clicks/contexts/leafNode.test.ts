@@ -1,13 +1,14 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { useTempDir } from '../../support/disk/tempDir';
 import { acrossLeafNode } from '../../support/servers/acrossLeafNode';
+import { newestVersion } from '../../support/servers/tools';
 import { openVscode } from '../../support/vscode/servedVscode';
 
 describe('a stream behind a leaf node in the workbench', () => {
   const temp = useTempDir();
 
   it('asks before it shows the messages of a large stream', () =>
-    acrossLeafNode({ version: '2.15.2', streamsOn: 'hub' }, async ({ settings, nc, jsm }) => {
+    acrossLeafNode({ version: newestVersion, streamsOn: 'hub' }, async ({ settings, nc, jsm }) => {
       await jsm.streams.add({ name: 'PHOTOS' });
       for (let id = 0; id < 30; id += 1) await nc.jetstream().publish('PHOTOS', new Uint8Array(30_000));
       const workspace = temp('workspace');

@@ -3,13 +3,14 @@ import { createFollowers } from '../../support/application/followers';
 import { backlog, history, mergeCommand, useSwapSite, type SwapStep } from '../../support/application/useSwapSite';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { readPayloads } from '../../support/engine/replaceRun';
+import { newestV1Version } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { openWithContexts } from '../../support/vscode/openWithContexts';
 
 describe('A stream that a killed operation has left closed', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
-  const site = useSwapSite('2.14.9', 1);
+  const site = useSwapSite(newestV1Version, 1);
   const { folder } = site.tool;
   const resolveRow = /^Resolve Operation on ORDERS…/;
   const ownLocation = () => folder('workspace', 'jetstream-backups');

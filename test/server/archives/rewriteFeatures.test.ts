@@ -18,11 +18,9 @@ import {
 import { eventually } from '../../support/eventually';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { withNatsServer } from '../../support/servers/natsServer';
-import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
+import { hasArchiveV2, natsServerVersions, newestVersion } from '../../support/servers/tools';
 import { createSampleStreams, readStream, withClient } from '../../support/streams/sampleStreams';
 import { waitTimeoutMs } from '../../support/waitTimeout';
-
-const newestVersion = natsServerVersions.at(-1) ?? '';
 
 for (const version of natsServerVersions) {
   describe(`a rewritten archive on nats-server ${version}`, () => {

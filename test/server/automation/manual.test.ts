@@ -55,7 +55,7 @@ function readSections(page: string): { heading: string; examples: Example[] }[] 
     }));
 }
 
-/** Removes the times, sizes and durations from an output, which differ between runs. */
+/** Removes the times, sizes, durations and patch versions from an output, which differ between runs. */
 function maskMeasurements(output: string): string {
   return output
     .replaceAll(/\d{4}-\d\d-\d\dT[\d:.-]+Z(-\d+)?/g, '<time>')
@@ -63,6 +63,7 @@ function maskMeasurements(output: string): string {
     .replaceAll(/\([^()]* ago\)/g, '<age>')
     .replaceAll(/[\d.]+ (B|KiB|ms|s|min)\b/g, '<amount>')
     .replaceAll(/(?<=the manifest lists )\d+/g, '<amount>')
+    .replaceAll(/(?<=nats-server 2\.\d+\.)\d+/g, '<patch>')
     .replaceAll(/ +/g, ' ')
     .trim();
 }

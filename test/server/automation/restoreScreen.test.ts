@@ -3,6 +3,7 @@ import { AckPolicy, RetentionPolicy } from 'nats';
 import { answerOnTerminal } from '../../support/cli/answerOnTerminal';
 import { useTool } from '../../support/engine/useTool';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 import { writeContextFiles } from '../../support/vscode/contextFiles';
 
@@ -10,7 +11,7 @@ describe('a repair or restore on a terminal of 80 columns', () => {
   const tool = useTool();
   let server: NatsServer;
   beforeEach(async function () {
-    server = await startNatsServer({ version: '2.14.9' });
+    server = await startNatsServer({ version: newestV1Version });
     if (process.platform !== 'linux') this.skip();
     writeContextFiles(tool.folder(), { prod: { url: server.url } });
     tool.env['NATS_CONTEXT'] = 'prod';
@@ -178,7 +179,7 @@ describe('a repair or restore on a terminal of 80 columns', () => {
   });
 
   it('mentions neither temporary readers nor the data directory in a move to another server', async () => {
-    const source = await startNatsServer({ version: '2.15.2' });
+    const source = await startNatsServer({ version: newestVersion });
     try {
       writeContextFiles(tool.folder(), { old: { url: source.url } });
       await withClient(source.url, async (nc, jsm) => {

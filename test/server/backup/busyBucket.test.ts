@@ -24,9 +24,10 @@ import { backupRequest, plainSettings, restoreRequest, runRestore } from '../../
 import { startHubAndLeaf } from '../../support/servers/hubAndLeaf';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { startNatsServer, withNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { newestVersion } from '../../support/servers/tools';
 import { readStream, withClient } from '../../support/streams/sampleStreams';
 
-const version = '2.15.2';
+const version = newestVersion;
 /** Number of filler messages. Exceeds what a server with two threads reads ahead while a snapshot is paused. */
 const fillerCount = 24;
 /** Settings for a user who can take snapshots but cannot read individual messages. */

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { RetentionPolicy, StorageType, type StreamConfig } from 'nats';
 import { findPrintedCommand, listPrintedCommands, useToolWithServer } from '../../support/cli/useConfigurationTool';
+import { newestV1Version } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
 describe('a backup that cannot save a memory stream', () => {
-  const { url, run, runInShell } = useToolWithServer('2.14.9');
+  const { url, run, runInShell } = useToolWithServer(newestV1Version);
   const create = (config: Partial<StreamConfig>) => withClient(url(), (_, jsm) => jsm.streams.add(config));
   beforeEach(() => create({ name: 'TYPING', storage: StorageType.Memory, retention: RetentionPolicy.Interest }));
 

@@ -7,7 +7,7 @@ import { readManifest, writeManifest } from '../../../src/engine/backupSet/manif
 import { answerOnTerminal } from '../../support/cli/answerOnTerminal';
 import { eventually } from '../../support/eventually';
 import { useToolSite, type ToolSite } from '../../support/history/toolSite';
-import { natsServerVersions } from '../../support/servers/tools';
+import { natsServerVersions, newestV1Version } from '../../support/servers/tools';
 import { markStreamAsRequiringNewerServer } from '../../support/streams/requireNewerServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
@@ -116,7 +116,7 @@ for (const version of natsServerVersions)
 
 describe('the output of nightly backups', () => {
   let site: ToolSite;
-  useToolSite((started) => (site = started), '2.14.9');
+  useToolSite((started) => (site = started), newestV1Version);
 
   it('omits the consumer of a KV watcher', async () => {
     await site.changeKeys('KV_A', 'put', ['key']);

@@ -14,6 +14,7 @@ import { finishRun } from '../../support/engine/engineRun';
 import { useLocationTool } from '../../support/engine/locationTool';
 import { parseTarFiles, serializeTarFile } from '../../support/mutation/mutateTar';
 import { startNatsServer, withNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../../support/streams/sampleStreams';
 import { encodeS2, tarEnd } from '../../unit/archive/makeArchive';
 import { verify } from '../../unit/archive/verify';
@@ -29,7 +30,7 @@ describe('a backup in which only a later check finds a skipped block', () => {
     (await runForResult<BackupListing>(0, 'list')).sets.map(({ condition }) => condition);
 
   beforeEach(async () => {
-    server = await startNatsServer({ version: '2.14.9' });
+    server = await startNatsServer({ version: newestV1Version });
     await withClient(server.url, async (nc, jsm) => {
       // With this limit, the server uses blocks of 32 kB.
       await jsm.streams.add({ name: 'S', subjects: ['s'], max_bytes: 120_000 });
@@ -116,7 +117,7 @@ describe('a backup in which only a later check finds an unrestorable message', (
       });
       await run(0, 'backup');
     });
-    const { directory } = await withNatsServer({ version: '2.15.2' }, async (server) => {
+    const { directory } = await withNatsServer({ version: newestVersion }, async (server) => {
       ({ url } = server);
       await run(0, 'restore', '--yes');
       return await runForResult<{ directory: string }>(3, 'backup');

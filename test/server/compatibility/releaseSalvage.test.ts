@@ -5,11 +5,11 @@ import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } fr
 import { writeDamagedStore } from '../../support/salvage/damagedStore';
 import { useStoreSite } from '../../support/salvage/storeSite';
 import { withNatsServer } from '../../support/servers/natsServer';
-import { repositoryRoot } from '../../support/servers/tools';
+import { newestV1Version, repositoryRoot } from '../../support/servers/tools';
 import { readStream } from '../../support/streams/sampleStreams';
 
 const commit = 'fe4dc63';
-const version = '2.14.9';
+const version = newestV1Version;
 
 describe(`release ${commit} with a salvaged set`, () => {
   const site = useStoreSite(version);

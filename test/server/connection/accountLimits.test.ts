@@ -12,9 +12,10 @@ import { buildLimitedAccountConfig } from '../../support/servers/limitedAccounts
 import { startNatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/network/relay';
 import { connectTestClient } from '../../support/servers/testClient';
+import { newestVersion } from '../../support/servers/tools';
 import { matrixUnless } from '../../support/tiers';
 
-const version = '2.15.2';
+const version = newestVersion;
 const largeBytes = 900_000;
 const confirm = (names: string[]) => ['--yes', ...names.flatMap((name) => ['--confirm', name])];
 const replace = (...names: string[]) => ['restore', '--existing', 'replace', ...confirm(names)];

@@ -19,12 +19,11 @@ import {
 import { eventually } from '../../support/eventually';
 import { startCluster, type Cluster } from '../../support/servers/cluster';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
-import { natsServerVersions } from '../../support/servers/tools';
+import { natsServerVersions, newestV1Version, newestVersion } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const oldestVersion = '2.9.10';
-const hubVersion = '2.14.9';
-const newestVersion = '2.15.2';
+const hubVersion = newestV1Version;
 
 if ([oldestVersion, hubVersion, newestVersion].every((version) => natsServerVersions.includes(version))) {
   describe('a JetStream API that is handled by a server other than the connected one', () => {

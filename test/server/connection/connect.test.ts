@@ -7,9 +7,7 @@ import { eachServer } from '../../support/servers/eachServer';
 import { eventually } from '../../support/eventually';
 import { startNatsServer, withNatsServer, type NatsServerOptions } from '../../support/servers/natsServer';
 import { startRecorder } from '../../support/streams/tcpRecorder';
-import { natsServerVersions } from '../../support/servers/tools';
-
-const newestVersion = natsServerVersions.at(-1) ?? '';
+import { newestVersion } from '../../support/servers/tools';
 
 function settingsOf(servers: string[], rest: Partial<ConnectionSettings> = {}): ConnectionSettings {
   return { context: 'test', servers, credentials: {}, apiPrefix: '$JS.API', ...rest };

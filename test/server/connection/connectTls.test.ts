@@ -11,9 +11,8 @@ import { natsCli } from '../../support/servers/natsCli';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { startTlsBalancer } from '../../support/servers/network/tlsBalancer';
 import { startRecorder } from '../../support/streams/tcpRecorder';
-import { natsServerVersions } from '../../support/servers/tools';
+import { natsServerVersions, newestVersion } from '../../support/servers/tools';
 
-const newestVersion = natsServerVersions.at(-1) ?? '';
 const secrets = { user: 'anna-the-user', password: 'geheim-password', token: 'geheim-token' };
 const authority = createCertificate('authority');
 const folder = mkdtempSync(join(tmpdir(), 'tls-'));

@@ -13,6 +13,7 @@ import { startNatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/network/relay';
 import { createOperatorSetup, type OperatorUser } from '../../support/servers/operator';
 import { connectTestClient } from '../../support/servers/testClient';
+import { newestVersion } from '../../support/servers/tools';
 import { writeContextFiles } from '../../support/vscode/contextFiles';
 
 const replace = ['restore', '--existing', 'replace', '--yes', '--confirm', 'ORDERS'];
@@ -33,7 +34,7 @@ describe('the credentials of a hosted account', () => {
   }
 
   async function start(config = operator.config) {
-    const { url } = cleanUp(await startNatsServer({ version: '2.15.2', config }), (each) => each.stop());
+    const { url } = cleanUp(await startNatsServer({ version: newestVersion, config }), (each) => each.stop());
     const nc = await connect(url, lasting);
     const jsm = await nc.jetstreamManager();
     await jsm.streams.add({ name: 'ORDERS', subjects: ['ORDERS.*'] });
@@ -150,7 +151,7 @@ describe('a token from a flag next to a credentials file that does not exist', (
   it('is sent alone with a warning, unless --creds names the file', async () => {
     const token = 's3cret-token';
     const config = `authorization { token: "${token}" }`;
-    const { url } = cleanUp(await startNatsServer({ version: '2.15.2', config }), (each) => each.stop());
+    const { url } = cleanUp(await startNatsServer({ version: newestVersion, config }), (each) => each.stop());
     const nc = cleanUp(await connectTestClient({ servers: url, token }), (each) => each.close());
     await (await nc.jetstreamManager()).streams.add({ name: 'ORDERS' });
     const missing = (tool.env['NATS_CREDS'] = tool.folder('missing.creds'));

@@ -4,11 +4,12 @@ import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { plainSettings } from '../../support/engine/engineRun';
 import { startCluster } from '../../support/servers/cluster';
+import { newestV1Version } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
 describe('a consumer whose only server is offline', () => {
   it('is reported once as missing, even though the server response also has an unnamed entry for it', async () => {
-    const cluster = await startCluster({ version: '2.14.9' });
+    const cluster = await startCluster({ version: newestV1Version });
     try {
       const [onlineConsumers, offlineConsumers] = await withClient(cluster.url, async (_, jsm) => {
         await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], num_replicas: 3 });

@@ -9,11 +9,10 @@ import { eventually } from '../../support/eventually';
 import { startCluster } from '../../support/servers/cluster';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { useRoutes, webSocketConfig, webSocketPortOf } from '../../support/servers/network/routes';
-import { natsServerVersions } from '../../support/servers/tools';
+import { natsServerVersions, newestVersion } from '../../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../../support/streams/sampleStreams';
 import { writeContextFiles } from '../../support/vscode/contextFiles';
 
-const newestVersion = natsServerVersions.at(-1) ?? '';
 const login = { user: 'tunnel', password: 'p@ss/w0rd' };
 const proxyUrlOf = (port: number) => `socks5://tunnel:${encodeURIComponent(login.password)}@127.0.0.1:${port}`;
 const messageBytes = 100_000;

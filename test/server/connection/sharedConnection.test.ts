@@ -4,10 +4,11 @@ import { useCleanUp } from '../../support/disk/cleanUp';
 import { plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { startNatsServer } from '../../support/servers/natsServer';
+import { newestVersion } from '../../support/servers/tools';
 
 describe('a shared connection whose server has stopped', () => {
   const cleanUp = useCleanUp();
-  const version = '2.15.2';
+  const version = newestVersion;
 
   it('can be used after the next attempt to reconnect, if the server has restarted', async () => {
     const server = cleanUp(await startNatsServer({ version }), (each) => each.stop());

@@ -7,13 +7,14 @@ import { useCleanUp } from '../../support/disk/cleanUp';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/network/relay';
 import { connectTestClient } from '../../support/servers/testClient';
+import { newestVersion } from '../../support/servers/tools';
 
 describe('a connection whose pings wait behind an upload', () => {
   const cleanUp = useCleanUp();
 
   /** Fills a window that takes eight ping intervals to reach the server. */
   async function startUpload() {
-    const { url } = cleanUp(await startNatsServer({ version: '2.15.2' }), (each) => each.stop());
+    const { url } = cleanUp(await startNatsServer({ version: newestVersion }), (each) => each.stop());
     const receiver = cleanUp(await connectTestClient({ servers: url }), (each) => each.close());
     receiver.subscribe('chunks', { callback: (_, message) => void message.respond() });
     await receiver.flush();

@@ -9,13 +9,14 @@ import { plainSettings } from '../../support/engine/engineRun';
 import { backUpForReplace } from '../../support/engine/replaceRun';
 import { eventually } from '../../support/eventually';
 import { withNatsServer } from '../../support/servers/natsServer';
+import { newestVersion } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-describe('a sourcing stream whose origins are restored concurrently on nats-server 2.15.2', () => {
+describe(`a sourcing stream whose origins are restored concurrently on nats-server ${newestVersion}`, () => {
   const temp = useTempDir();
 
   it('keeps the start for one origin if the upload of another fails', async () => {
-    await withNatsServer({ version: '2.15.2' }, async ({ url }) => {
+    await withNatsServer({ version: newestVersion }, async ({ url }) => {
       const planOrigin = async (name: string) => {
         await withClient(url, (nc, jsm) => jsm.streams.add({ name }).then(() => nc.jetstream().publish(name, name)));
         const { planned } = await (await backUpForReplace(url, name, temp(name)))();

@@ -5,9 +5,10 @@ import { StoreCompression, type StreamConfig } from 'nats';
 import { readFollower } from '../../support/application/followers';
 import { useToolWithServer } from '../../support/cli/useConfigurationTool';
 import { withNatsServer } from '../../support/servers/natsServer';
+import { newestVersion } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
-const version = '2.15.2';
+const version = newestVersion;
 const replace = ['restore', '--stream', 'ORDERS', '--existing', 'replace', '--confirm', 'ORDERS', '--yes'];
 const continued = [...replace, '--next-sequence', 'auto'];
 const declaration = JSON.stringify({ name: 'ALL', sources: [{ name: 'ORDERS' }] });

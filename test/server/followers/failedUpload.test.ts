@@ -8,10 +8,11 @@ import { createFollowers, readFollower } from '../../support/application/followe
 import { assertReceived } from '../../support/application/ledger';
 import { backlog, history, mergeCommand, useSwapSite } from '../../support/application/useSwapSite';
 import { createContext, plainSettings } from '../../support/engine/engineRun';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-describe('the rollback of a repair whose upload could be read on nats-server 2.15.2', () => {
-  const site = useSwapSite('2.15.2', 1);
+describe(`the rollback of a repair whose upload could be read on nats-server ${newestVersion}`, () => {
+  const site = useSwapSite(newestVersion, 1);
   const publish = (payload: string) => withClient(site.url(), (nc) => nc.jetstream().publish('ORDERS.new', payload));
   const drain = () => drainConsumer(site.url(), 'ORDERS', 'worker');
   const rollbacks = {
@@ -90,8 +91,8 @@ function useFailingUpload(version: string, replicas: number, command: string, ex
   return { site, publish, remove, fail, assertRepetitionReaches };
 }
 
-describe('a failed restore of a missing, sourced origin on a cluster of nats-server 2.15.2', () => {
-  const { site, remove, fail, assertRepetitionReaches } = useFailingUpload('2.15.2', 3, 'restore', 1);
+describe(`a failed restore of a missing, sourced origin on a cluster of nats-server ${newestVersion}`, () => {
+  const { site, remove, fail, assertRepetitionReaches } = useFailingUpload(newestVersion, 3, 'restore', 1);
   let mirror: string;
   beforeEach(async () => {
     await site.createBacklog();
@@ -126,8 +127,8 @@ describe('a failed restore of a missing, sourced origin on a cluster of nats-ser
   });
 });
 
-describe('a failed repair of an origin without a safety backup on nats-server 2.14.9', () => {
-  const { site, publish, remove, fail, assertRepetitionReaches } = useFailingUpload('2.14.9', 1, 'repair', 3);
+describe(`a failed repair of an origin without a safety backup on nats-server ${newestV1Version}`, () => {
+  const { site, publish, remove, fail, assertRepetitionReaches } = useFailingUpload(newestV1Version, 1, 'repair', 3);
 
   for (const state of ['unused', 'missing'])
     it(`keeps an origin that was ${state} closed once its followers have read the upload`, async () => {

@@ -3,9 +3,10 @@ import { DiscardPolicy, RetentionPolicy } from 'nats';
 import { useFollowedStream } from '../../support/application/useFollowedStream';
 import { numbered } from '../../support/engine/useMergeSite';
 import { eventually } from '../../support/eventually';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-for (const version of ['2.14.9', '2.15.2'])
+for (const version of [newestV1Version, newestVersion])
   describe(`a full sourcing stream of an interest stream on nats-server ${version} @versions`, () => {
     const site = useFollowedStream(version, 1);
     const setLimit = (max: number) =>

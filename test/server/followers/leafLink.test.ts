@@ -6,12 +6,13 @@ import { numbered } from '../../support/engine/useMergeSite';
 import { eventually } from '../../support/eventually';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/network/relay';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
 /** The leaf node reaches the hub's API under a prefix, as it would under a domain. */
 const hubConfig = `leafnodes { listen: "127.0.0.1:-1" }\nmappings { "$JS.hub.API.>": "$JS.API.>" }`;
 
-for (const version of ['2.14.9', '2.15.2'])
+for (const version of [newestV1Version, newestVersion])
   describe(`followers behind a cut leaf node connection of nats-server ${version}`, () => {
     const site = useFollowedStream(version, 1, hubConfig);
     const cleanUp = useCleanUp();

@@ -7,11 +7,12 @@ import { useFollowedStream } from '../../support/application/useFollowedStream';
 import { useConfigurationTool } from '../../support/cli/useConfigurationTool';
 import { eventually } from '../../support/eventually';
 import { startCluster, type Cluster } from '../../support/servers/cluster';
+import { newestVersion } from '../../support/servers/tools';
 import { useServerVersion } from '../../support/servers/useServerVersion';
 import { withClient } from '../../support/streams/sampleStreams';
 
-describe('a stream that sources a restored origin on a cluster of nats-server 2.15.2', () => {
-  const site = useFollowedStream('2.15.2', 3);
+describe(`a stream that sources a restored origin on a cluster of nats-server ${newestVersion}`, () => {
+  const site = useFollowedStream(newestVersion, 3);
 
   it('repeats nothing after two recreations and a deploy without a message in between', async () => {
     await site.create(RetentionPolicy.Limits);
@@ -41,14 +42,14 @@ describe('a stream that sources a restored origin on a cluster of nats-server 2.
   });
 });
 
-describe('a stream that sources an origin whose only server is lost, on nats-server 2.15.2', () => {
-  useServerVersion('2.15.2');
+describe(`a stream that sources an origin whose only server is lost, on nats-server ${newestVersion}`, () => {
+  useServerVersion(newestVersion);
   const tool = useConfigurationTool();
   let cluster: Cluster;
   afterEach(() => cluster.stop());
 
   it('repeats nothing after the origin is replaced', async () => {
-    cluster = await startCluster({ version: '2.15.2', config: (server) => `server_tags: [${server}]` });
+    cluster = await startCluster({ version: newestVersion, config: (server) => `server_tags: [${server}]` });
     const { url, name, servers } = cluster;
     const placeOn = (server: string) => ({ placement: { cluster: name, tags: [server] } });
     await withClient(url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', ...placeOn('n3') }));
@@ -70,8 +71,8 @@ describe('a stream that sources an origin whose only server is lost, on nats-ser
   });
 });
 
-describe('a stream that sources a restored origin on nats-server 2.15.2', () => {
-  const site = useFollowedStream('2.15.2', 1);
+describe(`a stream that sources a restored origin on nats-server ${newestVersion}`, () => {
+  const site = useFollowedStream(newestVersion, 1);
   const deleteWorker = () => withClient(site.url(), (_, jsm) => jsm.consumers.delete('ORDERS', 'worker'));
   const runWithLostWorker = (command: string[]) =>
     site.start(command, (step) => (step === 'directly after the upload' ? deleteWorker() : undefined)).ended;
@@ -123,10 +124,10 @@ describe('a stream that sources a restored origin on nats-server 2.15.2', () => 
   });
 });
 
-describe('a sourcing stream that the user may not update on nats-server 2.15.2', () => {
+describe(`a sourcing stream that the user may not update on nats-server ${newestVersion}`, () => {
   const permissions = '{ publish: { deny: "$JS.API.STREAM.UPDATE.ORDERS_ARCHIVE" } }';
   const config = `authorization { users: [{ user: app, password: secret, permissions: ${permissions} }] }\nno_auth_user: app`;
-  const site = useFollowedStream('2.15.2', 1, config);
+  const site = useFollowedStream(newestVersion, 1, config);
 
   it('keeps its origin from being recreated with a new identity', async () => {
     await site.create(RetentionPolicy.Limits);

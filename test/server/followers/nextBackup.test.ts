@@ -3,9 +3,10 @@ import { RetentionPolicy } from 'nats';
 import { drainConsumer } from '../../support/application/checkAftermath';
 import { useFollowedStream } from '../../support/application/useFollowedStream';
 import { eventually } from '../../support/eventually';
+import { newestVersion } from '../../support/servers/tools';
 
-describe('the backup after the merge of a followed interest stream on nats-server 2.15.2', () => {
-  const site = useFollowedStream('2.15.2', 1);
+describe(`the backup after the merge of a followed interest stream on nats-server ${newestVersion}`, () => {
+  const site = useFollowedStream(newestVersion, 1);
 
   it('reports no loss once the worker has finished all messages', async () => {
     await site.create(RetentionPolicy.Interest);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { RetentionPolicy } from 'nats';
 import { operations, useFollowedStream } from '../../support/application/useFollowedStream';
 import { describeServers } from '../../support/application/useSwapSite';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
 
 /** One case for each fault of a server. The other combinations run in the whole matrix. */
 const fullTierCases = new Set([
@@ -13,13 +14,22 @@ const fullTierCases = new Set([
   '2.15.2 1 workqueue recreation',
   '2.12.15 1 interest recreation in use',
   '2.12.15 1 workqueue recreation',
-  '2.15.2 3 limits merge in use',
-  '2.15.2 3 limits recreation',
-  '2.15.2 3 interest replace',
+  `${newestV1Version} 1 interest merge`,
+  `${newestVersion} 1 workqueue recreation`,
+  `${newestVersion} 3 limits merge in use`,
+  `${newestVersion} 3 limits recreation`,
+  `${newestVersion} 3 interest replace`,
 ]);
 
-for (const version of ['2.12.15', '2.14.9', '2.15.2'])
-  for (const replicas of [1, 3])
+// The faults of standalone servers 2.14.9 and 2.15.2 are fixed in later patch releases.
+for (const [version, replicaCounts] of [
+  ['2.12.15', [1, 3]],
+  ['2.14.9', [1]],
+  ['2.15.2', [1]],
+  [newestV1Version, [1, 3]],
+  [newestVersion, [1, 3]],
+] as const)
+  for (const replicas of replicaCounts)
     for (const retention of Object.values(RetentionPolicy))
       describe(`the followers of a stream with ${retention} retention on ${describeServers(version, replicas)}`, () => {
         const site = useFollowedStream(version, replicas);

@@ -7,14 +7,15 @@ import { useTool } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
 import { startHubAndLeaf, type HubAndLeaf } from '../../support/servers/hubAndLeaf';
 import type { NatsServer } from '../../support/servers/natsServer';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
 import { consume, createConsumer } from '../../support/streams/consumerClients';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
 const source = { name: 'ORDERS', external: { api: '$JS.edge.API' } };
 
-for (const version of ['2.14.9', '2.15.2'])
+for (const version of [newestV1Version, newestVersion])
   describe(`a hub that sources a leaf node of nats-server ${version} @versions`, () => {
-    const copiesAgain = version === '2.15.2';
+    const copiesAgain = version === newestVersion;
     const tool = useTool();
     let site: HubAndLeaf;
     const run = async ({ url }: NatsServer, ...args: string[]) =>

@@ -3,6 +3,7 @@ import { RetentionPolicy, type ConsumerConfig, type StreamSource } from 'nats';
 import { awaitConnection, readFollower } from '../../support/application/followers';
 import { describeServers, mergeCommand, useSwapSite } from '../../support/application/useSwapSite';
 import { eventually } from '../../support/eventually';
+import { hasArchiveV2, newestV1Version, newestVersion } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { matrixUnless } from '../../support/tiers';
 
@@ -43,7 +44,7 @@ function useSourceWithConsumer(version: string, replicas: number) {
   return { ...site, backUp, restore, createOrigin, createArchive, copyPastBackup, publishAndCopy, assertContinued };
 }
 
-for (const version of ['2.14.9', '2.15.2'])
+for (const version of [newestV1Version, newestVersion])
   for (const replicas of [1, 3])
     describe(`a source with a user's consumer on ${describeServers(version, replicas)}`, () => {
       const site = useSourceWithConsumer(version, replicas);
@@ -53,7 +54,7 @@ for (const version of ['2.14.9', '2.15.2'])
         const { out } = await site.run(0, ...replaceCommand);
         await site.assertContinued();
         assert.doesNotMatch(out, /opt_start_seq|stop the clients/);
-        assert.equal(out.includes('ack floor a second time'), version === '2.15.2');
+        assert.equal(out.includes('ack floor a second time'), hasArchiveV2(version));
       });
 
       it(`may reset that consumer before an interest stream is compared${matrixUnless(replicas === 1)}`, async () => {
@@ -67,6 +68,7 @@ for (const version of ['2.14.9', '2.15.2'])
       });
     });
 
+// Servers 2.15.2 and 2.14.9 discard new messages if a source stays subscribed, so they show whether the waits work.
 describe("the plan for a source with a user's consumer on nats-server 2.15.2", () => {
   const site = useSourceWithConsumer('2.15.2', 1);
 
@@ -141,8 +143,8 @@ describe("the plan for a source with a user's consumer on nats-server 2.14.9", (
 });
 
 // Server 2.15.2 sometimes skips the repeats; see `withFollowerWaits`.
-describe("the plan for a source with a user's consumer on nats-server 2.15.4", () => {
-  const site = useSourceWithConsumer('2.15.4', 1);
+describe(`the plan for a source with a user's consumer on nats-server ${newestVersion}`, () => {
+  const site = useSourceWithConsumer(newestVersion, 1);
 
   for (const retention of [RetentionPolicy.Limits, RetentionPolicy.Interest])
     it(`lets the source of a stream with ${retention} retention stay subscribed if the sequences continue`, async () => {

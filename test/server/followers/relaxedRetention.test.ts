@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { RetentionPolicy } from 'nats';
 import { useFollowedStream } from '../../support/application/useFollowedStream';
 import { backlog } from '../../support/application/useSwapSite';
+import { newestV1Version } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-describe('the upload of a followed interest stream with limits retention to nats-server 2.14.9', () => {
-  const site = useFollowedStream('2.14.9', 1);
+describe(`the upload of a followed interest stream with limits retention to nats-server ${newestV1Version}`, () => {
+  const site = useFollowedStream(newestV1Version, 1);
   const finish = ['restore', '--resolve', 'finish'];
   const readState = async () => {
     const { config, state } = await site.readInfo();

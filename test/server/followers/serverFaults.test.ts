@@ -5,19 +5,24 @@ import { useFollowedStream } from '../../support/application/useFollowedStream';
 import { backlog, useSwapSite } from '../../support/application/useSwapSite';
 import { readPayloads } from '../../support/engine/replaceRun';
 import { eventually } from '../../support/eventually';
-import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
+import { hasArchiveV2, natsServerVersions, newestV1Version, newestVersion } from '../../support/servers/tools';
 import { moveLeader } from '../../support/streams/moveLeader';
 import { withClient } from '../../support/streams/sampleStreams';
 
-for (const version of ['2.14.9', '2.15.2'])
+for (const [version, losesMessages] of [
+  ['2.14.9', true],
+  ['2.15.2', true],
+  [newestV1Version, false],
+  [newestVersion, false],
+] as const)
   describe(`a followed interest stream on nats-server ${version} @versions`, () => {
     const site = useFollowedStream(version, 1);
 
-    it('loses its waiting messages at a restart without any restore', async () => {
+    it(`${losesMessages ? 'loses' : 'keeps'} its waiting messages at a restart without any restore`, async () => {
       await site.create(RetentionPolicy.Interest);
       assert.equal((await site.readInfo()).state.messages, backlog.length);
       await site.restart();
-      assert.equal((await site.readInfo()).state.messages, 0);
+      assert.equal((await site.readInfo()).state.messages, losesMessages ? 0 : backlog.length);
     });
   });
 

@@ -9,7 +9,7 @@ import { plainSettings } from '../../support/engine/engineRun';
 import { useChain } from '../../support/engine/useChain';
 import { withFault } from '../../support/faults/withFault';
 import { eachServer, eachServerTiered } from '../../support/servers/eachServer';
-import { hasArchiveV2 } from '../../support/servers/tools';
+import { hasArchiveV2, newestV1Version } from '../../support/servers/tools';
 import { deleteStream } from '../../support/streams/sampleStreams';
 
 eachServerTiered('a run with the incremental option', (server, version) => {
@@ -198,7 +198,7 @@ eachServer('a run with the incremental option after a rewind', (server, version)
   useKeys([], []);
 
   // A V1 archive keeps the creation time, so that only the messages show the rewind.
-  it(`takes a snapshot of a stream that has grown again${version === '2.14.9' ? ' @quick' : ''}`, async () => {
+  it(`takes a snapshot of a stream that has grown again${version === newestV1Version ? ' @quick' : ''}`, async () => {
     const { set } = await backUp();
     await addIncrement();
     await replaceFrom(set);

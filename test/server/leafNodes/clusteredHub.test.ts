@@ -8,9 +8,10 @@ import { plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { startCluster } from '../../support/servers/cluster';
 import { withNatsServer } from '../../support/servers/natsServer';
+import { newestVersion } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const version = '2.15.2';
+const version = newestVersion;
 const metadata = { text: 'x'.repeat(100_000) };
 const sharedAccounts = 'accounts { SYS { users [{ user: sys, password: sys }] } }\nsystem_account: SYS';
 

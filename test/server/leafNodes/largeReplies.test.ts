@@ -22,6 +22,7 @@ import { buildDeleteStreamRequest } from '../../support/engine/replaceRun';
 import { eventually } from '../../support/eventually';
 import { acrossLeafNode } from '../../support/servers/acrossLeafNode';
 import { startCluster } from '../../support/servers/cluster';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;
@@ -43,8 +44,8 @@ async function readLatestBodySize(url: string): Promise<number | undefined> {
 }
 
 for (const [version, streamsOn] of [
-  ['2.15.2', 'hub'],
-  ['2.14.9', 'leaf'],
+  [newestVersion, 'hub'],
+  [newestV1Version, 'leaf'],
 ] as const) {
   describe(`streams on a ${version} ${streamsOn} across a leaf node connection`, () => {
     const folder = useTempDir();
@@ -215,7 +216,7 @@ for (const [version, streamsOn] of [
       }));
 
     it('resumes a restored source at the first new message of an origin that was restored from an older backup', async function () {
-      if (version !== '2.15.2') this.skip();
+      if (version !== newestVersion) this.skip();
       await acrossLeafNode(route, async ({ settings, nc, jsm }) => {
         const awaitMessages = (count: number) =>
           eventually(async () => assert.equal((await jsm.streams.info('ALL')).state.messages, count));
@@ -241,7 +242,7 @@ for (const [version, streamsOn] of [
 
 describe('a cluster without leaf nodes', () => {
   it('shows a 900 kB message on every server', async () => {
-    const cluster = await startCluster({ version: '2.15.2' });
+    const cluster = await startCluster({ version: newestVersion });
     try {
       await withClient(cluster.url, async (nc, jsm) => {
         await jsm.streams.add({ name: 'S' });

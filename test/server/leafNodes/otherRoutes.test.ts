@@ -7,6 +7,7 @@ import { plainSettings } from '../../support/engine/engineRun';
 import { acrossLeafNode } from '../../support/servers/acrossLeafNode';
 import { Deployment } from '../../support/servers/deployment';
 import { withNatsServer } from '../../support/servers/natsServer';
+import { newestVersion } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const body = new Uint8Array(900_000);
@@ -24,7 +25,7 @@ async function assertShowsLargeMessage(settings: ConnectionSettings): Promise<vo
 describe('a 900 kB message on a route that it cannot close', () => {
   it('is shown from another cluster of a supercluster without leaf nodes', async () => {
     const clusters = { east: ['n1', 'n2'], west: ['n3', 'n4'] };
-    const deployment = await Deployment.start({ version: '2.15.2', clusters });
+    const deployment = await Deployment.start({ version: newestVersion, clusters });
     try {
       await deployment.createStream('S', 'n3');
       await deployment.withClient((nc) => nc.jetstream().publish('S', body));
@@ -47,7 +48,7 @@ describe('a 900 kB message on a route that it cannot close', () => {
       B { users: [{ user: b, password: b }], imports: [{ service: { account: A, subject: "$JS.API.STREAM.>" }, to: "a.STREAM.>" }] }
     }
     no_auth_user: a`;
-    return withNatsServer({ version: '2.15.2', config }, async ({ url }) => {
+    return withNatsServer({ version: newestVersion, config }, async ({ url }) => {
       await withClient(url, async (nc, jsm) => {
         await jsm.streams.add({ name: 'S' });
         await nc.jetstream().publish('S', body);

@@ -3,10 +3,11 @@ import { randomBytes } from 'node:crypto';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, runBackup } from '../../support/engine/engineRun';
 import { acrossLeafNode, type LeafRoute } from '../../support/servers/acrossLeafNode';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
 
 const messageCount = 140;
 
-for (const version of ['2.14.9', '2.15.2']) {
+for (const version of [newestV1Version, newestVersion]) {
   describe(`the backup of a large stream across a leaf node connection on nats-server ${version}`, () => {
     const folder = useTempDir();
 

@@ -7,15 +7,16 @@ import { eventually } from '../../support/eventually';
 import { ToolSite } from '../../support/history/toolSite';
 import { startCluster } from '../../support/servers/cluster';
 import { firstBlockOf } from '../../support/servers/streamFolderOf';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
 import { useServerVersion } from '../../support/servers/useServerVersion';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
 for (const [version, replicas] of [
   ['2.10.29', 1],
   ['2.12.15', 1],
-  ['2.14.9', 1],
-  ['2.15.2', 1],
-  ['2.15.2', 3],
+  [newestV1Version, 1],
+  [newestVersion, 1],
+  [newestVersion, 3],
 ] as const) {
   describe(`a merge under a running application on ${replicas > 1 ? 'a cluster of ' : ''}nats-server ${version}`, () => {
     useServerVersion(version);

@@ -5,13 +5,14 @@ import { backUpStream } from '../../support/engine/replaceRun';
 import { numbered, useMergeSite } from '../../support/engine/useMergeSite';
 import { eventually } from '../../support/eventually';
 import { startNatsServer, withNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { newestV1Version } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const older = numbered('old', 20);
 
 describe('a merge that is refused', () => {
   let server: NatsServer;
-  before(async () => (server = await startNatsServer({ version: '2.14.9' })));
+  before(async () => (server = await startNatsServer({ version: newestV1Version })));
   after(() => server.stop());
   const site = useMergeSite(() => server.url);
   let backup: string;

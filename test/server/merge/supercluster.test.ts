@@ -3,8 +3,9 @@ import { writeFileSync } from 'node:fs';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTool } from '../../support/engine/useTool';
 import { Deployment } from '../../support/servers/deployment';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
 
-for (const version of ['2.14.9', '2.15.2'])
+for (const version of [newestV1Version, newestVersion])
   describe(`a stream without a placement in a supercluster of nats-server ${version}`, () => {
     const cleanUp = useCleanUp();
     const tool = useTool();

@@ -9,10 +9,11 @@ import { eventually } from '../../support/eventually';
 import { startCluster, type Cluster } from '../../support/servers/cluster';
 import type { Relay } from '../../support/servers/network/relay';
 import { interrupt, useFlakyLink } from '../../support/servers/network/useFlakyLink';
+import { newestVersion } from '../../support/servers/tools';
 import { createBigStream } from '../../support/streams/bigStream';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
-const version = '2.15.2';
+const version = newestVersion;
 const hostOf = ({ url }: Relay) => new URL(url).host;
 const settingsOf = (...relays: Relay[]): ConnectionSettings => ({
   ...plainSettings(relays[0]!.url),

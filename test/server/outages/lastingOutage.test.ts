@@ -3,11 +3,12 @@ import { listPrintedCommands, useConfigurationTool } from '../../support/cli/use
 import { numbered } from '../../support/engine/useMergeSite';
 import type { Relay } from '../../support/servers/network/relay';
 import { useFlakyLink } from '../../support/servers/network/useFlakyLink';
+import { newestVersion } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
 describe('the output after an outage that fails many streams', () => {
   const tool = useConfigurationTool();
-  const link = useFlakyLink('2.15.2');
+  const link = useFlakyLink(newestVersion);
   let url: string;
   let relay: Relay;
   let onTraffic: ((text: string) => void) | undefined;

@@ -8,6 +8,7 @@ import { backupRequest, createContext, plainSettings, restoreRequest, runBackup 
 import type { NatsServer } from '../../support/servers/natsServer';
 import type { Relay } from '../../support/servers/network/relay';
 import { useFlakyLink } from '../../support/servers/network/useFlakyLink';
+import { newestVersion } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
 const names = ['A', 'B', 'C'];
@@ -57,7 +58,7 @@ function describeStreams(url: string): Promise<string[]> {
 const originals = names.map((name) => `${name}: 2`);
 
 describe('a replace of all streams whose address leads to another server after an outage', () => {
-  const site = useWholeAccountReplace('2.15.2');
+  const site = useWholeAccountReplace(newestVersion);
   const switchTo = (relay: Relay, { url }: NatsServer) => {
     relay.redirect(new URL(url).host);
     relay.dropConnections();
@@ -131,8 +132,8 @@ describe('a replace of all streams whose address leads to another server after a
 });
 
 for (const [situation, version, config] of [
-  ['fences', '2.15.2', {}],
-  ['memory streams', '2.15.2', { storage: StorageType.Memory }],
+  ['fences', newestVersion, {}],
+  ['memory streams', newestVersion, { storage: StorageType.Memory }],
   ['no fence', '2.9.10', {}],
 ] as const)
   describe(`a replace of all streams with ${situation} on nats-server ${version}`, () => {

@@ -4,9 +4,10 @@ import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { plainSettings } from '../../support/engine/engineRun';
 import { useFlakyLink } from '../../support/servers/network/useFlakyLink';
+import { newestVersion } from '../../support/servers/tools';
 
 describe('a ping that is pending when its connection closes @quick', () => {
-  const link = useFlakyLink('2.15.2');
+  const link = useFlakyLink(newestVersion);
 
   async function connect() {
     const relay = await link.connect((await link.startServer()).url);

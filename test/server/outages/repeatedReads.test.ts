@@ -3,12 +3,13 @@ import { useConfigurationTool } from '../../support/cli/useConfigurationTool';
 import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
 import type { Relay } from '../../support/servers/network/relay';
 import { useFlakyLink } from '../../support/servers/network/useFlakyLink';
+import { newestVersion } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 import { assertQuiet } from '../../support/sweep/sweepSite';
 
 describe('the reads of a backup', () => {
   const tool = useConfigurationTool();
-  const link = useFlakyLink('2.15.2');
+  const link = useFlakyLink(newestVersion);
   let relay: Relay;
   /** The faults to cause, each at the first request with its text. */
   let faults: Map<string, () => unknown>;

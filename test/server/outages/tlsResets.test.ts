@@ -10,12 +10,13 @@ import { startNatsServer } from '../../support/servers/natsServer';
 import type { Relay } from '../../support/servers/network/relay';
 import { useRoutes } from '../../support/servers/network/routes';
 import { useFlakyLink } from '../../support/servers/network/useFlakyLink';
+import { newestVersion } from '../../support/servers/tools';
 import { createBigStream } from '../../support/streams/bigStream';
 
 describe('a proxy that resets TLS connections', () => {
   const folder = useTempDir();
   const routes = useRoutes();
-  const link = useFlakyLink('2.15.2');
+  const link = useFlakyLink(newestVersion);
   let tlsConfig: string;
   let relay: Relay;
   let settings: ConnectionSettings;

@@ -4,9 +4,10 @@ import { buildRunbook } from '../../../src/engine/jobs/recovery/runbook/runbook'
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { eventually } from '../../support/eventually';
 import { Deployment } from '../../support/servers/deployment';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
 import { fillStorage } from '../../support/streams/fillStorage';
 
-for (const version of ['2.14.9', '2.15.2'])
+for (const version of [newestV1Version, newestVersion])
   describe(`the assessment of a replicated stream that has filled max_file_store on nats-server ${version}`, () => {
     const cleanUp = useCleanUp();
 

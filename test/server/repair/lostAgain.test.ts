@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { useSwapSite } from '../../support/application/useSwapSite';
 import { findPrintedCommand } from '../../support/cli/useConfigurationTool';
+import { newestVersion } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
-describe('a stream that is emptied directly after its repair on nats-server 2.15.2', () => {
-  const site = useSwapSite('2.15.2', 1);
+describe(`a stream that is emptied directly after its repair on nats-server ${newestVersion}`, () => {
+  const site = useSwapSite(newestVersion, 1);
   const startOver = () => deleteStream(site.url(), 'ORDERS').then(() => site.declare());
   const purge = () => withClient(site.url(), (_, jsm) => jsm.streams.purge('ORDERS'));
 

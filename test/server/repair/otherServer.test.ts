@@ -5,7 +5,7 @@ import { eventually } from '../../support/eventually';
 import { ToolSite } from '../../support/history/toolSite';
 import { startHubAndLeaf } from '../../support/servers/hubAndLeaf';
 import { startRelay } from '../../support/servers/network/relay';
-import { natsServerVersions } from '../../support/servers/tools';
+import { natsServerVersions, newestV1Version, newestVersion } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 import { writeContextFiles } from '../../support/vscode/contextFiles';
 
@@ -205,7 +205,7 @@ describe('a context that leads to another server', () => {
   });
 
   it('is not proven by the creation time of an outdated clone', async () => {
-    const { own, other, connectTo } = await startSites([], true, '2.14.9');
+    const { own, other, connectTo } = await startSites([], true, newestV1Version);
     await other.create('ORDERS', 200);
     for (const name of ['ORDERS', 'CLONED']) await own.create(name, 30);
     await own.run(0, 'restore', await own.backUp(), '--stream', 'CLONED', '--server', other.server.url, '--yes');
@@ -390,7 +390,7 @@ describe('a context that leads to another server', () => {
     assert.deepEqual(await other.countMessages(), { ORDERS: 35 });
   });
 
-  for (const version of [natsServerVersions[0], natsServerVersions.at(-1)]) {
+  for (const version of [natsServerVersions[0], newestVersion]) {
     it(`is not suspected after a merge that another location recorded, on ${version}`, async () => {
       const site = await startSite(undefined, version);
       await site.create('ORDERS', 30);

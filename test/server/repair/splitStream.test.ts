@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { listPrintedCommands, useToolWithServer } from '../../support/cli/useConfigurationTool';
 import { readPayloads } from '../../support/engine/replaceRun';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-for (const version of ['2.14.9', '2.15.2']) {
+for (const version of [newestV1Version, newestVersion]) {
   describe(`the repair of a stream that a new release has split, on nats-server ${version}`, () => {
     const { url, run, runInShell } = useToolWithServer(version);
     const publish = (subject: string, body: string) => withClient(url(), (nc) => nc.jetstream().publish(subject, body));

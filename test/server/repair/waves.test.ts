@@ -14,6 +14,7 @@ import { startCluster } from '../../support/servers/cluster';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { startRelay, type Relay } from '../../support/servers/network/relay';
 import { connectTestClient } from '../../support/servers/testClient';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
 import { useServerVersion } from '../../support/servers/useServerVersion';
 import { deleteStream } from '../../support/streams/sampleStreams';
 import { matrixUnless } from '../../support/tiers';
@@ -124,7 +125,7 @@ const limitAccount = (limit: string) =>
 const isUpload = (text: string) => text.search(uploadRequest) >= 0;
 
 for (const { version, replicas } of swapServers.filter((each) => each.replicas === 1 || each.version !== '2.10.29')) {
-  const tag = matrixUnless(version === '2.15.2' || (version === '2.14.9' && replicas === 1));
+  const tag = matrixUnless(version === newestVersion || (version === newestV1Version && replicas === 1));
   describe(`the repair of several small streams on ${describeServers(version, replicas)}${tag}`, () => {
     const site = useWaveSite(version, replicas);
 
@@ -192,7 +193,7 @@ for (const { version, replicas } of swapServers.filter((each) => each.replicas =
 }
 
 describe('the streams of a repair', () => {
-  const site = useWaveSite('2.15.2', 1);
+  const site = useWaveSite(newestVersion, 1);
   const large = 'x'.repeat(500_000);
   const withLarge = (name: string) => [...saved, 'new', ...(name === 'S2' ? [large] : [])];
 
@@ -243,7 +244,7 @@ describe('the streams of a repair', () => {
 });
 
 describe('the replace of several small streams', () => {
-  const site = useWaveSite('2.15.2', 1);
+  const site = useWaveSite(newestVersion, 1);
 
   async function killReplace() {
     await site.recreateAll();
@@ -288,7 +289,7 @@ describe('the replace of several small streams', () => {
 });
 
 describe('a repair in a cluster', () => {
-  const site = useWaveSite('2.15.2', 3);
+  const site = useWaveSite(newestVersion, 3);
   const large = 'x'.repeat(900_000);
   const scaleUpRequest = /STREAM\.UPDATE\.S\d [^]*"name":"S\d".*_UPLOAD_.*"num_replicas":3/;
 
@@ -332,7 +333,7 @@ describe('a repair in a cluster of nats-server 2.10.29', () => {
 });
 
 describe('a repair in an account that has room for only some swaps', () => {
-  const site = useWaveSite('2.15.2', 1, limitAccount('max_file: 65MB'));
+  const site = useWaveSite(newestVersion, 1, limitAccount('max_file: 65MB'));
 
   it('runs them in smaller waves', async () => {
     await site.recreateAll({ max_bytes: 10_000_000 });
@@ -343,7 +344,7 @@ describe('a repair in an account that has room for only some swaps', () => {
 
 for (const limit of ['max_streams: 6', 'max_file: 50MB']) {
   describe(`a repair in an account with ${limit}`, () => {
-    const site = useWaveSite('2.15.2', 1, limitAccount(limit));
+    const site = useWaveSite(newestVersion, 1, limitAccount(limit));
 
     it(`swaps one stream at a time, each behind a fence${limit.startsWith('max_file') ? ' @quick' : ''}`, async () => {
       await site.recreateAll({ max_bytes: 10_000_000 });

@@ -172,11 +172,7 @@ eachCluster('backup and restore', (cluster, version) => {
       /there is a server with tags nowhere.*10005/,
     );
     const withoutPlacement = await runRestore(restoreRequest(settings(), set));
-    // Ignore the warning about message IDs, which 2.15.2 discards during a restore.
-    assert.deepEqual(
-      withoutPlacement.plan.streams[0]?.warnings.map(textOfWarning).filter((text) => !text.includes('Nats-Msg-Id')),
-      [],
-    );
+    assert.deepEqual(withoutPlacement.plan.streams[0]?.warnings.map(textOfWarning), []);
     assert.equal(
       withoutPlacement.result.streams[0]?.outcome,
       'restored',

@@ -6,6 +6,7 @@ import { archiveNames, backupJsonName } from '../../../src/engine/backupSet/layo
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { parseTarFiles, serializeTarFile } from '../../support/mutation/mutateTar';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
 import { waitTimeoutMs } from '../../support/waitTimeout';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { takeSnapshot, type RawArchive } from '../../support/servers/rawArchive';
@@ -17,12 +18,10 @@ import { encodeS2 } from '../../unit/archive/makeArchive';
  * of the stream. All three are restore targets.
  */
 const oldest = '2.9.10';
-const newestWithV1 = '2.14.9';
-const newest = '2.15.2';
 const versionPairs = [
   [oldest, oldest],
-  [newestWithV1, newestWithV1],
-  [newestWithV1, newest],
+  [newestV1Version, newestV1Version],
+  [newestV1Version, newestVersion],
 ] as const;
 
 async function publish(nc: NatsConnection, count: number): Promise<void> {

@@ -2,14 +2,15 @@ import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
 import { useTool } from '../../support/engine/useTool';
 import { withNatsServer } from '../../support/servers/natsServer';
+import { newestVersion } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
-describe('a stream with 1,010 consumers on nats-server 2.15.2, which allows that many', () => {
+describe(`a stream with 1,010 consumers on nats-server ${newestVersion}, which allows that many`, () => {
   const tool = useTool();
 
   it('can be declared again after the command that its restore prints', async () => {
     const config = `jetstream { store_dir: ${JSON.stringify(tool.folder('store'))}, limits { default_max_consumers: 2000 } }`;
-    await withNatsServer({ version: '2.15.2', jetstream: false, config }, async ({ url }) => {
+    await withNatsServer({ version: newestVersion, jetstream: false, config }, async ({ url }) => {
       const target = ['--server', url, '--name', 'test', '--directory', tool.folder('sets')];
       const declare = () => withClient(url, (_, jsm) => jsm.streams.add({ name: 'ORDERS' }));
       await declare();

@@ -14,10 +14,11 @@ import { writeDamagedStore } from '../../support/salvage/damagedStore';
 import { useStoreSite } from '../../support/salvage/storeSite';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { streamFolderOf } from '../../support/servers/streamFolderOf';
+import { newestV1Version } from '../../support/servers/tools';
 import { withDamagedStream } from '../../support/streams/damagedStream';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const version = '2.14.9';
+const version = newestV1Version;
 
 describe('a salvaged set and its store', () => {
   const site = useStoreSite(version);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, RetentionPolicy } from 'nats';
+import { newestVersion } from '../../support/servers/tools';
 import { deleteStream } from '../../support/streams/sampleStreams';
 import { work, type Fate } from '../../support/twins/twinHistory';
 import { useTwinSite } from '../../support/twins/useTwinSite';
@@ -13,8 +14,8 @@ authorization { users: [
   { user: no_update, password: secret, permissions: { publish: { deny: "$JS.API.STREAM.UPDATE.ORDERS" } } }
 ] }`;
 
-describe('an interest stream that the user may not update on nats-server 2.15.2', () => {
-  const site = useTwinSite('2.15.2', 1, serverConfig);
+describe(`an interest stream that the user may not update on nats-server ${newestVersion}`, () => {
+  const site = useTwinSite(newestVersion, 1, serverConfig);
   const worker = { durable_name: 'worker', max_deliver: 3, ack_wait: 600e9 };
   const jobs = ['first', 'second', 'third'];
 

@@ -3,6 +3,7 @@ import { DeliverPolicy, RetentionPolicy, StorageType, StoreCompression, type Str
 import { drainConsumer } from '../../support/application/checkAftermath';
 import { describeServers, mergeCommand } from '../../support/application/useSwapSite';
 import { eventually } from '../../support/eventually';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
 import { deleteStream } from '../../support/streams/sampleStreams';
 import { matrixUnless } from '../../support/tiers';
 import { work, type Fate } from '../../support/twins/twinHistory';
@@ -37,7 +38,7 @@ function useFailedJobs(version: string, replicas: number) {
   };
 }
 
-for (const version of ['2.14.9', '2.15.2'])
+for (const version of [newestV1Version, newestVersion])
   for (const [replicas, retention] of [
     [1, RetentionPolicy.Workqueue],
     [1, RetentionPolicy.Interest],
@@ -48,8 +49,10 @@ for (const version of ['2.14.9', '2.15.2'])
 
       for (const operation of twinOperations) {
         const isQuick =
-          version === '2.15.2' && operation === 'restore' && (replicas > 1 || retention === RetentionPolicy.Interest);
-        const tag = isQuick ? ' @quick' : matrixUnless(replicas === 1 || version === '2.15.2');
+          version === newestVersion &&
+          operation === 'restore' &&
+          (replicas > 1 || retention === RetentionPolicy.Interest);
+        const tag = isQuick ? ' @quick' : matrixUnless(replicas === 1 || version === newestVersion);
         it(`are kept and not delivered after a ${operation}${tag}`, async () => {
           await site.create({ retention });
           await site.undergo(operation);
@@ -58,8 +61,8 @@ for (const version of ['2.14.9', '2.15.2'])
       }
     });
 
-describe('the failed jobs of a work queue on a cluster of nats-server 2.15.2', () => {
-  const site = useFailedJobs('2.15.2', 3);
+describe(`the failed jobs of a work queue on a cluster of nats-server ${newestVersion}`, () => {
+  const site = useFailedJobs(newestVersion, 3);
 
   for (const config of [{ storage: StorageType.Memory }, { compression: StoreCompression.S2 }, { num_replicas: 1 }])
     it(`are restored with ${JSON.stringify(config)}`, async () => {
@@ -81,8 +84,8 @@ describe('the failed jobs of a work queue on a cluster of nats-server 2.15.2', (
   });
 });
 
-describe('the failed job at the ack floor on nats-server 2.14.9', () => {
-  const site = useFailedJobs('2.14.9', 1);
+describe(`the failed job at the ack floor on nats-server ${newestV1Version}`, () => {
+  const site = useFailedJobs(newestV1Version, 1);
 
   it('is named as at risk if the archive cannot be copied', async () => {
     await site.create({});
@@ -96,8 +99,8 @@ describe('the failed job at the ack floor on nats-server 2.14.9', () => {
   });
 });
 
-describe('the failed jobs of an interest stream on nats-server 2.15.2', () => {
-  const site = useFailedJobs('2.15.2', 1);
+describe(`the failed jobs of an interest stream on nats-server ${newestVersion}`, () => {
+  const site = useFailedJobs(newestVersion, 1);
 
   it('get their retention back if a killed restore is completed with a merge @quick', async () => {
     await site.create({ retention: RetentionPolicy.Interest });

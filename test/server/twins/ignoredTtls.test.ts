@@ -3,12 +3,12 @@ import { AckPolicy, headers, RetentionPolicy, StorageType, StoreCompression, typ
 import { describeServers } from '../../support/application/useSwapSite';
 import { numbered } from '../../support/engine/useMergeSite';
 import { eventually } from '../../support/eventually';
-import { natsServerPath } from '../../support/servers/tools';
+import { natsServerPath, newestVersion } from '../../support/servers/tools';
 import { deleteStream } from '../../support/streams/sampleStreams';
 import { matrixUnless } from '../../support/tiers';
 import { useTwinSite } from '../../support/twins/useTwinSite';
 
-const version = '2.15.2';
+const version = newestVersion;
 const payloads = numbered('expired', 50);
 const mirror = { mirror: { name: 'ORIGIN' } };
 const sourcing = { sources: [{ name: 'ORIGIN' }] };

@@ -3,11 +3,14 @@
 import assert from 'node:assert/strict';
 import { drainConsumer } from '../../support/application/checkAftermath';
 import { describeServers } from '../../support/application/useSwapSite';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
 import { matrixUnless } from '../../support/tiers';
 import { chooseDeclarations, declare, playHistory } from '../../support/twins/twinHistory';
 import { twinOperations, useTwinSite } from '../../support/twins/useTwinSite';
 
-const servers = [1, 3].flatMap((replicas) => ['2.14.9', '2.15.2'].map((version) => ({ version, replicas })));
+const servers = [1, 3].flatMap((replicas) =>
+  [newestV1Version, newestVersion].map((version) => ({ version, replicas })),
+);
 const seeds = Array.from({ length: 100 }, (_, index) => index);
 /** The first seeds cover each operation once on each kind of server. */
 const fullTierSeedCount = servers.length * twinOperations.length;

@@ -6,6 +6,7 @@ import { readPayloads } from '../engine/replaceRun';
 import { useTool } from '../engine/useTool';
 import { withNatsServer } from '../servers/natsServer';
 import { runNatsCliOrThrow } from '../servers/natsCli';
+import { newestVersion } from '../servers/tools';
 
 /** The command-line tool for tests with a `TestApplication`. Call this inside a `describe`. */
 export function useApplicationTool() {
@@ -36,7 +37,7 @@ export async function readSafetyBackups(
   const payloads: string[] = [];
   for (const set of results.flatMap(({ replaced }) => replaced?.savedIn ?? [])) {
     const [stream = ''] = readdirSync(join(set, 'data'));
-    await withNatsServer({ version: '2.15.2' }, async ({ url }) => {
+    await withNatsServer({ version: newestVersion }, async ({ url }) => {
       await runNatsCliOrThrow(['--server', url, 'stream', 'restore', '--replicas', '1', join(set, 'data', stream)]);
       payloads.push(...(await readPayloads(url, stream)));
     });

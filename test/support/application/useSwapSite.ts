@@ -7,6 +7,7 @@ import { eventually } from '../eventually';
 import { startCluster, type Cluster, type ClusterOptions } from '../servers/cluster';
 import { startNatsServer, type NatsServer } from '../servers/natsServer';
 import { startRelay, type Relay } from '../servers/network/relay';
+import { newestV1Version, newestVersion } from '../servers/tools';
 import { useServerVersion } from '../servers/useServerVersion';
 import { withClient } from '../streams/sampleStreams';
 import { checkAftermath, type UsedStream } from './checkAftermath';
@@ -212,6 +213,6 @@ export function declarableWorkerOf(version: string, replicas: number): Partial<C
 }
 
 /** The servers that support the closed swap, each standalone and as a cluster. */
-export const swapServers = ['2.10.29', '2.12.15', '2.14.9', '2.15.2'].flatMap((version) =>
+export const swapServers = ['2.10.29', '2.12.15', newestV1Version, newestVersion].flatMap((version) =>
   [1, 3].map((replicas) => ({ version, replicas })),
 );

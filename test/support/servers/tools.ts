@@ -5,7 +5,6 @@ import { isAbsolute, join, resolve } from 'node:path';
 interface ToolVersions {
   natsServer: string[];
   natsServerBetween: string[];
-  natsServerLatest: string[];
   natsCli: string;
   natsCliOld: string;
 }
@@ -26,8 +25,11 @@ export const natsServerVersions: readonly string[] = versions.natsServer.filter(
  */
 export const intermediateServerVersions: readonly string[] = versions.natsServerBetween;
 
-/** Patch releases that are newer than the pinned ones. Only `npm run prove` uses these versions. */
-export const latestServerVersions: readonly string[] = versions.natsServerLatest;
+/** Newest server version under test. A test names a version literally only if it needs the behavior of that release. */
+export const newestVersion = versions.natsServer.at(-1) ?? '';
+
+/** Newest server version under test that writes archive V1. */
+export const newestV1Version = versions.natsServer.findLast((version) => !hasArchiveV2(version)) ?? '';
 
 /** Returns whether a server version writes and reads archive V2. */
 export function hasArchiveV2(version: string): boolean {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type * as ListTests from '../../../scripts/testRun/listTests.mjs';
+import { isServerVersionAtLeast, minorVersionOf } from '../../../src/engine/util/serverVersion';
 import { scriptModule } from '../../support/scriptModule';
 import { findRepeats, groupByCase, serverFileNameOf } from '../../support/serverMatrix';
 import { repositoryRoot } from '../../support/servers/tools';
@@ -17,6 +18,17 @@ interface FaultTest {
   demonstratedOn?: string[];
   /** Server versions on which the test avoids a fault that has no workaround. The test does not assert the fault. */
   toleratedOn?: string[];
+  /** For each minor version that has a fix, the oldest release that is known to contain it. */
+  fixedIn?: string[];
+}
+
+/** Returns whether a fault was seen on the minor version of a release, and is not known to be fixed in that release. */
+function hasFault({ failsWithoutWorkaroundOn, demonstratedOn, fixedIn = [] }: FaultTest, version: string): boolean {
+  const minor = minorVersionOf(version);
+  const isSameMinor = (other: string) => minorVersionOf(other) === minor;
+  const fix = fixedIn.find(isSameMinor);
+  const isFixed = fix !== undefined && isServerVersionAtLeast(version, minor, Number(fix.split('.')[2]));
+  return !isFixed && (failsWithoutWorkaroundOn ?? demonstratedOn ?? []).some(isSameMinor);
 }
 
 const pages = ['docs/reference/known-faults.md', 'docs/development/workarounds.md'];
@@ -52,12 +64,15 @@ describe('the documentation of NATS faults', () => {
       fullTitle,
     }));
     const repeats = new Set(groupByCase(tests).flatMap(findRepeats));
-    const omitted = Object.values(faultTests).flatMap(({ grep, failsWithoutWorkaroundOn, demonstratedOn }) => {
-      const versions = failsWithoutWorkaroundOn ?? demonstratedOn ?? [];
+    const omitted = Object.entries(faultTests).filter(([, fault]) => {
       const showing = tests.filter(
-        ({ fullTitle }) => new RegExp(grep).test(fullTitle) && versions.some((each) => fullTitle.includes(each)),
+        ({ fullTitle }) =>
+          new RegExp(fault.grep).test(fullTitle) &&
+          fullTitle.match(/\b2\.\d+\.\d+\b/g)?.some((version) => hasFault(fault, version)),
       );
-      return showing.every((test) => repeats.has(test)) ? showing : [];
+      // A title without a version stands for a pinned server, which is enough until the fault is fixed.
+      const needsVersion = showing.length > 0 || fault.fixedIn !== undefined;
+      return needsVersion && showing.every((test) => repeats.has(test));
     });
     assert.deepEqual(omitted, []);
   });

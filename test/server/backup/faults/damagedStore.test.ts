@@ -16,7 +16,7 @@ import {
   runRestore,
 } from '../../../support/engine/engineRun';
 import { withNatsServer } from '../../../support/servers/natsServer';
-import { natsServerVersions } from '../../../support/servers/tools';
+import { natsServerVersions, newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { messagesPerBlock, withDamagedStream } from '../../../support/streams/damagedStream';
 import { withClient } from '../../../support/streams/sampleStreams';
 
@@ -32,7 +32,7 @@ describe('a backup of a stream with a damaged record', () => {
   }
 
   for (const version of natsServerVersions) {
-    const tier = version === '2.14.9' ? ' @quick' : '';
+    const tier = version === newestV1Version ? ' @quick' : '';
     it(`reports the damage with checkMessages and leaves every message on ${version}${tier}`, async () => {
       await withDamagedStream({ version, messages: 1000 }, async ({ url, damage, countRecords }) => {
         await damage(500, 'body');
@@ -47,8 +47,8 @@ describe('a backup of a stream with a damaged record', () => {
     ['an earlier', 10_000, '6,388'],
     ['the last', 3000, '1,000'],
   ] as const) {
-    it(`is incomplete if the snapshot makes 2.15.2 truncate ${block} block`, async () => {
-      await withDamagedStream({ version: '2.15.2', messages }, async ({ url, damage, countRecords }) => {
+    it(`is incomplete if the snapshot makes ${newestVersion} truncate ${block} block`, async () => {
+      await withDamagedStream({ version: newestVersion, messages }, async ({ url, damage, countRecords }) => {
         await damage(2001, 'length');
         const backup = await backUp(url);
         assert.deepEqual([backup.status, countRecords()], ['incomplete', 2000]);
@@ -74,8 +74,8 @@ describe('a backup of a stream with a damaged record', () => {
   }
 
   for (const config of [{ allow_rollup_hdrs: true }, { retention: RetentionPolicy.Workqueue }]) {
-    it(`warns if 2.15.2 truncates a block of a stream with ${JSON.stringify(config)}`, async () => {
-      await withDamagedStream({ version: '2.15.2', messages: 10_000, config }, async ({ url, damage }) => {
+    it(`warns if ${newestVersion} truncates a block of a stream with ${JSON.stringify(config)}`, async () => {
+      await withDamagedStream({ version: newestVersion, messages: 10_000, config }, async ({ url, damage }) => {
         await damage(2001, 'length');
         const { status, text } = await backUp(url);
         assert.equal(status, 'ok');
@@ -84,9 +84,9 @@ describe('a backup of a stream with a damaged record', () => {
     });
   }
 
-  it('saves the remaining messages after 2.14.9 has truncated an earlier block', async () => {
+  it(`saves the remaining messages after ${newestV1Version} has truncated an earlier block`, async () => {
     // Without a duplicate window, a server loads no block at startup, and so trusts its outdated index.
-    const options = { version: '2.14.9', messages: 10_000, config: { duplicate_window: 100_000_000 } };
+    const options = { version: newestV1Version, messages: 10_000, config: { duplicate_window: 100_000_000 } };
     const remaining = 2000 + 10_000 - messagesPerBlock;
     await withDamagedStream(options, async ({ url, damage, restart }) => {
       await damage(2001, 'length');
@@ -102,7 +102,7 @@ describe('a backup of a stream with a damaged record', () => {
       const { source } = beforeRestart;
       const verification = (ctx: OperationContext) => verifyBackup({ source, parallel: 1 }, ctx);
       assert.equal(assessVerification((await finishRun(verification)).result).status, 'incomplete');
-      for (const version of ['2.14.9', '2.15.2']) {
+      for (const version of [newestV1Version, newestVersion]) {
         await withNatsServer({ version }, async (target) => {
           const { plan, result } = await runRestore(restoreRequest(plainSettings(target.url), source));
           assert.match(plan.streams[0]?.warnings.map(textOfWarning).join(' ') ?? '', /missing 6,388 messages/);

@@ -5,16 +5,13 @@ import { assessBackup } from '../../../../src/engine/jobs/backup/assessBackup';
 import { PlainClient } from '../../../model/plainClient';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
-import { eachServer } from '../../../support/servers/eachServer';
+import { eachServerOf } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
-eachServer('a consumer whose ack floor has passed a pending message', (server, version) => {
+// Servers 2.14.11 and 2.15.4 no longer have this fault. On 2.9.10, a purge also clears the pending messages.
+eachServerOf(['2.14.9', '2.15.2'], 'a consumer whose ack floor has passed a pending message', (server, version) => {
   const folder = useTempDir();
-  before(function () {
-    // On 2.9.10, a purge also clears the pending messages.
-    if (version === '2.9.10') this.skip();
-  });
 
   /** Creates a consumer that has not acknowledged the messages 4 and 5, and has not received 8. */
   async function createConsumer(afterPublishing?: () => Promise<unknown>, attempt = 1): Promise<void> {

@@ -5,6 +5,7 @@ import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, runBackup } from '../../../support/engine/engineRun';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay, type Relay } from '../../../support/servers/network/relay';
+import { newestV1Version } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 const megabyte = 1024 * 1024;
@@ -19,7 +20,7 @@ describe('a snapshot that the server aborts', () => {
 
   /** Backs up a stream, and deletes one of its last consumers during each of the first `abortCount` attempts. */
   function backUpWithAborts(abortCount: number) {
-    return withNatsServer({ version: '2.14.9' }, async ({ url }) => {
+    return withNatsServer({ version: newestV1Version }, async ({ url }) => {
       await withClient(url, async (nc, jsm) => {
         await jsm.streams.add({ name: 'USED', subjects: ['used'], storage: StorageType.File });
         await nc.jetstream().publish('used', 'body');

@@ -19,6 +19,7 @@ import {
 } from '../../../support/engine/engineRun';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay, type RelayOptions } from '../../../support/servers/network/relay';
+import { newestV1Version } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 import { waitTimeoutMs } from '../../../support/waitTimeout';
 
@@ -69,7 +70,7 @@ describe('a snapshot during which the server removes a block', () => {
     );
   }
 
-  for (const version of ['2.9.10', '2.14.9']) {
+  for (const version of ['2.9.10', newestV1Version]) {
     it(`is taken again on ${version} if a new block hides the skipped one`, async () => {
       const { result, snapshots, live, restored } = await backUp(version, async (changes, snapshot) => {
         if (snapshot > 1) return;
@@ -88,7 +89,7 @@ describe('a snapshot during which the server removes a block', () => {
   }
 
   it('makes the backup incomplete if every attempt lacks a block @full', async () => {
-    const { result, snapshots } = await backUp('2.14.9', async (changes) => {
+    const { result, snapshots } = await backUp(newestV1Version, async (changes) => {
       await changes.addBlock();
       await changes.removeBlock();
       // This gives the server's list of blocks spare capacity again.
@@ -107,7 +108,7 @@ describe('a snapshot during which the server removes a block', () => {
     assert.equal(report.status, 'incomplete');
     assert.match(report.details.join(' '), omission);
     for (const options of [{}, { filter: { subjects: ['s.9'] } }]) {
-      const { plan } = await withNatsServer({ version: '2.14.9' }, ({ url }) =>
+      const { plan } = await withNatsServer({ version: newestV1Version }, ({ url }) =>
         runRestore(restoreRequest(plainSettings(url), source, options)),
       );
       assert.match(plan.streams[0]?.warnings.map(textOfWarning).join(' ') ?? '', omission);
@@ -115,7 +116,7 @@ describe('a snapshot during which the server removes a block', () => {
   });
 
   it('fails if the last block appears twice in every attempt @full', async () => {
-    const { result } = await backUp('2.14.9', async (changes, snapshot) => {
+    const { result } = await backUp(newestV1Version, async (changes, snapshot) => {
       await changes.removeBlock();
       if (snapshot < 4) await changes.addBlock();
     });

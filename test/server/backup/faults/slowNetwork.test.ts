@@ -5,6 +5,7 @@ import { backupRequest, plainSettings, runBackup } from '../../../support/engine
 import { useTool } from '../../../support/engine/useTool';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay } from '../../../support/servers/network/relay';
+import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 /** Network speed in Mbit/s. At the default, an 8 MiB window takes far longer than the servers' `write_deadline`. */
@@ -37,8 +38,8 @@ describe('the backup of a large stream over a slow network', function () {
     withSlowNetwork(version, streams, (url) => runBackup(backupRequest(plainSettings(url), folder(), extra)));
 
   for (const [version, streams] of [
-    ['2.14.9', ['BIG']],
-    ['2.15.2', ['BIG', 'NEXT']],
+    [newestV1Version, ['BIG']],
+    [newestVersion, ['BIG', 'NEXT']],
   ] as const) {
     it(`completes after one retry with a smaller window on nats-server ${version}`, async () => {
       const { result, messages } = await backUpSlowly(version, { parallel: 1 }, [...streams]);
@@ -51,12 +52,12 @@ describe('the backup of a large stream over a slow network', function () {
   }
 
   it('keeps a windowSize that the user chose, and names it in the error', async () => {
-    const { result } = await backUpSlowly('2.15.2', { windowSize: 16 * 1024 * 1024 });
+    const { result } = await backUpSlowly(newestVersion, { windowSize: 16 * 1024 * 1024 });
     assert.match(result.streams[0]?.error?.message ?? '', /too slow.*windowSize.*write_deadline/);
   });
 
   it('names the flag of the command-line tool in an error from the worker thread', async () => {
-    const { out } = await withSlowNetwork('2.15.2', ['BIG'], (url) =>
+    const { out } = await withSlowNetwork(newestVersion, ['BIG'], (url) =>
       run(1, 'backup', '--no-context', '--name', 'slow', '--server', url, '--window-size', '16MiB'),
     );
     assert.match(out, /too slow.*Lower the option --window-size,/);

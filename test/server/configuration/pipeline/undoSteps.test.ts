@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { findPrintedCommand, listPrintedCommands, useToolWithServer } from '../../../support/cli/useConfigurationTool';
 import { eventually } from '../../../support/eventually';
+import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 const orders = { name: 'ORDERS', subjects: ['orders.*'] };
 
-for (const version of ['2.14.9', '2.15.2']) {
+for (const version of [newestV1Version, newestVersion]) {
   describe(`the commands that an apply prints on nats-server ${version}`, () => {
     const { url, write, apply, runInShell } = useToolWithServer(version);
     const read = (name: string) => withClient(url(), (_, jsm) => jsm.streams.info(name));

@@ -4,6 +4,7 @@ import { isServerVersionAtLeast } from '../../../../src/engine/util/serverVersio
 import { useRecreationSite, type Fields } from '../../../support/application/useRecreationSite';
 import { backlog, describeServers, history } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
+import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 interface Case {
@@ -59,9 +60,9 @@ const cases: Case[] = [
 
 for (const [version, replicas] of [
   ['2.10.29', 1],
-  ['2.14.9', 1],
-  ['2.15.2', 1],
-  ['2.15.2', 3],
+  [newestV1Version, 1],
+  [newestVersion, 1],
+  [newestVersion, 3],
 ] as const) {
   describe(`apply --recreate on ${describeServers(version, replicas)}, under a publisher,`, () => {
     const site = useRecreationSite(version, replicas);

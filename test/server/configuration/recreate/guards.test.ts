@@ -6,10 +6,11 @@ import { backlog, history } from '../../../support/application/useSwapSite';
 import { finishRun, plainSettings, restoreRequest, runRestore } from '../../../support/engine/engineRun';
 import { readPayloads } from '../../../support/engine/replaceRun';
 import { startRelay, type Relay } from '../../../support/servers/network/relay';
+import { newestVersion } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 describe('a planned recreation @quick', () => {
-  const site = useRecreationSite('2.15.2', 1);
+  const site = useRecreationSite(newestVersion, 1);
   let relay: Relay;
   let hold: ((traffic: string) => Promise<unknown> | undefined) | undefined;
   let plan: ConfigurationPlan;

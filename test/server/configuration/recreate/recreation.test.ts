@@ -7,11 +7,12 @@ import { useRecreationSite } from '../../../support/application/useRecreationSit
 import { backlog, history } from '../../../support/application/useSwapSite';
 import { findPrintedCommand, listPrintedCommands } from '../../../support/cli/useConfigurationTool';
 import { eventually } from '../../../support/eventually';
+import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 describe('the recreation of a stream', () => {
   const site = useRecreationSite(
-    '2.15.2',
+    newestVersion,
     1,
     'accounts { A: { jetstream: { max_mem: 500 }, users: [{ user: a }] } }\nno_auth_user: a',
   );
@@ -196,7 +197,7 @@ describe('the recreation of a stream', () => {
 });
 
 describe('the recreation of a consumer that snapshots omit', () => {
-  const site = useRecreationSite('2.14.9', 1);
+  const site = useRecreationSite(newestV1Version, 1);
 
   it('is refused if its start changes', async () => {
     await site.createBacklog({}, { deliver_policy: DeliverPolicy.All, mem_storage: true });

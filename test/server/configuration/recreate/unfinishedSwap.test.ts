@@ -7,10 +7,11 @@ import { useRecreationSite } from '../../../support/application/useRecreationSit
 import { backlog, history } from '../../../support/application/useSwapSite';
 import { listPrintedCommands } from '../../../support/cli/useConfigurationTool';
 import { readPayloads } from '../../../support/engine/replaceRun';
+import { newestV1Version } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 describe('a killed recreation', () => {
-  const site = useRecreationSite('2.14.9', 1);
+  const site = useRecreationSite(newestV1Version, 1);
   const { tool } = site;
   const subjects = ['ORDERS.old', 'ORDERS.lost'];
   const onOtherMachine = () => [...site.command(), '--safety-directory', tool.folder('other')];

@@ -14,7 +14,7 @@ import {
 import { startNatsServer } from '../../../support/servers/natsServer';
 import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { connectTestClient } from '../../../support/servers/testClient';
-import { hasArchiveV2 } from '../../../support/servers/tools';
+import { hasArchiveV2, newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { useServerVersion } from '../../../support/servers/useServerVersion';
 import { matrixUnless } from '../../../support/tiers';
 
@@ -83,7 +83,7 @@ function useLimitedAccount(version: string, replicas: number) {
   };
 }
 
-for (const version of ['2.10.29', '2.14.9', '2.15.2']) {
+for (const version of ['2.10.29', newestV1Version, newestVersion]) {
   for (const [kind, replicas, createAccount] of [
     ['an account', 1, (bytes: number) => createReservedAccount(bytes, 1)],
     ['an account', 3, (bytes: number) => createReservedAccount(bytes, 3)],
@@ -157,7 +157,7 @@ for (const version of ['2.10.29', '2.14.9', '2.15.2']) {
   }
 }
 
-for (const version of ['2.14.9', '2.15.2']) {
+for (const version of [newestV1Version, newestVersion]) {
   describe(`a repair in an account with a small tier for one replica on ${describeServers(version, 3)}`, () => {
     const start = useLimitedAccount(version, 3);
     const halfOfMessages = (messageCount * messageBytes) / 2;

@@ -11,14 +11,15 @@ import {
   useSwapSite,
 } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
+import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 /** The cases of the full tier: for each habit, the servers and the stream on which it does the most harm. */
 const mainCases: Record<string, string> = {
-  'merge 2.14.9 1 interest only retries': '@versions',
-  'merge 2.15.2 3 limits declares its consumer again': '@versions',
-  'merge 2.15.2 1 workqueue declares its stream again': '@quick',
-  'repair 2.14.9 3 limits': '@versions',
+  [`merge ${newestV1Version} 1 interest only retries`]: '@versions',
+  [`merge ${newestVersion} 3 limits declares its consumer again`]: '@versions',
+  [`merge ${newestVersion} 1 workqueue declares its stream again`]: '@quick',
+  [`repair ${newestV1Version} 3 limits`]: '@versions',
 };
 const tagOf = (...parts: unknown[]) => mainCases[parts.join(' ')] ?? '@matrix';
 
@@ -62,7 +63,7 @@ for (const { version, replicas } of swapServers) {
 }
 
 describe('a plain restore', () => {
-  const site = useSwapSite('2.15.2', 1);
+  const site = useSwapSite(newestVersion, 1);
 
   for (const [end, policy] of [
     ['beginning', DeliverPolicy.All],
@@ -111,7 +112,7 @@ describe('a consumer with the deliver policy new that is declared on a cluster o
 
 for (const [version, resetStep] of [
   ['2.10.29', 'before the comparison'],
-  ['2.14.9', 'before the replication'],
+  [newestV1Version, 'before the replication'],
 ] as const) {
   describe(`a repair on ${describeServers(version, 3)}`, () => {
     const site = useSwapSite(version, 3);

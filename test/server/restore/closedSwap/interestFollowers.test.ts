@@ -3,6 +3,7 @@ import { AckPolicy, RetentionPolicy } from 'nats';
 import { drainConsumer } from '../../../support/application/checkAftermath';
 import { backlog, describeServers, useSwapSite } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
+import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { moveLeader } from '../../../support/streams/moveLeader';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
@@ -13,7 +14,7 @@ const followers = [1, 2, 3].flatMap((id) => [
   { name: `MIRROR${id}`, mirror: origin },
 ]);
 
-for (const version of ['2.12.15', '2.14.9', '2.15.2'])
+for (const version of ['2.12.15', newestV1Version, newestVersion])
   for (const replicas of [1, 3])
     describe(`the restore of interest streams whose origin has newer messages on ${describeServers(version, replicas)} @versions`, () => {
       const site = useSwapSite(version, replicas);

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { DeliverPolicy, RetentionPolicy } from 'nats';
 import { backlog, mergeCommand, useSwapSite } from '../../../support/application/useSwapSite';
+import { newestVersion } from '../../../support/servers/tools';
 
-describe('a merged interest stream with an idle worker on a cluster of nats-server 2.15.2', () => {
-  const site = useSwapSite('2.15.2', 3);
+describe(`a merged interest stream with an idle worker on a cluster of nats-server ${newestVersion}`, () => {
+  const site = useSwapSite(newestVersion, 3);
 
   beforeEach(() => site.loseBacklog({ retention: RetentionPolicy.Interest }, { deliver_policy: DeliverPolicy.All }));
 

@@ -8,6 +8,7 @@ import { drainConsumer } from '../../../support/application/checkAftermath';
 import { backlog, describeServers, useSwapSite, type SwapStep } from '../../../support/application/useSwapSite';
 import { createContext, plainSettings, restoreRequest } from '../../../support/engine/engineRun';
 import { buildDeniedUserConfig } from '../../../support/servers/limitedAccounts';
+import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { watchRequests } from '../../../support/servers/watchRequests';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
@@ -50,9 +51,9 @@ const standaloneSteps: SwapStep[] = [
 const clusterSteps: SwapStep[] = ['in the middle of the upload', 'before the replication'];
 
 for (const [version, replicas] of [
-  ['2.14.9', 1],
-  ['2.14.9', 3],
-  ['2.15.2', 3],
+  [newestV1Version, 1],
+  [newestV1Version, 3],
+  [newestVersion, 3],
 ] as const)
   describe(`a killed plain restore of an interest stream on ${describeServers(version, replicas)} @versions`, () => {
     const site = useSwapSite(version, replicas);
@@ -69,8 +70,8 @@ for (const [version, replicas] of [
 
 const withoutDeletion = buildDeniedUserConfig('restore', '$JS.API.STREAM.DELETE.*');
 
-describe('a plain restore of an interest stream on nats-server 2.14.9', () => {
-  const site = useSwapSite('2.14.9', 1, withoutDeletion);
+describe(`a plain restore of an interest stream on nats-server ${newestV1Version}`, () => {
+  const site = useSwapSite(newestV1Version, 1, withoutDeletion);
 
   it('is an open upload with a warning if the user may not delete a fence @quick', async () => {
     await loseStreams(site);
@@ -98,9 +99,9 @@ describe('a plain restore of an interest stream on nats-server 2.14.9', () => {
   });
 });
 
-describe('a plain restore into an account with at most 8 streams on nats-server 2.14.9', () => {
+describe(`a plain restore into an account with at most 8 streams on nats-server ${newestV1Version}`, () => {
   const limit = 'accounts { APP { jetstream { max_streams: 8 }, users: [{ user: app, password: app }] } }';
-  const site = useSwapSite('2.14.9', 1, `${limit}\nno_auth_user: app`);
+  const site = useSwapSite(newestV1Version, 1, `${limit}\nno_auth_user: app`);
   const limitsStreams = (...names: string[]) => Object.fromEntries(names.map((name) => [name, RetentionPolicy.Limits]));
 
   it('warns if the streams before it leave no room for its fence @quick', async () => {
@@ -136,8 +137,8 @@ describe('a plain restore into an account with at most 8 streams on nats-server 
 });
 
 for (const [version, size, title] of [
-  ['2.15.2', 1, 'from a V2 archive'],
-  ['2.15.2', 3, 'with one replica'],
+  [newestVersion, 1, 'from a V2 archive'],
+  [newestVersion, 3, 'with one replica'],
 ] as const)
   describe(`a plain restore of an interest stream ${title} on ${describeServers(version, size)}`, () => {
     const site = useSwapSite(version, size);
@@ -152,8 +153,8 @@ for (const [version, size, title] of [
 
 const withoutUpdates = buildDeniedUserConfig('no_update', '$JS.API.STREAM.UPDATE.*');
 
-describe('a plain restore of an interest stream with a memory consumer on a cluster of nats-server 2.14.9', () => {
-  const site = useSwapSite('2.14.9', 3, withoutUpdates);
+describe(`a plain restore of an interest stream with a memory consumer on a cluster of nats-server ${newestV1Version}`, () => {
+  const site = useSwapSite(newestV1Version, 3, withoutUpdates);
 
   beforeEach(async () => {
     await site.createBacklog(

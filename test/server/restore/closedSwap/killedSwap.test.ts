@@ -11,6 +11,7 @@ import {
   useSwapSite,
   type SwapStep,
 } from '../../../support/application/useSwapSite';
+import { newestV1Version } from '../../../support/servers/tools';
 import { deleteStream } from '../../../support/streams/sampleStreams';
 
 for (const { version, replicas } of swapServers) {
@@ -21,7 +22,7 @@ for (const { version, replicas } of swapServers) {
       (step) => replicas > 1 || step !== 'before the replication',
     );
     const tagOf = (step: SwapStep) =>
-      (replicas === 1 ? version === '2.14.9' : step === 'in the middle of the upload') ? '' : ' @matrix';
+      (replicas === 1 ? version === newestV1Version : step === 'in the middle of the upload') ? '' : ' @matrix';
 
     for (const step of steps) {
       it(`${step} of a merge is finished by the next repair, and loses no message${tagOf(step)}`, async () => {

@@ -4,6 +4,7 @@ import { useRecreationSite } from '../../../support/application/useRecreationSit
 import { backlog, describeServers } from '../../../support/application/useSwapSite';
 import { numbered } from '../../../support/engine/useMergeSite';
 import { eventually } from '../../../support/eventually';
+import { newestVersion } from '../../../support/servers/tools';
 import { moveLeader } from '../../../support/streams/moveLeader';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 import { matrixUnless } from '../../../support/tiers';
@@ -27,7 +28,7 @@ async function drain(nc: NatsConnection, name: string, end: string): Promise<str
   return payloads;
 }
 
-for (const version of ['2.10.29', '2.11.17', '2.12.15', '2.15.2']) {
+for (const version of ['2.10.29', '2.11.17', '2.12.15', newestVersion]) {
   describe(`idle consumers whose leaders change on ${describeServers(version, 3)} @versions`, () => {
     const site = useRecreationSite(version, 3);
     const atZero = numbered('atZero', 6);

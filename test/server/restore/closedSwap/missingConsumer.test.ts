@@ -3,10 +3,11 @@ import { drainConsumer } from '../../../support/application/checkAftermath';
 import { assertReceived } from '../../../support/application/ledger';
 import { backlog, mergeCommand, useSwapSite } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
+import { newestVersion } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-describe('a closed upload that loses a consumer on a cluster of nats-server 2.15.2', () => {
-  const site = useSwapSite('2.15.2', 3);
+describe(`a closed upload that loses a consumer on a cluster of nats-server ${newestVersion}`, () => {
+  const site = useSwapSite(newestVersion, 3);
 
   it('is repeated, so that the consumer delivers its backlog', async () => {
     await site.loseBacklog();

@@ -6,9 +6,10 @@ import { RetentionPolicy } from 'nats';
 import { buildGoProgram } from '../../../support/application/buildGoProgram';
 import { backlog, history, mergeCommand, useSwapSite } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
+import { newestVersion } from '../../../support/servers/tools';
 
 describe('a nats.go worker that restarts after every failure @matrix', () => {
-  const site = useSwapSite('2.15.2', 3);
+  const site = useSwapSite(newestVersion, 3);
 
   it('receives every acknowledged and every returned message of a merge', async () => {
     const program = await buildGoProgram('natsGo', site.tool.folder());

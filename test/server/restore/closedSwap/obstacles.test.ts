@@ -4,6 +4,7 @@ import { fenceNameOf } from '../../../../src/engine/util/fenceName';
 import { backlog, history, mergeCommand, useSwapSite, type SwapStep } from '../../../support/application/useSwapSite';
 import { readPayloads } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
+import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 type Site = ReturnType<typeof useSwapSite>;
@@ -24,7 +25,7 @@ const withLimits = (limits: string) =>
   `accounts { APP { jetstream { ${limits} }, users: [{ user: app, password: app }] } }\nno_auth_user: app`;
 
 describe('a closed swap on a standalone server', () => {
-  const site = useSwapSite('2.14.9', 1);
+  const site = useSwapSite(newestV1Version, 1);
 
   /** Adds a stream to the backups that is restored after ORDERS. */
   async function queueRestore() {
@@ -121,7 +122,7 @@ describe('a closed swap on a standalone server', () => {
 });
 
 describe('a closed swap in an account that allows no further stream', () => {
-  const site = useSwapSite('2.14.9', 1, withLimits('max_streams: 1'));
+  const site = useSwapSite(newestV1Version, 1, withLimits('max_streams: 1'));
 
   it('advises stopping the application, and still accepts no message before the comparison', async () => {
     await site.loseBacklog({ retention: RetentionPolicy.Interest });
@@ -146,7 +147,7 @@ describe('a closed swap in an account that allows no further stream', () => {
 });
 
 describe('a closed swap in an account that requires max_bytes', () => {
-  const site = useSwapSite('2.15.2', 1, withLimits('max_bytes_required: true'));
+  const site = useSwapSite(newestVersion, 1, withLimits('max_bytes_required: true'));
 
   it('has a fence', async () => {
     await site.loseBacklog({ max_bytes: 1_000_000 });
@@ -157,7 +158,7 @@ describe('a closed swap in an account that requires max_bytes', () => {
   });
 });
 
-for (const version of ['2.10.29', '2.14.9', '2.15.2']) {
+for (const version of ['2.10.29', newestV1Version, newestVersion]) {
   describe(`a closed swap on a cluster of nats-server ${version}`, () => {
     const site = useSwapSite(version, 3);
 

@@ -4,10 +4,11 @@ import { fenceNameOf } from '../../../../src/engine/util/fenceName';
 import { backlog, history, mergeCommand, useSwapSite, type SwapStep } from '../../../support/application/useSwapSite';
 import { answerOnTerminal } from '../../../support/cli/answerOnTerminal';
 import { readPayloads } from '../../../support/engine/replaceRun';
+import { newestV1Version } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 describe('a swap that another process finds unfinished', () => {
-  const site = useSwapSite('2.14.9', 1);
+  const site = useSwapSite(newestV1Version, 1);
   const { tool } = site;
   /** The flags with which the tool keeps its record where the other runs do not find it. */
   const onOtherMachine = () => ['--safety-directory', tool.folder('other')];

@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { RetentionPolicy } from 'nats';
 import { useFollowedStream } from '../../../support/application/useFollowedStream';
 import { mergeCommand, useSwapSite } from '../../../support/application/useSwapSite';
+import { newestVersion } from '../../../support/servers/tools';
 import { deleteStream } from '../../../support/streams/sampleStreams';
 
-describe('a repeated restore of a sourced stream that was killed on a cluster of nats-server 2.15.2', () => {
-  const site = useFollowedStream('2.15.2', 3);
+describe(`a repeated restore of a sourced stream that was killed on a cluster of nats-server ${newestVersion}`, () => {
+  const site = useFollowedStream(newestVersion, 3);
   const loseStreams = async () => {
     for (const name of await site.listStreams()) await deleteStream(site.url(), name);
   };
@@ -56,8 +57,8 @@ describe('a repeated restore of a sourced stream that was killed on a cluster of
   });
 });
 
-describe('a plain restore after a killed merge on nats-server 2.15.2', () => {
-  const site = useSwapSite('2.15.2', 1);
+describe(`a plain restore after a killed merge on nats-server ${newestVersion}`, () => {
+  const site = useSwapSite(newestVersion, 1);
 
   it('neither discards nor skips the closed upload, which has a safety backup', async () => {
     await site.loseBacklog();

@@ -4,7 +4,7 @@ import { drainConsumer } from '../../../support/application/checkAftermath';
 import { usePublishers } from '../../../support/application/usePublishers';
 import { backlog, describeServers, useSwapSite } from '../../../support/application/useSwapSite';
 import { withNatsServer } from '../../../support/servers/natsServer';
-import { hasArchiveV2 } from '../../../support/servers/tools';
+import { hasArchiveV2, newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { moveLeader } from '../../../support/streams/moveLeader';
 import { withClient } from '../../../support/streams/sampleStreams';
 
@@ -57,13 +57,13 @@ async function createStreams(url: string, streams: readonly Kind[]): Promise<str
   });
 }
 
-for (const version of ['2.12.15', '2.14.9', '2.15.2'])
+for (const version of ['2.12.15', newestV1Version, newestVersion])
   for (const size of [1, 3])
     describe(`a plain restore under retrying publishers on ${describeServers(version, size)} @versions`, () => {
       const site = useSwapSite(version, size);
       const startPublishers = usePublishers();
 
-      for (const source of hasArchiveV2(version) ? ['2.14.9', version] : [version])
+      for (const source of hasArchiveV2(version) ? [newestV1Version, version] : [version])
         for (const replicas of new Set([1, size])) {
           const format = hasArchiveV2(source) ? 'V2' : 'V1';
 

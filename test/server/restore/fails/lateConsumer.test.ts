@@ -1,16 +1,18 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, DeliverPolicy, RetentionPolicy, StorageType } from 'nats';
-import { serverRules } from '../../../../src/engine/nats/api/serverRules';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backUpAll } from '../../../support/engine/drillRun';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { withNatsServer } from '../../../support/servers/natsServer';
-import { hasArchiveV2, natsServerVersions } from '../../../support/servers/tools';
+import { newestV1Version, newestVersion } from '../../../support/servers/tools';
+import { useServerVersion } from '../../../support/servers/useServerVersion';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-const newestVersion = natsServerVersions.at(-1) ?? '';
+/** The last server that purges such a stream when it restores a V2 archive. */
+const purgingVersion = '2.15.2';
 
 describe('an interest stream with a consumer that starts after its last message', () => {
+  useServerVersion(purgingVersion);
   const folder = useTempDir();
 
   const backUp = (version: string) =>
@@ -27,10 +29,9 @@ describe('an interest stream with a consumer that starts after its last message'
   const countMessages = (url: string) =>
     withClient(url, async (_, jsm) => (await jsm.streams.info('ODD')).state.messages);
 
-  it('is rejected as a V2 archive, and keeps its messages if the advice is followed', async function () {
-    if (serverRules(newestVersion).keepsMessagesBeforeLateConsumer) this.skip();
-    const source = await backUp(newestVersion);
-    await withNatsServer({ version: newestVersion }, async ({ url }) => {
+  it(`is rejected as a V2 archive, and keeps its messages if the advice is followed on ${purgingVersion}`, async () => {
+    const source = await backUp(purgingVersion);
+    await withNatsServer({ version: purgingVersion }, async ({ url }) => {
       const request = restoreRequest(plainSettings(url), source);
       const { result } = await runRestore(request);
       assert.match(result.streams[0]?.error?.message ?? '', /remove all of its messages.* consumer LATE /);
@@ -44,13 +45,18 @@ describe('an interest stream with a consumer that starts after its last message'
     });
   });
 
-  it('keeps its messages as a V1 archive', async () => {
-    const source = await backUp(natsServerVersions.findLast((version) => !hasArchiveV2(version)) ?? '');
-    await withNatsServer({ version: newestVersion }, async ({ url }) => {
-      const [restored] = (await runRestore(restoreRequest(plainSettings(url), source))).result.streams;
-      assert.deepEqual([await countMessages(url), restored?.outcome, restored?.differences], [8, 'restored', []]);
+  for (const [origin, target] of [
+    [newestV1Version, purgingVersion],
+    [newestV1Version, newestVersion],
+    [purgingVersion, newestVersion],
+  ] as const)
+    it(`keeps its messages if a backup of ${origin} is restored to ${target}`, async () => {
+      const source = await backUp(origin);
+      await withNatsServer({ version: target }, async ({ url }) => {
+        const [restored] = (await runRestore(restoreRequest(plainSettings(url), source))).result.streams;
+        assert.deepEqual([await countMessages(url), restored?.outcome, restored?.differences], [8, 'restored', []]);
+      });
     });
-  });
 });
 
 describe('an unused consumer that nats-server 2.9.10 positioned before its configured start', () => {

@@ -21,11 +21,10 @@ import {
 } from '../../../support/engine/engineRun';
 import { waitTimeoutMs } from '../../../support/waitTimeout';
 import { withNatsServer } from '../../../support/servers/natsServer';
-import { natsServerVersions } from '../../../support/servers/tools';
+import { natsServerVersions, newestVersion } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 const oldestVersion = natsServerVersions[0] ?? '';
-const newestVersion = natsServerVersions.at(-1) ?? '';
 
 /** Covers changes that the server itself makes to a stream during a backup and restore. */
 describe('a stream that the server does not restore identically', () => {

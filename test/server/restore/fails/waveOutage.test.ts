@@ -11,6 +11,7 @@ import { createContext, plainSettings } from '../../../support/engine/engineRun'
 import { numbered } from '../../../support/engine/useMergeSite';
 import type { Relay } from '../../../support/servers/network/relay';
 import { useFlakyLink } from '../../../support/servers/network/useFlakyLink';
+import { newestVersion } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 const names = numbered('S', 16);
@@ -19,7 +20,7 @@ const snapshotRequest = /STREAM\.SNAPSHOT\.S\d+ \S+ [1-9]/;
 
 describe('an outage during a wave of 16 swaps whose transfers take turns', () => {
   const tool = useConfigurationTool();
-  const link = useFlakyLink('2.15.2');
+  const link = useFlakyLink(newestVersion);
   let url: string;
   let relay: Relay;
   let hold: ((text: string) => Promise<unknown> | undefined) | undefined;
@@ -71,7 +72,7 @@ describe('an outage during a wave of 16 swaps whose transfers take turns', () =>
 });
 
 describe('a rollback in a wave whose link is silent', () => {
-  const link = useFlakyLink('2.15.2');
+  const link = useFlakyLink(newestVersion);
 
   it('waits once for the server, without taking the turn of another stream', async () => {
     const relay = await link.connect((await link.startServer()).url, () => new Promise(() => undefined));

@@ -3,10 +3,12 @@ import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';
-import { eachServer } from '../../../support/servers/eachServer';
+import { eachServerOf } from '../../../support/servers/eachServer';
+import { natsServerVersions } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
-eachServer('the warning about forgotten message IDs', (server) => {
+// Server 2.15.2 is the last that forgets them.
+eachServerOf([...natsServerVersions, '2.15.2'], 'the warning about forgotten message IDs', (server) => {
   const temp = useTempDir();
   afterEach(() => deleteStream(server().url, 'ORDERS'));
   const publish = (options: { msgID?: string }) =>
@@ -28,7 +30,7 @@ eachServer('the warning about forgotten message IDs', (server) => {
     );
   }
 
-  it('appears exactly if the server stores a retry again', async () => {
+  it('appears exactly if the server stores a retry again @versions', async () => {
     const hasWarned = await restoreAndCheckForWarning({ msgID: 'order-1' });
     assert.equal(hasWarned, !(await publish({ msgID: 'order-1' })).duplicate);
   });

@@ -19,9 +19,8 @@ import {
 } from '../../../support/engine/engineRun';
 import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import { startNatsServer, withNatsServer, type NatsServer } from '../../../support/servers/natsServer';
+import { newestV1Version } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
-
-const newestWithV1 = '2.14.9';
 
 describe('a restore to an older server', () => {
   const folder = useSuiteTempDir();
@@ -34,7 +33,7 @@ describe('a restore to an older server', () => {
    * index records their removal.
    */
   before(async () => {
-    server = await startNatsServer({ version: newestWithV1 });
+    server = await startNatsServer({ version: newestV1Version });
     await withClient(server.url, async (nc, jsm) => {
       await jsm.streams.add({ name: 'LIFTED', subjects: ['l.*'], storage: StorageType.File, max_msgs: 10 });
       for (let id = 0; id < 30; id += 1) await nc.jetstream().publish(`l.${id % 3}`, `body ${id}`);

@@ -7,6 +7,7 @@ import { finishRun } from '../../../support/engine/engineRun';
 import { buildDeleteStreamRequest, readPayloads } from '../../../support/engine/replaceRun';
 import { startCluster } from '../../../support/servers/cluster';
 import { startNatsServer } from '../../../support/servers/natsServer';
+import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { useServerVersion } from '../../../support/servers/useServerVersion';
 import { deleteStream } from '../../../support/streams/sampleStreams';
 import { matrixUnless } from '../../../support/tiers';
@@ -31,10 +32,10 @@ async function startReplicated(version: string) {
 for (const [version, replicas] of [
   ['2.10.29', 1],
   ['2.12.15', 1],
-  ['2.14.9', 1],
-  ['2.15.2', 1],
+  [newestV1Version, 1],
+  [newestVersion, 1],
   ['2.12.15', 3],
-  ['2.15.2', 3],
+  [newestVersion, 3],
 ] as const) {
   describe(`a running application on ${replicas > 1 ? 'a cluster of ' : ''}nats-server ${version}`, () => {
     useServerVersion(version);
@@ -102,7 +103,7 @@ for (const [version, replicas] of [
       }),
     );
 
-    if (version !== '2.14.9') return;
+    if (version !== newestV1Version) return;
     it(
       `misses messages in a replace without --next-sequence, as the result warns${matrixUnless(replicas === 1)}`,
       afterBackup(async (app) => {

@@ -7,6 +7,7 @@ import { readPayloads, deleteFence } from '../../../support/engine/replaceRun';
 import { numbered } from '../../../support/engine/useMergeSite';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay } from '../../../support/servers/network/relay';
+import { newestV1Version } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 import { matrixUnless } from '../../../support/tiers';
 
@@ -26,7 +27,7 @@ const steps = {
 
 // The server has no space for the archive next to the reservation, so the upload also lifts `max_bytes`.
 const limits = { max_bytes: 16 * 1024 * 1024, max_msgs: 100_000 };
-const server = { version: '2.14.9', maxFileStore: limits.max_bytes + 1024 };
+const server = { version: newestV1Version, maxFileStore: limits.max_bytes + 1024 };
 
 describe('a replace or merge of a stream in use that is killed', () => {
   const tool = useApplicationTool();

@@ -25,6 +25,7 @@ import { useTool } from '../../../support/engine/useTool';
 import { eachCluster } from '../../../support/servers/cluster';
 import { eachServerTiered } from '../../../support/servers/eachServer';
 import { startRelay, type Relay } from '../../../support/servers/network/relay';
+import { newestV1Version } from '../../../support/servers/tools';
 import { withDamagedStream } from '../../../support/streams/damagedStream';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 import { matrixUnless } from '../../../support/tiers';
@@ -225,7 +226,7 @@ describe('a damaged stream in use', () => {
   const temp = useTempDir();
 
   it('accepts messages while the user is prompted, which happens once', () =>
-    withDamagedStream({ version: '2.14.9', messages: 10_000 }, async ({ url, damage }) => {
+    withDamagedStream({ version: newestV1Version, messages: 10_000 }, async ({ url, damage }) => {
       const folders = { source: await backUpStream(url, 'S', temp('sets')), safetyFolder: temp('safe') };
       await damage(5, 'body');
       const subjects: string[][] = [];

@@ -6,6 +6,7 @@ import { readSafetyBackups, useApplicationTool } from '../../../support/applicat
 import { readPayloads, deleteFence } from '../../../support/engine/replaceRun';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay } from '../../../support/servers/network/relay';
+import { newestV1Version } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 const replace = ['--existing', 'replace'];
@@ -44,7 +45,7 @@ describe('an unfinished replace', () => {
   }
 
   const withKilledReplace = (marker: string, test: (url: string) => Promise<void>) =>
-    withNatsServer({ version: '2.14.9' }, async ({ url }) => {
+    withNatsServer({ version: newestV1Version }, async ({ url }) => {
       await create(url, 'old');
       await tool.backUp(url);
       await publish(url, 'new');

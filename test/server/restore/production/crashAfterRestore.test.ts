@@ -5,7 +5,7 @@ import { eventually } from '../../../support/eventually';
 import { startCluster } from '../../../support/servers/cluster';
 import type { NatsServer } from '../../../support/servers/natsServer';
 import { startRelay } from '../../../support/servers/network/relay';
-import { hasArchiveV2 } from '../../../support/servers/tools';
+import { hasArchiveV2, newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { awaitListening } from '../../../support/streams/awaitListening';
 import { moveLeader } from '../../../support/streams/moveLeader';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
@@ -13,7 +13,7 @@ import { matrixUnless } from '../../../support/tiers';
 
 const tagServer = (name: string) => `server_tags: [${name}]`;
 
-for (const version of ['2.9.10', '2.10.29', '2.11.17', '2.12.15', '2.14.9', '2.15.2']) {
+for (const version of ['2.9.10', '2.10.29', '2.11.17', '2.12.15', newestV1Version, newestVersion]) {
   describe(`a crash of the leader directly after a restore to ${describeServers(version, 3)} @versions`, () => {
     let restarted: NatsServer | undefined;
     afterEach(() => restarted?.stop());
@@ -106,7 +106,7 @@ for (const version of ['2.9.10', '2.10.29', '2.11.17', '2.12.15', '2.14.9', '2.1
       ['three replicas', 3],
       ['a consumer', 1, 'worker'],
     ] as const)
-      it(`loses no message of a stream with ${title}${matrixUnless(version === '2.14.9' || !consumer)}`, async () => {
+      it(`loses no message of a stream with ${title}${matrixUnless(version === newestV1Version || !consumer)}`, async () => {
         // After a crash, 2.9.10 stops updating its replica of any stream that was just recreated, even without a restore.
         if (version === '2.9.10' && replicas > 1) await backUpElsewhere(version, replicas);
         else await backUpAndDelete(replicas, consumer);
@@ -122,13 +122,13 @@ for (const version of ['2.9.10', '2.10.29', '2.11.17', '2.12.15', '2.14.9', '2.1
     });
 
     if (!hasArchiveV2(version))
-      it(`loses no message if the request that protects the stream was lost${matrixUnless(version === '2.14.9')}`, async () => {
+      it(`loses no message if the request that protects the stream was lost${matrixUnless(version === newestV1Version)}`, async () => {
         await backUpAndDelete(1);
         await restoreWithout(/STREAM\.(UPDATE|CREATE)\.ORDERS [^]*"name":"ORDERS"/);
         await assertSurvivesCrash();
       });
 
-    if (version === '2.14.9')
+    if (version === newestV1Version)
       it('loses no message if the reply to the restore was lost and the server has added defaults', async () => {
         await backUpElsewhere('2.9.10', 1);
         await create(site.url(), 1);
@@ -139,14 +139,14 @@ for (const version of ['2.9.10', '2.10.29', '2.11.17', '2.12.15', '2.14.9', '2.1
 
     if (hasArchiveV2(version))
       it('loses no message of a V1 archive from an older server', async () => {
-        await backUpElsewhere('2.14.9', 1);
+        await backUpElsewhere(newestV1Version, 1);
         await create(site.url(), 1);
         await deleteStream(site.url(), 'ORDERS');
         await site.run(0, 'restore');
         await assertSurvivesCrash();
       });
 
-    it(`loses no message of a replaced stream${matrixUnless(['2.11.17', '2.14.9'].includes(version))}`, async () => {
+    it(`loses no message of a replaced stream${matrixUnless(['2.11.17', newestV1Version].includes(version))}`, async () => {
       await backUpAndPublish();
       await site.run(0, 'restore', '--existing', 'replace');
       // The restart can change the creation time that this backup records, which must not raise an alarm.

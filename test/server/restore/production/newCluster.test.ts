@@ -9,11 +9,12 @@ import { useConfigurationTool } from '../../../support/cli/useConfigurationTool'
 import { eventually } from '../../../support/eventually';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
 import { startRelay, type Relay } from '../../../support/servers/network/relay';
+import { newestVersion } from '../../../support/servers/tools';
 import { moveLeader } from '../../../support/streams/moveLeader';
 import { withClient } from '../../../support/streams/sampleStreams';
 import { matrixUnless } from '../../../support/tiers';
 
-const version = '2.15.2';
+const version = newestVersion;
 /** The upload lasts until the cluster has this age, because its servers check for orphans after 30 seconds. */
 const uploadEndMs = 40_000;
 

@@ -13,9 +13,10 @@ import { startCluster, type Cluster } from '../../../support/servers/cluster';
 import { createReservedAccount } from '../../../support/servers/limitedAccounts';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { startRelay, type Relay, type RelayOptions } from '../../../support/servers/network/relay';
+import { newestVersion } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
-const version = '2.15.2';
+const version = newestVersion;
 const replace = ['restore', '--existing', 'replace', '--confirm', 'ORDERS'];
 
 describe(`a restore with sync_interval always on a slow disk, on nats-server ${version}`, () => {

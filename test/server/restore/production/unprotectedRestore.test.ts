@@ -2,12 +2,13 @@ import assert from 'node:assert/strict';
 import type { RestoreResult } from '../../../../src/engine';
 import { useSwapSite } from '../../../support/application/useSwapSite';
 import { buildDeniedUserConfig } from '../../../support/servers/limitedAccounts';
+import { newestV1Version } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 const users = buildDeniedUserConfig('no_update', '$JS.API.STREAM.UPDATE.*');
 
-describe('the protection of restored streams from a crash on a cluster of nats-server 2.14.9', () => {
-  const site = useSwapSite('2.14.9', 3, users);
+describe(`the protection of restored streams from a crash on a cluster of nats-server ${newestV1Version}`, () => {
+  const site = useSwapSite(newestV1Version, 3, users);
   const names = ['AUDIT', 'ORDERS'];
 
   it('causes one warning for the run if it is denied, and none otherwise', async () => {

@@ -17,7 +17,7 @@ import {
 } from '../../../support/engine/replaceRun';
 import { useTool } from '../../../support/engine/useTool';
 import { startNatsServer } from '../../../support/servers/natsServer';
-import { natsServerVersions } from '../../../support/servers/tools';
+import { natsServerVersions, newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { withDamagedStream } from '../../../support/streams/damagedStream';
 import { damageMessage } from '../../../support/streams/damageMessage';
 import { withClient } from '../../../support/streams/sampleStreams';
@@ -27,7 +27,6 @@ describe('replacing a stream that has a damaged record', () => {
   const cleanUp = useCleanUp();
   const { folder, run, runWithJson } = useTool();
   useKeys([], []);
-  const newestVersion = natsServerVersions.at(-1) ?? '';
   const countMessages = (url: string) =>
     withClient(url, async (_, jsm) => (await jsm.streams.info('ORDERS')).state.messages);
 
@@ -77,8 +76,8 @@ describe('replacing a stream that has a damaged record', () => {
     });
   }
 
-  it('continues with --accept-damaged if 2.14.9 still lists the messages of a truncated block', async () => {
-    const options = { version: '2.14.9', messages: 10_000, config: { duplicate_window: 100_000_000 } };
+  it(`continues with --accept-damaged if ${newestV1Version} still lists the messages of a truncated block`, async () => {
+    const options = { version: newestV1Version, messages: 10_000, config: { duplicate_window: 100_000_000 } };
     await withDamagedStream(options, async ({ url, damage }) => {
       const source = await backUpStream(url, 'S', folder('backups'));
       await damage(2001, 'length');

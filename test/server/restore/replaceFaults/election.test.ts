@@ -13,7 +13,7 @@ import { eventually } from '../../../support/eventually';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { firstBlockOf } from '../../../support/servers/streamFolderOf';
-import { natsServerVersions } from '../../../support/servers/tools';
+import { natsServerVersions, newestVersion } from '../../../support/servers/tools';
 import { markStreamAsRequiringNewerServer } from '../../../support/streams/requireNewerServer';
 import { withClient } from '../../../support/streams/sampleStreams';
 
@@ -79,7 +79,7 @@ describe('replacing a stream that is listed as missing', () => {
       assert.equal(result.archives[0]?.messages, 100);
     });
 
-    it(`does not delete a stream that is unresponsive but not reported as lost on nats-server ${version}${version === natsServerVersions.at(-1) ? ' @quick' : ''}`, async () => {
+    it(`does not delete a stream that is unresponsive but not reported as lost on nats-server ${version}${version === newestVersion ? ' @quick' : ''}`, async () => {
       const { leader, url, plan } = await startClusterWithBackup(version, 1);
       leader.signal('SIGKILL');
       const { error } = await (await plan()).run();
@@ -103,8 +103,6 @@ describe('replacing a stream that is listed as missing', () => {
       assert.equal((await waitForStreamInfo(url)).state.messages, 101);
     });
   }
-
-  const newestVersion = natsServerVersions.at(-1) ?? '';
 
   it('is rejected if the stream has no quorum but one replica is still running', async () => {
     const { cluster, url, plan } = await startClusterWithBackup(newestVersion, 3, 5);

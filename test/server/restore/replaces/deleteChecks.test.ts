@@ -9,10 +9,11 @@ import { buildDeleteStreamRequest } from '../../../support/engine/replaceRun';
 import { startHubAndLeaf } from '../../../support/servers/hubAndLeaf';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay } from '../../../support/servers/network/relay';
+import { newestVersion } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;
-const version = '2.15.2';
+const version = newestVersion;
 
 describe('a planned deletion of streams', () => {
   const folder = useTempDir();
