@@ -19,7 +19,7 @@ export const clusterFolder = '_js_';
 export interface ServerStore {
   /** Absolute path with symbolic links resolved. Contains one folder per account. */
   path: string;
-  /** Names of the accounts that have a stream. */
+  /** Names of the accounts that have a folder. Before 2.14.11 and 2.15.4, only an account with a stream is sure to have one. */
   accounts: string[];
   /** Owner of the directory, which is the user that the server runs as. */
   owner: StoreOwner;
@@ -122,7 +122,7 @@ export async function readAccount(store: ServerStore, account: string): Promise<
 }
 
 /**
- * Checks that the account name is a valid folder name and exists in the data directory. An account without streams has
+ * Checks that the account name is a valid folder name and exists in the data directory. An account without streams may have
  * no folder, so any valid name is accepted if the directory has no account folders.
  */
 function assertAccount({ path, accounts }: ServerStore, account: string): void {
@@ -132,7 +132,7 @@ function assertAccount({ path, accounts }: ServerStore, account: string): void {
   }
   if (accounts.length === 0 || accounts.includes(account)) return;
   const text =
-    `${path} contains streams of ${accounts.join(', ')}, but none of account ${account}. An account's folder is named after ` +
+    `${path} has no folder for account ${account}, only for ${accounts.join(', ')}. An account's folder is named after ` +
     `the account in the server's configuration, its public key (A…) in operator mode, or "$G" if no accounts are ` +
     `configured. If the name is correct, create the folder ${join(path, account, streamsFolder)} first.`;
   throw new BackupError('invalidOption', text, details);

@@ -158,7 +158,7 @@ for (const { origin, version } of versionPairs) {
       const otherAccountRequest = { source, storeDirectory: temp('first'), account: 'APP' };
       await assert.rejects(
         runExtractToStore(otherAccountRequest),
-        matchesError('invalidOption', /contains streams of \$G, but none of account APP/),
+        matchesError('invalidOption', /has no folder for account APP, only for \$G/),
       );
       const nonStoreRequest = { source, storeDirectory: temp('sets') };
       await assert.rejects(

@@ -141,7 +141,7 @@ async function promptAndExtract(selection: Selection, services: ExtractionServic
 }
 
 /**
- * Returns the target account. If no account has a stream yet, the data directory lists no accounts, so the user must
+ * Returns the target account. If no account has a stream yet, the data directory may list no accounts, and the user must
  * type one.
  */
 async function chooseAccount({ accounts }: ServerStore): Promise<string | undefined> {
