@@ -1,5 +1,5 @@
 import { textOfWarning } from '../../src/engine/jobs/run/planNotes';
-import { minorVersionOf } from '../../src/engine/util/serverVersion';
+import { isServerPatchAtLeast, minorVersionOf } from '../../src/engine/util/serverVersion';
 import { hasArchiveV2 } from '../support/servers/tools';
 import { findMatchingMessages, hasPassedPending, isAckFloorSafe } from './compareConsumers';
 import {
@@ -135,7 +135,7 @@ export const limitations: readonly Limitation[] = [
   },
   {
     name: 'a purge by subject can move an ack floor past pending messages, which makes the backup incomplete',
-    origin: isAfter29,
+    origin: (version) => isAfter29(version) && !isServerPatchAtLeast(version, [14, 11], [15, 4]),
     isRare: true,
     matches: matchConsumer((change, { backedUp: { ledger, result } }) => {
       const { field, saved, found, restored } = change;

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import { isServerPatchAtLeast } from '../../../src/engine/util/serverVersion';
 import { eventually } from '../eventually';
 import { reportOnFailure } from '../failureDiagnostics';
 import { waitTimeoutMs } from '../waitTimeout';
@@ -60,23 +61,26 @@ export interface NatsServer {
   stop(): Promise<void>;
 }
 
-/** Data directories of the running servers, by port. */
-const storeDirectoriesByPort = new Map<number, string>();
+/** Versions and data directories of the running servers, by port. */
+const serversByPort = new Map<number, { version: string; storeDirectory: string }>();
 
 /**
  * Waits until the server on `port` has removed a deleted stream's folder, which it does after replying. After the last
- * stream, the server also removes the account folder, unless that folder was not yet empty when it checked, so that
- * wait is limited to 500 ms. The stream folder sometimes remains permanently, because 2.14.9 can flush an index into it
- * after the removal. Such a folder is harmless.
+ * stream, a server before 2.14.11 and 2.15.4 also removes the account folder, unless that folder was not yet empty when
+ * it checked, so that wait is limited to 500 ms. The stream folder sometimes remains permanently, because 2.14.9 can
+ * flush an index into it after the removal. Such a folder is harmless.
  */
 export async function waitForStoreCleanup(port: number, stream: string): Promise<void> {
-  const store = join(storeDirectoriesByPort.get(port) ?? '', 'jetstream');
-  if (!storeDirectoriesByPort.has(port) || !existsSync(store)) return;
+  const server = serversByPort.get(port);
+  if (server === undefined) return;
+  const store = join(server.storeDirectory, 'jetstream');
+  if (!existsSync(store)) return;
   const accounts = readdirSync(store).map((account) => join(store, account, 'streams'));
   const startedAt = Date.now();
   await eventually(() => {
     const hasFolder = accounts.some((streams) => existsSync(join(streams, stream)));
     if (hasFolder && Date.now() < startedAt + 5_000) throw new Error(`${stream} still has a folder`);
+    if (isServerPatchAtLeast(server.version, [14, 11], [15, 4])) return;
     const isAccountFolderPending = accounts.some((streams) => existsSync(streams) && readdirSync(streams).length === 0);
     if (isAccountFolderPending && Date.now() < startedAt + 500)
       throw new Error('the folder of the account is still there');
@@ -134,10 +138,10 @@ async function startOnPort(options: NatsServerOptions, clientPort: number): Prom
   };
   try {
     const port = await waitForPort(child, join(folder, `${basename(binary)}_${child.pid}.ports`), log);
-    storeDirectoriesByPort.set(port, storeDirectory);
+    serversByPort.set(port, { version: options.version, storeDirectory });
     const unregister = reportOnFailure(`nats-server ${options.version} at ${port}`, () => recentLogProblems(log()));
     child.once('exit', () => {
-      storeDirectoriesByPort.delete(port);
+      serversByPort.delete(port);
       unregister();
     });
     const signal = (name: NodeJS.Signals) => void child.kill(name);

@@ -162,6 +162,7 @@ const boundaries: Record<string, Boundary> = {
       'a position before the last delivery': {
         restored: withConsumer({ ...raisedFloor, delivered: buildPosition(3), num_pending: 2 }),
       },
+      'server 2.15.4': { origin: server('2.15.4') },
       'no purge by subject': { backedUp: buildBackup(withConsumer(raisedFloor), pastPending) },
       'a floor below every pending message': {
         backedUp: buildBackup(withConsumer(), pastPending, purged),
