@@ -2,7 +2,7 @@
 import type { DeclaredField } from './fieldTypes';
 
 /** The servers whose source was read, oldest first. */
-export const serversRead = ['2.9.10', '2.10.29', '2.11.17', '2.12.15', '2.14.9', '2.15.2'] as const;
+export const serversRead = ['2.9.10', '2.10.29', '2.11.17', '2.12.15', '2.14.11', '2.15.4'] as const;
 
 /** The JSON members of each Go struct that a configuration consists of, in the order of their declaration. */
 export const declaredFields = {
