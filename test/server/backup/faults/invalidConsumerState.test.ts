@@ -6,31 +6,45 @@ import { PlainClient } from '../../../model/plainClient';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { eachServerOf } from '../../../support/servers/eachServer';
-import { hasArchiveV2 } from '../../../support/servers/tools';
+import { hasArchiveV2, newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
-// Servers 2.14.11 and 2.15.4 no longer have this fault. On 2.9.10, a purge also clears the pending messages.
+/** Creates a consumer that has not acknowledged the messages 4 and 5, and has not received 8. Returns its ack floor. */
+async function purgeAfterPending(url: string, afterPublishing?: () => Promise<unknown>): Promise<number> {
+  const client = await PlainClient.connect(url);
+  await client.requestOrThrow('STREAM.CREATE.S', { name: 'S', subjects: ['s.*'] });
+  const config = { durable_name: 'C', ack_policy: 'explicit' };
+  await client.requestOrThrow('CONSUMER.DURABLE.CREATE.S.C', { stream_name: 'S', config });
+  for (let seq = 1; seq <= 8; seq += 1) await client.publish(`s.${seq}`, Buffer.from('body'));
+  await afterPublishing?.();
+  await client.requestOrThrow('STREAM.PURGE.S', { seq: 4 });
+  const [, , rejected] = await client.fetch('S', 'C', 3);
+  await client.acknowledge(rejected!, '-NAK');
+  await client.requestOrThrow('STREAM.PURGE.S', { filter: 's.6' });
+  const [next] = await client.fetch('S', 'C', 1);
+  await client.acknowledge(next!, '+ACK');
+  await client.close();
+  return (await withClient(url, (_, jsm) => jsm.consumers.info('S', 'C'))).ack_floor.stream_seq;
+}
+
+eachServerOf([newestV1Version, newestVersion], 'a purge by subject after a pending message', (server) => {
+  const folder = useTempDir();
+
+  it('keeps the ack floor, so that the backup is complete', async () => {
+    assert.equal(await purgeAfterPending(server().url), 3);
+    const { result } = await runBackup(backupRequest(plainSettings(server().url), folder()));
+    assert.equal(assessBackup(result).status, 'ok');
+  });
+});
+
+// On 2.9.10, a purge also clears the pending messages.
 eachServerOf(['2.14.9', '2.15.2'], 'a consumer whose ack floor has passed a pending message', (server, version) => {
   const folder = useTempDir();
 
-  /** Creates a consumer that has not acknowledged the messages 4 and 5, and has not received 8. */
+  /** Repeats the purge until the server has moved the ack floor past message 4. */
   async function createConsumer(afterPublishing?: () => Promise<unknown>, attempt = 1): Promise<void> {
-    const client = await PlainClient.connect(server().url);
-    await client.requestOrThrow('STREAM.CREATE.S', { name: 'S', subjects: ['s.*'] });
-    const config = { durable_name: 'C', ack_policy: 'explicit' };
-    await client.requestOrThrow('CONSUMER.DURABLE.CREATE.S.C', { stream_name: 'S', config });
-    for (let seq = 1; seq <= 8; seq += 1) await client.publish(`s.${seq}`, Buffer.from('body'));
-    await afterPublishing?.();
-    await client.requestOrThrow('STREAM.PURGE.S', { seq: 4 });
-    const [, , rejected] = await client.fetch('S', 'C', 3);
-    await client.acknowledge(rejected!, '-NAK');
-    await client.requestOrThrow('STREAM.PURGE.S', { filter: 's.6' });
-    const [next] = await client.fetch('S', 'C', 1);
-    await client.acknowledge(next!, '+ACK');
-    await client.close();
     // The server's fault is a race. In about one of twenty runs, the ack floor correctly stays before message 4.
-    const { ack_floor: floor } = await withClient(server().url, (_, jsm) => jsm.consumers.info('S', 'C'));
-    if (floor.stream_seq >= 4) return;
+    if ((await purgeAfterPending(server().url, afterPublishing)) >= 4) return;
     assert.ok(attempt < 10, 'the server no longer has this fault');
     await deleteStream(server().url, 'S');
     rmSync(folder('sets'), { recursive: true, force: true });
