@@ -159,7 +159,7 @@ for (const [situation, version, config] of [
   });
 
 describe('a replace whose link drops while it removes its fences', () => {
-  const site = useWholeAccountReplace('2.15.2');
+  const site = useWholeAccountReplace(newestVersion);
 
   it('succeeds, and prints the command that removes them', async () => {
     const { server, relay } = await site.start();

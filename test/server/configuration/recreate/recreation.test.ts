@@ -208,7 +208,7 @@ describe('the recreation of a consumer that snapshots omit', () => {
 });
 
 describe('a work queue', () => {
-  const site = useRecreationSite('2.15.2', 1);
+  const site = useRecreationSite(newestVersion, 1);
   const isDuplicate = () =>
     withClient(
       site.url(),
