@@ -21,7 +21,7 @@ import {
 } from '../../support/engine/engineRun';
 import { mainLocation, useToolSite, type ToolSite } from '../../support/history/toolSite';
 import { withNatsServer } from '../../support/servers/natsServer';
-import { natsServerVersions } from '../../support/servers/tools';
+import { findTestedPatchVersion, natsServerVersions } from '../../support/servers/tools';
 import { readStream } from '../../support/streams/sampleStreams';
 import { tierOfRelease } from './releaseTier';
 
@@ -47,7 +47,8 @@ function useLocation(fixture: string, { path, recordedAt }: { path: string; reco
 }
 
 for (const { folder, record } of readFixtures()) {
-  const { commit, serverVersion: version, loss, repair, rewind, addedStart, salvage } = record;
+  const { commit, serverVersion, loss, repair, rewind, addedStart, salvage } = record;
+  const version = findTestedPatchVersion(serverVersion);
 
   if (loss !== undefined) {
     describe(`an open data loss recorded by ${commit} @quick`, () => {
@@ -168,7 +169,7 @@ for (const { folder, record } of readFixtures()) {
   }
 
   if (salvage !== undefined) {
-    describe(`a set that ${commit} salvaged from nats-server ${version} @quick`, () => {
+    describe(`a set that ${commit} salvaged from nats-server ${serverVersion} @quick`, () => {
       const { pathOf, readStatus, listKeptSets } = useLocation(folder, salvage);
 
       it('passes verification', async () => {

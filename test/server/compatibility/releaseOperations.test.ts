@@ -11,13 +11,14 @@ import { readServerContents } from '../../releases/serverConfigurations';
 import { plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { mainLocation, useToolSite, type ToolSite } from '../../support/history/toolSite';
 import { withClient } from '../../support/streams/sampleStreams';
+import { findTestedPatchVersion } from '../../support/servers/tools';
 import { tierOfRelease } from './releaseTier';
 
 for (const { folder, record } of readFixtures()) {
   for (const operation of record.operations ?? []) {
     describe(`the interrupted operation that ${record.commit} left in ${operation.path} ${tierOfRelease(record.commit)}`, () => {
       let site: ToolSite;
-      useToolSite((started) => (site = started), record.serverVersion);
+      useToolSite((started) => (site = started), findTestedPatchVersion(record.serverVersion));
       beforeEach(() => recreateInterruption(site, folder, operation));
 
       for (const [index, [resolution, expected]] of Object.entries(operation.outcomes).entries()) {

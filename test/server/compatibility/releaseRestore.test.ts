@@ -7,7 +7,7 @@ import { testKey, useKeys } from '../../support/encryption/testKeys';
 import { finishRun, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { useSpareThread } from '../../support/engine/useSpareThread';
 import { withNatsServer } from '../../support/servers/natsServer';
-import { natsServerVersions } from '../../support/servers/tools';
+import { findTestedPatchVersion, natsServerVersions } from '../../support/servers/tools';
 import { readStream, withClient } from '../../support/streams/sampleStreams';
 import { useFixtureCopy } from './fixtureCopy';
 import { tierOfRelease } from './releaseTier';
@@ -19,7 +19,7 @@ for (const { folder, record } of readFixtures()) {
   const targets = natsServerVersions.filter((each) => each.localeCompare(serverVersion, 'en', { numeric: true }) >= 0);
 
   for (const version of targets) {
-    const tier = version === serverVersion ? tierOfRelease(commit) : '@full';
+    const tier = version === findTestedPatchVersion(serverVersion) ? tierOfRelease(commit) : '@full';
     describe(`files written by ${commit} from nats-server ${serverVersion}, on nats-server ${version} ${tier}`, () => {
       const pathInCopy = useFixtureCopy(folder);
       useKeys([], [testKey]);

@@ -8,7 +8,7 @@ import { readFixtures, storedFolderName } from '../../releases/fixtureRecord';
 import { useSuiteTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings } from '../../support/engine/engineRun';
 import { mainLocation, useToolSite, type ToolSite } from '../../support/history/toolSite';
-import { natsServerVersions, repositoryRoot } from '../../support/servers/tools';
+import { findTestedPatchVersion, newestVersion, repositoryRoot } from '../../support/servers/tools';
 import { tierOfRelease } from './releaseTier';
 
 /** The last release whose sets have no verdict. */
@@ -17,11 +17,12 @@ const commit = 'fe4dc63';
 for (const { folder, record } of readFixtures()) {
   if (record.reset === undefined) continue;
   const { context, stream, recordedAt } = record.reset;
-  const tier = record.serverVersion === natsServerVersions.at(-1) ? tierOfRelease(record.commit) : '@full';
+  const version = findTestedPatchVersion(record.serverVersion);
+  const tier = version === newestVersion ? tierOfRelease(record.commit) : '@full';
 
   describe(`a location with a reset accepted with ${record.commit} on nats-server ${record.serverVersion} ${tier}`, () => {
     let site: ToolSite;
-    useToolSite((started) => (site = started), record.serverVersion);
+    useToolSite((started) => (site = started), version);
 
     it('stays good after the first new backup, which repeats the acceptance', async function () {
       // The tool ignores a set whose date is in the future.

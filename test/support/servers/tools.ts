@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
+import { minorVersionOf } from '../../../src/engine/util/serverVersion';
 
 interface ToolVersions {
   natsServer: string[];
@@ -30,6 +31,13 @@ export const newestVersion = versions.natsServer.at(-1) ?? '';
 
 /** Newest server version under test that writes archive V1. */
 export const newestV1Version = versions.natsServer.findLast((version) => !hasArchiveV2(version)) ?? '';
+
+/** Returns the version under test that has the same minor version as a release, such as the one that wrote a fixture. */
+export function findTestedPatchVersion(release: string): string {
+  const version = versions.natsServer.find((each) => minorVersionOf(each) === minorVersionOf(release));
+  if (version === undefined) throw new Error(`scripts/versions.json has no patch release of nats-server ${release}.`);
+  return version;
+}
 
 /** Returns whether a server version writes and reads archive V2. */
 export function hasArchiveV2(version: string): boolean {
