@@ -10,8 +10,8 @@ import { readFixtures, storedFolderName, type StoredOperation } from '../../rele
 import { readServerContents } from '../../releases/serverConfigurations';
 import { plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { mainLocation, useToolSite, type ToolSite } from '../../support/history/toolSite';
-import { withClient } from '../../support/streams/sampleStreams';
 import { findTestedPatchVersion } from '../../support/servers/tools';
+import { withClient } from '../../support/streams/sampleStreams';
 import { tierOfRelease } from './releaseTier';
 
 for (const { folder, record } of readFixtures()) {

@@ -6,22 +6,20 @@ import { newestV1Version, newestVersion } from '../../support/servers/tools';
 
 /** One case for each fault of a server. The other combinations run in the whole matrix. */
 const fullTierCases = new Set([
-  '2.14.9 1 interest restore',
-  '2.14.9 1 interest merge',
-  '2.15.2 1 interest recreation',
-  '2.15.2 1 interest replace',
+  `${newestV1Version} 1 interest restore`,
+  `${newestV1Version} 1 interest merge`,
+  `${newestVersion} 1 interest recreation`,
+  `${newestVersion} 1 interest replace`,
   '2.14.9 1 workqueue merge',
   '2.15.2 1 workqueue recreation',
   '2.12.15 1 interest recreation in use',
   '2.12.15 1 workqueue recreation',
-  `${newestV1Version} 1 interest merge`,
-  `${newestVersion} 1 workqueue recreation`,
   `${newestVersion} 3 limits merge in use`,
   `${newestVersion} 3 limits recreation`,
   `${newestVersion} 3 interest replace`,
 ]);
 
-// The faults of standalone servers 2.14.9 and 2.15.2 are fixed in later patch releases.
+// On 2.14.9 and 2.15.2, a follower discards messages whose delivery numbers it has seen. Later patch releases do not.
 for (const [version, replicaCounts] of [
   ['2.12.15', [1, 3]],
   ['2.14.9', [1]],

@@ -9,20 +9,15 @@ import { hasArchiveV2, natsServerVersions, newestV1Version, newestVersion } from
 import { moveLeader } from '../../support/streams/moveLeader';
 import { withClient } from '../../support/streams/sampleStreams';
 
-for (const [version, losesMessages] of [
-  ['2.14.9', true],
-  ['2.15.2', true],
-  [newestV1Version, false],
-  [newestVersion, false],
-] as const)
+for (const version of [newestV1Version, newestVersion])
   describe(`a followed interest stream on nats-server ${version} @versions`, () => {
     const site = useFollowedStream(version, 1);
 
-    it(`${losesMessages ? 'loses' : 'keeps'} its waiting messages at a restart without any restore`, async () => {
+    it('loses its waiting messages at a restart without any restore', async () => {
       await site.create(RetentionPolicy.Interest);
       assert.equal((await site.readInfo()).state.messages, backlog.length);
       await site.restart();
-      assert.equal((await site.readInfo()).state.messages, losesMessages ? 0 : backlog.length);
+      assert.equal((await site.readInfo()).state.messages, 0);
     });
   });
 

@@ -18,7 +18,7 @@ export function offlineConsumersError(stream: string, consumers: readonly string
 
 /**
  * Returns the error for consumers whose ack floor has passed unacknowledged messages, or undefined if the list is empty.
- * A purge by subject can cause this (measured on 2.14.9 and 2.15.2).
+ * A purge by subject can cause this (measured on 2.14.9 and 2.15.2, fixed in 2.14.11 and 2.15.4).
  */
 export function invalidAckFloorError(stream: string, consumers: readonly string[]): PlainError | undefined {
   if (consumers.length === 0) return undefined;
