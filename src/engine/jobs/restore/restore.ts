@@ -14,7 +14,7 @@ import type { LocalArchives } from '../source/fetchArchives';
 import type { OpenedBackup } from '../source/openBackup';
 import { addPlannedAdvice } from './addPlannedAdvice';
 import { mergeKeptBackups } from './mergeKeptBackups';
-import { EarlierOperations } from './plan/effects/earlierOperations';
+import { closeRepeatedReplaces } from './plan/effects/earlierOperations';
 import { listRepairStages } from './plan/repairOrder';
 import {
   createFailedResult,
@@ -76,7 +76,6 @@ function whileReading<T>(
 /** Runs the streams of a plan in their order, and records the result. Call it while the plan's backups are in use. */
 async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: OperationContext): Promise<RestoreResult> {
   const startTime = performance.now();
-  const earlier = plan.streams.some(({ unfinished }) => unfinished) ? await EarlierOperations.read(request) : undefined;
   const stages = plan.isRepair ? listRepairStages(plan.streams) : [{ streams: plan.streams, group: undefined }];
   // The progress of a single upload covers the plan.
   const needsMeter = stages.length > 1 || plan.streams.some(needsOwnOperation);
@@ -94,10 +93,9 @@ async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: Oper
     else run.fail(streams, postpone);
   }
   const result = {
-    streams: await addPlannedAdvice(run.results, plan, request.safetyFolder),
+    streams: await addPlannedAdvice(await closeRepeatedReplaces(plan, run.results), plan, request.safetyFolder),
     seconds: (performance.now() - startTime) / 1000,
   };
-  await earlier?.closeRepeated(plan, result.streams);
   await recordRestore(request, plan, result);
   return result;
 }

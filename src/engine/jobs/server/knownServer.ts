@@ -211,12 +211,12 @@ export function assertSameServerIdentity(context: string, planned: KnownServer, 
   if (difference !== undefined) throw new ServerMismatchError(context, planned, difference);
 }
 
-/** Returns whether more than their address shows that two identities belong to the same server and account. */
-export function isProvenSameServer(earlier: KnownServer, current: KnownServer): boolean {
-  if (findConnectionDifference(earlier, current) !== undefined) return false;
-  if (earlier.serverId === current.serverId) return true;
-  const hasEvidence = earlier.created.size > 0 || earlier.clusterName !== undefined;
-  return hasEvidence && findStreamDifference(earlier, current) === undefined;
+/** Compares the server of an operation's record with another. The result is `unproven` if only their addresses agree. */
+export function compareServers(recorded: KnownServer, current: KnownServer): 'same' | 'unproven' | 'different' {
+  if (findConnectionDifference(recorded, current) !== undefined) return 'different';
+  if (recorded.serverId === current.serverId) return 'same';
+  if (findStreamDifference(omitStreamFromIdentity(recorded), current) !== undefined) return 'different';
+  return recorded.created.size > 0 || recorded.clusterName !== undefined ? 'same' : 'unproven';
 }
 
 function findConnectionDifference(planned: KnownServer, current: KnownServer): string | undefined {

@@ -105,15 +105,40 @@ eachServerTiered('an operation that is killed', (server, version) => {
     await killReplace('DELETE', { nextSequence: autoNextSequence });
     const planned = await plan({ nextSequence: autoNextSequence });
     assert.match(planned.plan.streams[0]?.unfinished?.join() ?? '', /This restore finishes it\.$/);
-    assert.equal((await runReplace(planned)).outcome, 'restored');
+    const savedIn = (await listOperations())[0]?.original?.savedIn ?? '?';
+    const { outcome, advice, steps, nextSteps } = await runReplace(planned);
+    assert.deepEqual([outcome, steps, nextSteps], ['restored', undefined, undefined]);
+    assert.ok(advice?.[0]?.text.endsWith(savedIn));
     assert.deepEqual(await listOperations(), []);
     assert.equal((await publish('next')).seq, 3);
   });
 
   it('has its sequences reported if the same replace uses them again', async () => {
     await killReplace('DELETE');
-    const result = await runReplace(await plan());
-    assert.match(result.advice?.[0]?.text ?? '', /uses sequence 2 again/);
+    const result = await runReplace(await plan({ nextSequence: { seq: 2n, isExact: true } }));
+    assert.match(JSON.stringify(result.advice), /uses sequence 2 again/);
+  });
+
+  it('has its sequences reported as unknown if its safety backup cannot be read', async () => {
+    await killReplace('DELETE');
+    writeFileSync(join((await listOperations())[0]?.original?.savedIn ?? '', 'manifest.json'), '{');
+    const [planned] = (await plan({ nextSequence: autoNextSequence })).plan.streams;
+    assert.match(JSON.stringify(planned?.advice), /may use sequences again/);
+  });
+
+  it('is not finished by a restore that skips its stream', async () => {
+    await killReplace('UPDATE');
+    const [planned] = (await plan({ existing: 'skip' })).plan.streams;
+    assert.match(planned?.unfinished?.join() ?? '', /Roll it back or finish it\.$/);
+    assert.equal(planned?.advice, undefined);
+  });
+
+  it('is not finished by a restore with another filter', async () => {
+    source = await backUpStream(server().url, 'ORDERS', temp('later'));
+    const filter = { until: { seq: 1n } };
+    await killReplace('DELETE', { filter });
+    assert.deepEqual((await plan()).plan.repeated, []);
+    assert.equal((await plan({ filter })).plan.repeated?.length, 1);
   });
 
   it('keeps its record if another backup is restored', async () => {

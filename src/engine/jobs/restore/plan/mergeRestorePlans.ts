@@ -16,6 +16,7 @@ export function mergeRestorePlans(plans: readonly RestorePlan[]): RestorePlan {
     ...first,
     backups: [...new Set(plans.flatMap(({ backups }) => backups))],
     streams: plans.flatMap(({ streams }) => streams),
+    repeated: plans.flatMap(({ repeated = [] }) => repeated),
     ...(plans.some(({ isRepair }) => isRepair) && { isRepair: true }),
     ...(caution !== undefined && { caution }),
     ...(configurations.length > 0 && { configuration: configurations.reduce(mergeConfigurationPlans) }),

@@ -163,14 +163,15 @@ async function createPlan(
     if (merges.archives.length > 0 || toVerify.some((source) => !listed.has(restoredNameOf(source))))
       await assertOwnAccount(connection);
     const declared = await Declarations.readAll(api, isEmptyOnly && request.isRepair ? going : []);
-    const earlier = await EarlierOperations.read(request);
+    const known = identifyServer(api, listing.streams);
+    const earlier = await EarlierOperations.read(request, known, restored);
     // A stream that exists and stays is skipped or rejected, so a copy of its archive would not be used.
     const findChanges: FindChanges = (source, summary) => {
       const name = restoredNameOf(source);
       return listed.has(name)
         ? undefined
         : findArchiveChanges(
-            { ...request, deletedLastSeq: request.deletedLastSeq ?? earlier.deletedLastSeqOf(name) },
+            { ...request, deletedLastSeq: earlier.deletedLastSeqOf(name) },
             api,
             source,
             { name, live: replaced.get(name), declared: declared.get(name) },
@@ -262,29 +263,24 @@ async function createPlan(
     const configs = new Map(chosen.map((source) => [restoredNameOf(source), source.config]));
     for (const { config } of listing.streams) configs.set(config.name, config);
     const withConfig = (stream: PlannedStream) => ({ ...stream, knownConfig: configs.get(stream.name) });
-    const plan: Omit<RestorePlan, 'streams'> = {
+    return earlier.addTo({
       context: request.settings.context,
-      server: { ...identifyServer(api, listing.streams), ...(found.isUnlisted && { isUnlisted: true }) },
+      server: { ...known, ...(found.isUnlisted && { isUnlisted: true }) },
       source: request.source,
       backups: [backup],
-    };
-    return {
-      ...plan,
       ...(request.isRepair && { isRepair: true }),
-      streams: [...merges.finished, ...streams, ...(update?.planned ?? []), ...absent]
-        .map((each) =>
-          withRepairDetails(
-            withConfig(each),
-            replaced.get(each.name) ?? kept.get(each.name),
-            request,
-            api,
-            server.streams,
-          ),
-        )
-        .map((each) => earlier.addWarnings(plan, each)),
+      streams: [...merges.finished, ...streams, ...(update?.planned ?? []), ...absent].map((each) =>
+        withRepairDetails(
+          withConfig(each),
+          replaced.get(each.name) ?? kept.get(each.name),
+          request,
+          api,
+          server.streams,
+        ),
+      ),
       ...(api.requiresExclusiveRestore && uploadsOf(streams).length > 0 ? { caution: standaloneRestoreWarning } : {}),
       ...(update === undefined ? {} : { configuration: update.configuration }),
-    };
+    });
   } finally {
     removeAbortListener();
     await releaseConnection(connection);

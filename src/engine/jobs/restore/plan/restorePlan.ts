@@ -28,6 +28,7 @@ import type { StreamFingerprint } from '../../safety/streamFingerprint';
 import type { KnownServer } from '../../server/knownServer';
 import type { LossEvidence } from '../../server/streamAvailability';
 import { emptyStatistics } from '../../sets/verify/archiveStatistics';
+import type { UnfinishedOperation } from '../../journal/findOperations';
 import type { OpenedBackup } from '../../source/openBackup';
 import type { UploadVariant } from '../checks/listUploadVariants';
 import type { SizedStream } from '../checks/storedBytes';
@@ -389,6 +390,8 @@ export interface RestorePlan {
   configuration?: ConfigurationPlan;
   /** The handles of the backups that the plan reads. Running the plan closes them. */
   backups: OpenedBackup[];
+  /** The abandoned replaces that the plan repeats. Their records are removed once their streams are restored. */
+  repeated?: UnfinishedOperation[];
 }
 
 /**

@@ -1,7 +1,7 @@
 import { createChangeObservations } from '../../../catalog/recordObservations';
 import { BackupError, toBackupError, toPlainError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
-import { stepsFieldOf } from '../../../nextStep';
+import { stepsFieldOf, type Advice } from '../../../nextStep';
 import type { Emit } from '../../../progress';
 import type { ReplacedStream, StreamRestoreResult } from '../../../results/runResults';
 import { optionName } from '../../../util/userTerms';
@@ -245,7 +245,7 @@ async function restoreDeletedStream(
   if (result.actual !== undefined) {
     deletion.endPause();
     await recordStreamChanges(request, plan, observe(result));
-    const steps = stepsFieldOf([result, ...(await deletion.end())]);
+    const steps = stepsFieldOf([result, ...listFenceSteps(planned, await deletion.end())]);
     const ends = { restored: BigInt(planned.expected.lastSeq), live: deletion.original?.state.lastSeq ?? 0n };
     const reusedSequences = planned.upload && findReusedSequences(planned.upload.config, ends);
     const setAsideMessages = countSetAsideMessages(planned, deletion);
@@ -274,6 +274,11 @@ async function restoreDeletedStream(
     // A lost or damaged stream has no safety backup, so its only copy is the backup that was to be restored.
     replaced: { ...(now === 'onlyInBackup' && { savedIn: plan.source }), ...buildReplacedReport(deletion, now) },
   };
+}
+
+/** Returns the advice about a fence that remains, unless its command would resolve an earlier operation instead. */
+export function listFenceSteps({ unfinished }: PlannedStream, warnings: Advice[]): Advice[] {
+  return unfinished === undefined ? warnings : [];
 }
 
 /** Adds the messages that arrived after the plan to those that it expected to remove. */

@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import { BackupError, fromPlainError } from '../../../errors';
 import { assertWritable } from '../../../nats/connection/readOnly';
 import { createSafetyMergeStep, stepsFieldOf, type NextStep } from '../../../nextStep';
@@ -15,7 +16,7 @@ import { dependsOnInterest } from '../plan/planClosedSwap';
 import { createFailedResult, type PlannedStream, type RestorePlan } from '../plan/restorePlan';
 import { awaitEndOfRestore } from '../upload/attempts/removeUpload';
 import { deleteClosedUpload } from './deleteClosedUpload';
-import { buildReplacement, type ReplaceRequest } from './replaceStream';
+import { buildReplacement, listFenceSteps, type ReplaceRequest } from './replaceStream';
 import { buildRestoreObservations } from './restoreObservations';
 import { findReasonToStayClosed } from './rollback';
 import { uploadClosed } from './uploadClosed';
@@ -64,9 +65,10 @@ export async function restoreMissingStream(
     result = { ...result, advice: [...(result.advice ?? []), { text: openUploadWarning }] };
   const warnings = await guard.end();
   const nextSteps = [...(result.nextSteps ?? []), ...warnings.map(({ text }) => text)];
-  result = { ...result, ...stepsFieldOf([result, ...warnings]) };
+  result = { ...result, ...stepsFieldOf([result, ...listFenceSteps(planned, warnings)]) };
   const savedIn = stranded?.state.safetyBackup?.path;
-  if (stranded && savedIn !== undefined && !isInsideFolder(savedIn, upload?.source.archivePath ?? '')) {
+  const isRepeated = plan.repeated?.some(({ folder }) => basename(folder) === stranded?.state.operation);
+  if (stranded && !isRepeated && savedIn !== undefined && !isInsideFolder(savedIn, upload?.source.archivePath ?? '')) {
     nextSteps.push(`${describeFence(stranded)} That backup may have messages that the stream lacks.`);
     result = { ...result, steps: [...(result.steps ?? []), createSafetyMergeStep(name, savedIn)] };
   }

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { stepsFieldOf, type Advice } from '../../../../nextStep';
 import type { StreamRestoreResult } from '../../../../results/runResults';
 import { maxBigint } from '../../../../util/bigintBounds';
@@ -6,54 +7,67 @@ import { isInsideFolder } from '../../../../util/paths';
 import { closeOperation, findOperations, type UnfinishedOperation } from '../../../journal/findOperations';
 import { adviseOn, describeOperation } from '../../../journal/operationWarnings';
 import { isFinishedByRepair } from '../../../journal/resolutionsOf';
-import { isProvenSameServer } from '../../../server/knownServer';
+import { compareServers, type KnownServer } from '../../../server/knownServer';
 import { findBackupPath, type PlannedStream, type RestorePlan, type RestoreRequest } from '../restorePlan';
 import { readDeletedLastSequence, warnOfDeletedSequences } from './deletedSequences';
 
-type PlanTarget = Pick<RestorePlan, 'server' | 'source' | 'backups'>;
-type Request = Pick<RestoreRequest, 'settings' | 'safetyFolder'>;
+type DeletedSequence = Awaited<ReturnType<typeof readDeletedLastSequence>>;
 
-/** The unfinished operations of a restore's context. A replace that is run again finishes its earlier run. */
+/** The unfinished operations on the streams of a restore. A replace that is run again finishes its earlier run. */
 export class EarlierOperations {
   private constructor(
-    private readonly request: Request,
+    private readonly request: RestoreRequest,
     private readonly byStream: ReadonlyMap<string, UnfinishedOperation[]>,
-    private readonly lastSeqs: ReadonlyMap<string, bigint>,
+    private readonly deleted: ReadonlyMap<string, DeletedSequence>,
   ) {}
 
-  /** Reads the records, and the last sequences in their safety backups. Never throws. */
-  static async read(request: Request): Promise<EarlierOperations> {
+  /** Reads the records, and the last sequences in the safety backups that may be from `server`. Never throws. */
+  static async read(request: RestoreRequest, server: KnownServer, restored: string[]): Promise<EarlierOperations> {
     const { safetyFolder, settings } = request;
     const all = safetyFolder === undefined ? [] : (await findOperations(safetyFolder)).operations;
     const own = all.filter(({ context }) => context === settings.context);
-    const lastSeqs = new Map<string, bigint>();
+    const deleted = new Map<string, DeletedSequence>();
     for (const operation of own) {
-      const { lastSeq } = await readDeletedLastSequence(operation);
-      lastSeqs.set(operation.stream, maxBigint(lastSeq, lastSeqs.get(operation.stream) ?? 0n));
+      if (!restored.includes(operation.stream) || compareServers(operation.server, server) === 'different') continue;
+      const { lastSeq = 0n, warnings = [] } = deleted.get(operation.stream) ?? {};
+      const found = await readDeletedLastSequence(operation);
+      deleted.set(operation.stream, {
+        lastSeq: maxBigint(lastSeq, found.lastSeq),
+        warnings: [...warnings, ...found.warnings],
+      });
     }
     return new EarlierOperations(
       request,
       groupBy(own, ({ stream }) => stream),
-      lastSeqs,
+      deleted,
     );
   }
 
-  /** Returns the last sequence of a stream that an operation may have deleted, or 0. */
+  /** Returns the sequence after which a stream must continue, unless the user has specified an exact one. */
   deletedLastSeqOf(stream: string): bigint {
-    return this.lastSeqs.get(stream) ?? 0n;
+    const { deletedLastSeq, nextSequence } = this.request;
+    return deletedLastSeq ?? (nextSequence?.isExact ? undefined : this.deleted.get(stream)?.lastSeq) ?? 0n;
   }
 
-  /** Adds a warning for each operation on a stream, and one for the sequences that its restore uses again. */
-  addWarnings(plan: PlanTarget, planned: PlannedStream): PlannedStream {
+  /** Adds the operations that a plan finishes, and the warnings about all of them. */
+  addTo(plan: RestorePlan): RestorePlan {
+    const repeated = plan.streams.flatMap(
+      (planned) => this.byStream.get(planned.name)?.filter((each) => isRepeated(each, plan, planned)) ?? [],
+    );
+    return { ...plan, repeated, streams: plan.streams.map((planned) => this.addWarnings(planned, repeated)) };
+  }
+
+  private addWarnings(planned: PlannedStream, repeated: readonly UnfinishedOperation[]): PlannedStream {
     const advice = this.byStream.get(planned.name)?.map((operation): Advice => {
       const { text, steps } = adviseOn(operation, this.request.safetyFolder ?? '');
-      if (!isRepeated(operation, plan, planned)) return { text, steps };
+      if (!repeated.includes(operation)) return { text, steps };
       const rollbacks = steps.filter((step) => step.kind === 'resolve' && step.resolution === 'roll-back');
       return { text: `${describeOperation(operation)} This restore finishes it.`, steps: rollbacks };
     });
     if (advice === undefined) return planned;
     const unfinished = advice.map(({ text }) => text);
-    const reuse = warnOfDeletedSequences(this.deletedLastSeqOf(planned.name), [planned]);
+    const deleted = takesBackupAsIs(planned) ? this.deleted.get(planned.name) : undefined;
+    const reuse = deleted ? [...deleted.warnings, ...warnOfDeletedSequences(deleted.lastSeq, [planned])] : [];
     return {
       ...planned,
       unfinished,
@@ -62,27 +76,48 @@ export class EarlierOperations {
       ...(reuse.length > 0 && { advice: [...(planned.advice ?? []), ...reuse.map((text) => ({ text }))] }),
     };
   }
+}
 
-  /** Removes the records of the replaces that a run has finished. Never throws, because a record can still be dismissed. */
-  async closeRepeated(plan: RestorePlan, results: readonly StreamRestoreResult[]): Promise<void> {
-    const restored = new Set(results.flatMap(({ restoredAs, outcome }) => (outcome === 'restored' ? restoredAs : [])));
-    for (const planned of plan.streams.filter(({ name, unfinished }) => unfinished && restored.has(name)))
-      for (const operation of this.byStream.get(planned.name) ?? [])
-        if (isRepeated(operation, plan, planned)) await closeOperation(operation).catch(() => undefined);
-  }
+/**
+ * Removes the records of the replaces that a run has finished, and names their safety backups in its results. Never throws,
+ * because a record can still be dismissed.
+ */
+export async function closeRepeatedReplaces(
+  { repeated = [] }: RestorePlan,
+  results: readonly StreamRestoreResult[],
+): Promise<StreamRestoreResult[]> {
+  const operationsOf = ({ restoredAs, outcome }: StreamRestoreResult) =>
+    outcome === 'restored' ? repeated.filter(({ stream }) => stream === restoredAs) : [];
+  for (const operation of results.flatMap(operationsOf)) await closeOperation(operation).catch(() => undefined);
+  return results.map((result) => {
+    const advice = operationsOf(result)
+      .flatMap(({ original }) => original?.savedIn ?? [])
+      .map((savedIn) => ({ text: `The interrupted replacement had backed up the original stream to ${savedIn}` }));
+    return advice.length === 0 ? result : { ...result, advice: [...(result.advice ?? []), ...advice] };
+  });
+}
+
+function takesBackupAsIs({ action, merge }: PlannedStream): boolean {
+  return (action === 'restore' || action === 'replace') && merge === undefined;
 }
 
 /**
  * Returns whether a restore does what an abandoned replace was to do. Any other operation may still need its safety
  * backup, which its record keeps from being pruned.
  */
-function isRepeated(operation: UnfinishedOperation, plan: PlanTarget, planned: PlannedStream): boolean {
-  const { name, renamedFrom = name, action, upload, merge, isRepair } = planned;
-  const { kind, isRunning, replacement, server } = operation;
-  if (upload === undefined || action === 'refused' || merge !== undefined || isRepair) return false;
-  if (kind !== 'replace' || isRunning || isFinishedByRepair(operation) || replacement?.stream !== renamedFrom)
-    return false;
+function isRepeated(operation: UnfinishedOperation, plan: RestorePlan, planned: PlannedStream): boolean {
+  const { name, renamedFrom = name, upload } = planned;
+  const { kind, isRunning, replacement, attempts } = operation;
+  if (upload === undefined || !takesBackupAsIs(planned) || planned.isRepair) return false;
+  // An attempt to resolve the operation can have a safety backup of its own.
+  if (kind !== 'replace' || isRunning || isFinishedByRepair(operation) || attempts !== undefined) return false;
+  if (replacement?.stream !== renamedFrom) return false;
   const { source } = replacement;
-  const isSameBackup = source === findBackupPath(plan, upload) || isInsideFolder(source, upload.source.archivePath);
-  return isSameBackup && isProvenSameServer(server, plan.server);
+  const { until, subjects } = upload.rewritten?.changes.filter ?? {};
+  const end = until && ('seq' in until ? String(until.seq) : until.time);
+  return (
+    (source === findBackupPath(plan, upload) || isInsideFolder(source, upload.source.archivePath)) &&
+    isDeepStrictEqual([replacement.until, replacement.subjects], [end, subjects]) &&
+    compareServers(operation.server, plan.server) === 'same'
+  );
 }
