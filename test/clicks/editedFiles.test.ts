@@ -45,6 +45,28 @@ describe("a team's own configuration files, with Git turned off", () => {
     await vscode.expandTreeRow('Contexts', /^local/);
   });
 
+  it('underline only the typo, and have CodeLenses and completion, if they are wrapped in "config"', async () => {
+    const config = { name: 'ORDERS', subjects: ['orders.>'], max_mesages: 5, storage: 'file' };
+    for (const name of ['orders.json', 'stream_ORDERS.json']) {
+      writeFileSync(folder('workspace', 'nats', name), JSON.stringify({ config }, undefined, 2));
+      await vscode.openFile(name);
+      await vscode.page.locator('.codelens-decoration a', { hasText: 'Apply to local' }).waitFor();
+      await eventually(async () => assert.equal(await vscode.page.locator('.squiggly-warning').count(), 1));
+      await vscode.page.locator('.view-line', { hasText: '"storage"' }).click();
+      await vscode.page.keyboard.press('End');
+      await vscode.page.keyboard.type(', "max_a');
+      await vscode.page.locator('.suggest-widget .monaco-list-row', { hasText: 'max_age' }).waitFor();
+      await vscode.screenshot(`wrapped-${name}`);
+      await vscode.runCommand('File: Revert File');
+    }
+    write('nats/new.json', { config: {} });
+    await vscode.openFile('new.json');
+    await waitForLine(/^\{"config":\{\}\}$/);
+    for (const key of ['End', 'ArrowLeft', 'ArrowLeft']) await vscode.page.keyboard.press(key);
+    await vscode.page.keyboard.type('"subj');
+    await vscode.page.locator('.suggest-widget .monaco-list-row', { hasText: 'subjects' }).first().waitFor();
+  });
+
   it("omit the consumers that were excluded in a row's menu", async () => {
     await vscode.expandTreeRow('Contexts', /^ALL/);
     await vscode.runContextMenuEntry('Contexts', /^Configuration files/, 'Diff Configuration with Server');

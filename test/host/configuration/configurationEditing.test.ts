@@ -96,6 +96,14 @@ describe('the editor for configuration files', () => {
     ]);
   });
 
+  it('underlines only the mistakes of a file that is wrapped in "config"', async () => {
+    await expectDiagnostics(await writeAndOpen('stream_WRAPPED.json', { config: { ...stream, max_mesages: 5 } }), [
+      /^"max_mesages": 5: This field is unknown/,
+    ]);
+    const wrapped = { stream_name: 'WRAPPED', config: { ...consumer, ack_policy: 'some' } };
+    await expectDiagnostics(await writeAndOpen('stream_WRAPPED_consumer_NEW.json', wrapped), [/^"some": Value is not/]);
+  });
+
   it('underlines nothing in valid files, legacy envelopes or files of other tools', async () => {
     const documents = [
       await writeAndOpen('stream_ORDERS.json', stream),

@@ -1,4 +1,4 @@
-import type { Node } from 'jsonc-parser';
+import { findNodeAtLocation, type Node } from 'jsonc-parser';
 import { parseJsonTree } from '../../util/json/jsonc';
 import { consumerConfigOrder, streamConfigOrder } from '../fields/fieldOrder';
 
@@ -7,7 +7,13 @@ import { consumerConfigOrder, streamConfigOrder } from '../fields/fieldOrder';
  */
 export function detectConfigurationKind(text: string): 'stream' | 'consumer' | undefined {
   const root = parseJsonTree(text);
-  return root && detectKindOfTree(root);
+  return root && detectKindOfTree(configurationNodeOf(root));
+}
+
+/** Returns the node that has a file's configuration: its `config` object, or else the root. */
+export function configurationNodeOf(root: Node): Node {
+  const wrapped = findNodeAtLocation(root, ['config']);
+  return wrapped?.type === 'object' ? wrapped : root;
 }
 
 /**

@@ -5,7 +5,7 @@ import { formatBytes } from '../../util/text/format';
 import { describeField } from '../fields/describeField';
 import { fieldAt } from '../fields/knownFields';
 import { parseFieldQuantity } from '../fields/parseFieldQuantity';
-import { detectKindOfTree } from './detectConfigurationKind';
+import { configurationNodeOf, detectKindOfTree } from './detectConfigurationKind';
 
 /** A duration, size or count in a configuration's text. */
 export interface WrittenQuantity {
@@ -34,8 +34,7 @@ const identifyingFields = ['subjects', 'num_replicas', 'max_msgs', 'durable_name
 export function listQuantities(text: string, isConfiguration: boolean): WrittenQuantity[] {
   const root = text.length > maxTextLength ? undefined : parseJsonTree(text);
   if (root?.type !== 'object') return [];
-  const wrapped = findNodeAtLocation(root, ['config']);
-  const config = wrapped?.type === 'object' ? wrapped : root;
+  const config = configurationNodeOf(root);
   if (!isConfiguration && !identifyingFields.some((field) => findNodeAtLocation(config, [field]))) return [];
   // A text that has only shared fields, such as `max_bytes`, is a stream or a change to streams.
   return listInNode(detectKindOfTree(config) ?? 'stream', [], config, text);
@@ -98,13 +97,16 @@ interface LocatedQuantity {
  */
 export function findQuantityAt(text: string, offset: number): LocatedQuantity | undefined {
   const root = parseJsonTree(text);
-  const node = root && findNodeAtOffset(root, offset);
-  if (root === undefined || node === undefined) return undefined;
-  const kind = detectKindOfTree(root);
+  const config = root && configurationNodeOf(root);
+  const node = config && findNodeAtOffset(config, offset);
+  if (config === undefined || node === undefined) return undefined;
+  const kind = detectKindOfTree(config);
   if (kind === undefined) return undefined;
   const value = isPropertyNameNode(node) ? node.parent?.children?.[1] : node;
   if (value === undefined) return undefined;
-  const path = getNodePath(value).filter((part) => typeof part === 'string');
+  const path = getNodePath(value)
+    .slice(getNodePath(config).length)
+    .filter((part) => typeof part === 'string');
   const numbers = value.type === 'array' ? (value.children ?? []) : [value];
   const meanings = numbers.map((number) => {
     const integer = parseIntegerNode(number, text);

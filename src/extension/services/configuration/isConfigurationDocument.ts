@@ -48,6 +48,6 @@ export function resemblesConfiguration(document: TextDocument, isMatch = looksLi
 
 /** Returns whether a text is a configuration, or is so short that it may still become one. */
 export function mayBecomeConfiguration(text: string): boolean {
-  const hasOtherField = /"(?!(name|description|stream_name|stream)")[^"\n]*"\s*:/.test(text);
+  const hasOtherField = /"(?!(name|description|stream_name|stream|config)")[^"\n]*"\s*:/.test(text);
   return !hasOtherField || looksLikeConfiguration(text) || detectConfigurationKind(text) !== undefined;
 }

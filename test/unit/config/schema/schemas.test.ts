@@ -61,6 +61,11 @@ const validCases: [what: string, kind: ConfigurationKind, config: unknown][] = [
   ['a file from another tool', 'stream', { id: 7, url: 'https://example.com', items: [] }],
   ['an array from another tool', 'stream', [1, 2]],
   ['an envelope from the old NATS CLI', 'stream', { type: 'stream', checksum: '00', configuration: 'e30=' }],
+  ['a wrapped stream', 'stream', { config: stream({ subjects: ['a'] }) }],
+  ['the info of a mirror', 'stream', { config: stream({ mirror: { name: 'M' } }), state: {}, mirror: { lag: 0 } }],
+  ['a wrapped file from another tool', 'stream', { config: { id: 7, url: 'https://example.com' } }],
+  ['a wrapped consumer', 'consumer', { config: consumer({}) }],
+  ['a consumer that is named next to its wrapper', 'consumer', { name: 'C', config: { ack_policy: 'none' } }],
   ['a typical handwritten consumer', 'consumer', consumer({ backoff: [1_000_000_000], sample_freq: '30%' })],
   ['a consumer named by name only', 'consumer', { name: 'C', ack_policy: 'none' }],
   ["a stream's configuration under a consumer's name", 'consumer', stream({ max_bytes: -1, num_replicas: 1 })],
@@ -92,6 +97,9 @@ const invalidCases: [what: string, kind: ConfigurationKind, config: unknown, pro
   ['a backoff delay as a string', 'consumer', consumer({ backoff: ['1s'] }), '/backoff/0 must be integer'],
   ['a nonnumeric sample_freq', 'consumer', consumer({ sample_freq: 'half' }), '/sample_freq must match pattern'],
   ['a group with a space', 'consumer', consumer({ priority_groups: ['a b'] }), '/priority_groups/0 must match'],
+  ['a typo in a wrapped stream', 'stream', { config: stream({ storage: 'disk' }) }, '/config/storage must be equal'],
+  ['a typo in a wrapped consumer', 'consumer', { config: consumer({ ack_policy: 'x' }) }, '/config/ack_policy must be'],
+  ['a wrapped consumer without a name', 'consumer', { config: { ack_policy: 'none' } }, '/config must have required'],
   ['no name at all', 'consumer', { ack_policy: 'none' }, " must have required property 'durable_name'"],
 ];
 

@@ -38,6 +38,8 @@ describe('findQuantityAt', () => {
       '{"storage":"file", // or memory\n"max_age": 60|000000000}',
       ['1 min', '60000000000'],
     ],
+    ['a value in a wrapped file', '{"config":{"storage":"file","max_age": 60|000000000}}', ['1 min', '60000000000']],
+    ['a value next to a wrapper', '{"config":{"storage":"file"},"state":{"max_age": 60|000000000}}', undefined],
     ['a number that needs no formatting', '{"storage":"file","max_msgs":|7}', undefined],
     ['a string', '{"storage":"file","max_age":"|7"}', undefined],
     ['a fraction', '{"storage":"file","max_age":|1.5}', undefined],
