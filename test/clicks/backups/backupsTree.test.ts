@@ -73,7 +73,7 @@ describe('the Backups view in the workbench', () => {
     await runNatsCliOrThrow(['--server', url, 'account', 'backup', account, '--force']);
     const vscode = await openBackupsView();
     const menuOf = (row: RegExp) => vscode.readMenuEntries('Backups', row);
-    const setRow = /^\d{4}-.*3 streams/;
+    const setRow = /^(Today|\d{4}-).*3 streams/;
     const oldRow = /^old(just now|.* ago)/;
     const accountRow = /^account(just now|.* ago)/;
 

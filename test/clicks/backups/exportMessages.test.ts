@@ -8,6 +8,7 @@ import { startNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { createSampleStreams } from '../../support/streams/sampleStreams';
 import { openWithContexts } from '../../support/vscode/openWithContexts';
+import { anySetRow } from '../../support/vscode/trees/rowText';
 import { retryInputUntil } from '../../support/vscode/retryInputUntil';
 import { ContextMenu } from '../../support/vscode/trees/contextMenu';
 import { inputTimeoutMs } from '../../support/vscode/vscodeWindow';
@@ -24,7 +25,7 @@ describe('a stream in the Backups view', () => {
     const vscode = cleanUp(await openWithContexts(temp(), {}), (each) => each.close());
     await vscode.openContainer('JetStream');
     await vscode.view('Contexts').locator('.pane-header').click();
-    await vscode.expandTreeRow('Backups', /^\d{4}-/);
+    await vscode.expandTreeRow('Backups', anySetRow);
     await vscode.runContextMenuEntry('Backups', /^ORDERS500/, 'Messages as JSON Lines…');
 
     const path = temp('workspace', 'orders.jsonl');

@@ -68,6 +68,21 @@ describe('tree rows at the default width of the side bar', () => {
     });
   }
 
+  it("keep the time of today's backups if the side bar is narrowed", async () => {
+    const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    await withClient(url, (_, jsm) => jsm.streams.add({ name: 'ORDERS' }));
+    await createBackup(url, context, backups());
+    const vscode = cleanUp(await openWithContexts(temp(), {}), (each) => each.close());
+    await vscode.openContainer('JetStream');
+    const row = await vscode.treeRow('Backups', anySetRow);
+    await vscode.widenSideBar(225);
+    const [label, space] = await Promise.all(
+      ['.label-name', '.monaco-icon-label-container'].map((part) => row.locator(part).boundingBox()),
+    );
+    await vscode.screenshot('rows-narrow');
+    assert.ok(label && space && label.width <= space.width, JSON.stringify({ label, space }));
+  });
+
   it('are not cut off with names of 12 characters', async () => {
     const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
     await createAccount(url);

@@ -404,7 +404,7 @@ describe('the rows of the Backups view', () => {
     await eventually(async () => {
       const rows = await tree.getChildren();
       assert.match(tooltipOf(row(rows, /^by-cli \| just now$/)), /ORDERS · 500 messages · \d+ KiB/);
-      const set = row(await readLocalRows(), /^[\d :-]+ \| 3 streams$/);
+      const set = row(await readLocalRows(), /^(Today)?[\d :-]+ \| 3 streams$/);
       assert.match(tooltipOf(set), /Contents: 3 streams · \d+ messages · 154 KiB/);
       const orders = row(await tree.getChildren(set), /^ORDERS \| 500 messages$/);
       assert.match(tooltipOf(orders), /State: Fully verified during the backup\.\s.*Consumers: 2\s/s);

@@ -38,8 +38,8 @@ export async function buildBackupRows(
   const undoFoldersByParent = new Map(
     listed.flatMap((each) => (each.kind === 'undoFolder' ? [[dirname(each.path), each]] : [])),
   );
-  const times = await formatBackupTimes(listed);
   const now = Date.now();
+  const times = await formatBackupTimes(listed, now);
   const nestedUndoFolders = new Set<ListedBackup>();
   const rows = listed.map((backup) => {
     if (backup.kind === 'partial') return new PartialRow(parent, backup);

@@ -22,16 +22,29 @@ export function describeDrillFailure(stream: string, problem: string): string {
   return t('{0} failed a restore drill. {1}', stream, problem);
 }
 
-/** Formats the time of each backup as `2026-11-23 14:05`. Adds the seconds if two would otherwise look the same. */
-export async function formatBackupTimes(listed: readonly ListedBackup[]): Promise<ReadonlyMap<ListedBackup, string>> {
+/** Formats the time of a row as `2026-11-23 14:05`, or as `Today 14:05`, which also fits a narrow side bar. */
+export function formatRowTime(time: number, now: number, { hasSeconds = false } = {}): string {
+  const [day = '', fullClock = ''] = describeTime(time).split(' ');
+  const clock = hasSeconds ? fullClock : fullClock.slice(0, -':00'.length);
+  return describeTime(now).startsWith(day) ? t('Today {0}', clock) : `${day} ${clock}`;
+}
+
+/** Formats the time of each backup with {@link formatRowTime}. Adds the seconds if two would otherwise look the same. */
+export async function formatBackupTimes(
+  listed: readonly ListedBackup[],
+  now: number,
+): Promise<ReadonlyMap<ListedBackup, string>> {
   const times = await mapYielding(
     listed.filter(({ kind, time, isOverwrittenValues }) => time > 0 && (kind === 'set' || isOverwrittenValues)),
-    (backup) => ({ backup, text: describeTime(backup.time) }),
+    (backup) => ({ backup, minute: formatRowTime(backup.time, now) }),
   );
-  const byMinute = groupBy(times, ({ text }) => text.slice(0, -':00'.length));
+  const byMinute = groupBy(times, ({ minute }) => minute);
   return new Map(
     [...byMinute].flatMap(([minute, group]) =>
-      group.map(({ backup, text }) => [backup, group.length === 1 ? minute : text] as const),
+      group.map(
+        ({ backup }) =>
+          [backup, group.length === 1 ? minute : formatRowTime(backup.time, now, { hasSeconds: true })] as const,
+      ),
     ),
   );
 }

@@ -8,6 +8,7 @@ import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
 import { icons, createTreeItem } from './createTreeItem';
+import { formatRowTime } from './describeBackup';
 
 /** A row for an incomplete backup set that is still being written, or whose writing process has exited. */
 export class PartialRow extends Row {
@@ -26,7 +27,7 @@ export class PartialRow extends Row {
     const item = {
       id: `partial:${path}`,
       label: this.parent?.isGroup
-        ? describeTime(parseSetFolderTime(basename(path))).slice(0, -':00'.length)
+        ? formatRowTime(parseSetFolderTime(basename(path)), Date.now())
         : nameOfContextFolder(dirname(path)),
       description: abandoned ? t('abandoned') : t('running'),
       icon: abandoned ? icons.abandoned : icons.writing,

@@ -3,7 +3,7 @@ import type { Row } from '../../../../src/extension/views/row';
 import type { RowTree } from '../../../../src/extension/views/rowTree';
 
 /** Matches the row of a set in the Backups view, which starts with its time. */
-export const anySetRow = /^\d{4}-\d\d-\d\d \d\d:\d\d/;
+export const anySetRow = /^(Today|\d{4}-\d\d-\d\d) \d\d:\d\d/;
 
 /** Returns the rows at a path in the tree. */
 export async function readRows(tree: RowTree, ...path: RegExp[]): Promise<Row[]> {
@@ -43,5 +43,5 @@ export function tooltipOf(each: Row): string {
 
 /** Replaces the time in a set's text with `TIME`, because it depends on the time zone. */
 export function withoutTime(text: string): string {
-  return text.replace(/\d{4}-\d\d-\d\d \d\d:\d\d(:\d\d)?/, 'TIME');
+  return text.replace(/(Today|\d{4}-\d\d-\d\d) \d\d:\d\d(:\d\d)?/, 'TIME');
 }
