@@ -155,7 +155,7 @@ export type {
 export { findBucketByName } from './jobs/entries/bucketRun';
 export { mergeRevisions, type KnownRevision } from './jobs/entries/mergeRevisions';
 export { planSelectedEntries } from './jobs/entries/planSelectedEntries';
-export { findOperations, type UnfinishedOperation } from './jobs/journal/findOperations';
+export { findOperations, type FoundOperations, type UnfinishedOperation } from './jobs/journal/findOperations';
 export { listClosedStreams } from './jobs/journal/closedStreams';
 export type { Proposal } from './jobs/recovery/finishInterrupted';
 export { createFinishedWork, listStillReserved, type FinishedWork } from './jobs/recovery/interrupted/finishedWork';

@@ -132,14 +132,14 @@ export function createServices(context: ExtensionContext): Services {
   const live = new LiveUpdates(contexts, connections, settings, log);
   const access = new ContextAccess(contexts, connections);
 
-  const undoFolders = new BackupDestinations(settings, context.globalStorageUri.fsPath);
-  const failedRestores = new FailedRestores(context.globalState);
-  const transfers = new Transfers(settings, runner, requests, settingsOf, version, undoFolders, failedRestores);
-  const operations = new Operations(transfers, runner, requests, settingsOf, undoFolders);
   // Use the global state in a window without a folder, because its workspace state is lost when the window closes.
   const isEmptyWindow = workspace.workspaceFolders === undefined;
   const openedFolders = new OpenedFolders(isEmptyWindow ? context.globalState : context.workspaceState);
   const backupSets = new BackupSets(settings, openedFolders, requests);
+  const undoFolders = new BackupDestinations(settings, backupSets, context.globalStorageUri.fsPath);
+  const failedRestores = new FailedRestores(context.globalState);
+  const transfers = new Transfers(settings, runner, requests, settingsOf, version, undoFolders, failedRestores);
+  const operations = new Operations(transfers, runner, requests, settingsOf, undoFolders);
   const verifier = new BackupVerifier(settings, runner, backupSets);
 
   const recoveries = new Recoveries(runner, settingsOf, backupSets, settings, failedRestores);

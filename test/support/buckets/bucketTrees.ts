@@ -38,7 +38,7 @@ export function createBucketTrees(disposables: Disposables, storage: string) {
   const openedFolders = disposables.add(new OpenedFolders(createInMemoryMemento()));
   const backupSets = disposables.add(new BackupSets(settings, openedFolders, requests));
   const runner = disposables.add(new Runner(settings, log, runtime));
-  const undoFolders = new BackupDestinations(settings, storage);
+  const undoFolders = new BackupDestinations(settings, backupSets, storage);
   const services = { runner, requests, contexts, connections, backupSets, undoFolders };
   const buckets = disposables.add(new Buckets(services));
   const entryLists = disposables.add(new EntryLists(buckets, requests));

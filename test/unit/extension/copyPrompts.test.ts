@@ -9,7 +9,10 @@ describe('CopyPrompts', () => {
   it('restores nothing if the backup of the stream is incomplete', async () => {
     const error = { code: 'timeout', message: 'The backup lacks consumer OFFLINE.' };
     const saved = { directory: temp('sets', '1'), streams: [{ name: 'ORDERS', outcome: 'backedUp', error }] };
-    const services = { transfers: { backup: () => Promise.resolve(saved) }, undoFolders: { safetyFolder: temp } };
+    const services = {
+      transfers: { backup: () => Promise.resolve(saved) },
+      undoFolders: { findSafetyFolder: () => Promise.resolve(temp()) },
+    };
     const restoreAs = mock.fn();
     const prompts = new CopyPrompts(services as never, {} as never, {} as never, { restoreAs } as never);
     const copied = prompts.copyAs({ from: 'prod', to: 'spare', stream: 'ORDERS' }, { overrides: {}, renameTo: 'COPY' });

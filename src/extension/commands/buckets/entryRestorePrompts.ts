@@ -75,7 +75,7 @@ export class EntryRestorePrompts {
         return { bucket, entries, warnings, backupName: source && (await readSourceDisplayName(source)) };
       }),
     );
-    const safetyFolder = workspace.asRelativePath(this.buckets.safetyFolder());
+    const safetyFolder = workspace.asRelativePath(await this.buckets.findSafetyFolder(context));
     const { question, detail, button } = buildEntryRestoreQuestion(context, described, safetyFolder);
     return await confirm(question, detail, button);
   }

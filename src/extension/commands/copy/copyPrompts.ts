@@ -58,7 +58,7 @@ export class CopyPrompts {
   ): Promise<RestoreResult | undefined> {
     const { transfers, undoFolders } = this.services;
     const saved = await transfers.backup(
-      { context: from, streams, backupFolder: undoFolders.safetyFolder(), ...temporaryBackupOptions },
+      { context: from, streams, backupFolder: await undoFolders.findSafetyFolder(from), ...temporaryBackupOptions },
       t('Reading {0} from {1}', formatStreamNameOrCount(streams), from),
     );
     return await consumeTemporaryBackup(saved, async () => {

@@ -61,7 +61,7 @@ export class DeletePrompts {
     ]);
     if (backUpFirst === undefined) return false;
     const { connections, undoFolders } = this.services;
-    const request = { streams, removal, backUpFirst, safetyFolder: undoFolders.safetyFolder() };
+    const request = { streams, removal, backUpFirst, safetyFolder: await undoFolders.findSafetyFolder(context) };
     // Use the connection of the views, so that the plan is for the server that the user sees.
     const plan = await connections.use(context, (api) => planRemoval(api, request));
     if (!(await runPromptSteps(title, () => buildConfirmationSteps(deletion, backUpFirst, plan)))) return false;

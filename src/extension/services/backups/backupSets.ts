@@ -27,6 +27,7 @@ import { BackupConditions, streamLocationOf } from './conditions';
 import {
   compareListedBackups,
   firstProblemOf,
+  isSafetyBackup,
   type BackupFolder,
   type ListedBackup,
   type BackupContents,
@@ -198,6 +199,14 @@ export class BackupSets implements Disposable {
   async listAll(): Promise<ListedBackup[]> {
     const lists = await Promise.all(this.folders().map(({ path }) => this.list(path)));
     return lists.flat().filter(({ isOverwrittenValues }) => !isOverwrittenValues);
+  }
+
+  /** Returns the paths of a context's sets in all {@link folders}, from newest to oldest and without safety backups. */
+  async listRegularSets(context: string): Promise<string[]> {
+    return (await this.listAll())
+      .filter((backup) => backup.kind === 'set' && backup.summary.context === context && !isSafetyBackup(backup))
+      .sort(compareListedBackups)
+      .map(({ path }) => path);
   }
 
   /** Lists the backups in all {@link folders} and remote locations, in the order of {@link list}. */

@@ -155,7 +155,7 @@ export class Buckets implements Disposable {
   ): Promise<EntryRestoreResult> {
     const { bucket } = plan.request;
     const title = t('Restoring {0} into {1}', countEntries(bucket, plan.entries.length), context);
-    const safetyFolder = this.safetyFolder();
+    const safetyFolder = await this.findSafetyFolder(context);
     try {
       return await this.run(title, (ctx) => this.client.restore(plan, { safetyFolder }, ctx), options);
     } finally {
@@ -164,8 +164,8 @@ export class Buckets implements Disposable {
   }
 
   /** Returns the absolute path of the folder in which overwritten values are saved. */
-  safetyFolder(): string {
-    return this.services.undoFolders.safetyFolder();
+  findSafetyFolder(context: string): Promise<string> {
+    return this.services.undoFolders.findSafetyFolder(context);
   }
 
   dispose(): void {
@@ -175,7 +175,7 @@ export class Buckets implements Disposable {
   private listBackupLocations(context: string, unread: readonly UnreadLocation[]): string[] {
     const { backupSets, undoFolders } = this.services;
     const shown = backupSets.folders().map(({ path }) => path);
-    const locations = new Set([...shown, ...undoFolders.backupLocations(context), this.safetyFolder()]);
+    const locations = new Set([...shown, ...undoFolders.backupLocations(context), ...undoFolders.operationLocations()]);
     return [...locations].filter((location) => !unread.some(({ url }) => isWithin(location, url)));
   }
 

@@ -89,7 +89,7 @@ export class Configurations {
       settings,
       askServer,
       backups: this.backupSets.knownBackupsOf(context),
-      safetyFolder: this.undoFolders.safetyFolder(),
+      safetyFolder: await this.undoFolders.findSafetyFolder(context),
     };
     const title = t('Comparing configuration with {0}', context);
     return await this.runner.run(title, (ctx) => planConfiguration(request, ctx), token);

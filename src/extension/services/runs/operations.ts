@@ -3,7 +3,6 @@ import {
   autoNextSequence,
   describeOperation,
   dismissOperation,
-  findOperations,
   listClosedStreams,
   mayHaveLeftStreamClosed,
   planResolution,
@@ -133,7 +132,7 @@ export class Operations implements Disposable {
   }
 
   private async read(): Promise<void> {
-    const { operations, problems } = await findOperations(this.undoFolders.safetyFolder());
+    const { operations, problems } = await this.undoFolders.findOperations();
     if (this.isDisposed) return;
     clearTimeout(this.timer);
     if (operations.some(({ isRunning }) => isRunning))

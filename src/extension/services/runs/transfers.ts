@@ -5,7 +5,6 @@ import {
   backupAccounts,
   BackupError,
   describeOperation,
-  findOperations,
   planRestore,
   restore,
   salvageStore,
@@ -140,7 +139,7 @@ export class Transfers {
 
   /** Describes the unfinished replaces and deletes in a context, by stream name. */
   async describeUnfinishedOperations(context: string): Promise<Map<string, string[]>> {
-    const { operations } = await findOperations(this.undoFolders.safetyFolder());
+    const { operations } = await this.undoFolders.findOperations();
     const byStream = groupBy(
       operations.filter((operation) => operation.context === context),
       ({ stream }) => stream,
@@ -256,7 +255,7 @@ export class Transfers {
       parallel: this.settings.maxParallelTransfers(),
       askServer: this.settings.askServer(),
       toolVersion: this.toolVersion,
-      safetyFolder: this.undoFolders.safetyFolder(),
+      safetyFolder: await this.undoFolders.findSafetyFolder(context),
       otherLocations: this.undoFolders.backupLocations(context),
     };
   }

@@ -1,9 +1,13 @@
 import { isAbsolute, join, resolve } from 'node:path';
-import { workspace } from 'vscode';
-import { findUndoFolder, undoFolderOf } from '../../../engine';
-import { traitsOf } from '../../../engine/helpers';
+import { workspace, type Uri } from 'vscode';
+import { findOperations, findUndoFolder, undoFolderOf, type FoundOperations } from '../../../engine';
+import { isWithin, traitsOf } from '../../../engine/helpers';
 import type { Settings } from '../settings';
 import { readLocations } from '../storage/locationSetting';
+
+interface LocalSets {
+  listRegularSets(context: string): Promise<string[]>;
+}
 
 /** Determines where configurations and streams are saved before they are changed. */
 export class BackupDestinations {
@@ -13,6 +17,7 @@ export class BackupDestinations {
    */
   constructor(
     private readonly settings: Settings,
+    private readonly sets: LocalSets,
     private readonly storage: string,
   ) {}
 
@@ -37,22 +42,35 @@ export class BackupDestinations {
   }
 
   /**
-   * Returns the absolute path of the folder in which streams are backed up before they are replaced or deleted. Falls
-   * back to the extension's storage folder if the backup folder is relative and no workspace folder is open, or
-   * is remote or has a variable that cannot be expanded.
+   * Returns the absolute path of the folder in which a context's streams are backed up before they are replaced or deleted.
+   * Among several workspace folders, it is in the one with the context's latest backup. A folder with an unfinished operation
+   * of the context takes precedence, because a run reads the records of only one folder.
    */
-  safetyFolder(): string {
-    const folder = workspace.workspaceFolders?.find(({ uri }) => uri.scheme === 'file');
-    const fallback = join(this.storage, 'replaced');
-    if (!this.settings.isBackupFolderUsable(folder?.uri)) return fallback;
-    const path = this.settings.backupFolder(folder?.uri);
-    if (isAbsolute(path)) return path;
-    return folder === undefined ? fallback : join(folder.uri.fsPath, path);
+  async findSafetyFolder(context: string): Promise<string> {
+    const folders = this.operationLocations();
+    if (folders.length === 1) return folders[0];
+    for (const folder of folders)
+      if ((await findOperations(folder)).operations.some((operation) => operation.context === context)) return folder;
+    const sets = await this.sets.listRegularSets(context);
+    return sets.flatMap((set) => folders.filter((folder) => isWithin(set, folder)))[0] ?? folders[0];
   }
 
-  /** Returns the folders with records of unfinished operations, whose remote sources must not be deleted. */
-  operationLocations(): string[] {
-    return [this.safetyFolder()];
+  /** Returns the folders that can have records of unfinished operations: the safety folder of each workspace folder. */
+  operationLocations(): [string, ...string[]] {
+    const [first, ...others] = (workspace.workspaceFolders ?? []).flatMap(({ uri }) =>
+      uri.scheme === 'file' ? uri : [],
+    );
+    const folder = this.safetyFolderOf(first);
+    return [folder, ...new Set(others.map((root) => this.safetyFolderOf(root)).filter((other) => other !== folder))];
+  }
+
+  /** Reads the unfinished operations of all {@link operationLocations}. Never throws. */
+  async findOperations(): Promise<FoundOperations> {
+    const found = await Promise.all(this.operationLocations().map(findOperations));
+    return {
+      operations: found.flatMap(({ operations }) => operations),
+      problems: found.flatMap(({ problems }) => problems),
+    };
   }
 
   /**
@@ -79,5 +97,17 @@ export class BackupDestinations {
    */
   async findOrDefault(context: string, sources: readonly string[]): Promise<string> {
     return (await this.find(context, sources)) ?? undoFolderOf(this.storage, context);
+  }
+
+  /**
+   * Returns the backup folder of a workspace folder. Falls back to the extension's storage folder if the backup folder is
+   * relative and no workspace folder is open, or is remote or has a variable that cannot be expanded.
+   */
+  private safetyFolderOf(root: Uri | undefined): string {
+    const fallback = join(this.storage, 'replaced');
+    if (!this.settings.isBackupFolderUsable(root)) return fallback;
+    const path = this.settings.backupFolder(root);
+    if (isAbsolute(path)) return path;
+    return root === undefined ? fallback : join(root.fsPath, path);
   }
 }
