@@ -4,6 +4,7 @@ import {
   createAssessment,
   isLongRestore,
   isShownInFull,
+  listTargetWarnings,
   mayRemoveMessages,
   outlinePlan,
   type Finding,
@@ -45,6 +46,7 @@ export class RestoreScreen {
     return [
       ...(isLong ? [...warnings, ...steps, ''] : []),
       `${this.verb} ${plan.context} (${joinFirstNames(plan.server.addresses, 1)})${describeBackupTimes(rows)}:`,
+      ...listTargetWarnings(plan),
       ...formatRows(rows).map((line) => `  ${line}`),
       `${describeRemovals(rows)} For details, add --verbose.`,
       ...(isLong

@@ -14,6 +14,7 @@ export { hasSet } from './backupSet/location/locationOf';
 export { identifySource, type IdentifiedSource } from './backupSet/manifest/identifySource';
 export { isPartial, type ManifestStream, type SetEncryption } from './backupSet/manifest/manifest';
 export { listSavedConsumers, type SavedConsumers } from './backupSet/manifest/savedConsumers';
+export type { Manifest } from './backupSet/manifest/manifest';
 export type { SetSummary } from './backupSet/manifest/summarizeManifest';
 export { removeAbandonedSet } from './backupSet/read/abandonedSets';
 export { listConfigurationFiles } from './backupSet/read/configurationFiles';
@@ -214,6 +215,7 @@ export {
 export {
   adviseStoppingClients,
   isLongRestore,
+  listTargetWarnings,
   mayRemoveMessages,
   outlinePlan,
   outlineStream,
@@ -221,7 +223,12 @@ export {
   type OutlineRow,
 } from './jobs/restore/outlinePlan';
 export { fitReplicas } from './jobs/restore/standaloneReplicas';
-export { findLatestSetWithMessages, looksLikeOtherServer } from './catalog/queries/disposableServer';
+export {
+  compareWithBackedUpServer,
+  findLatestSetWithMessages,
+  type ServerComparison,
+} from './catalog/queries/disposableServer';
+export { describeOwnNameChange } from './catalog/queries/describeServerChange';
 export { listDeletionBackups } from './catalog/queries/findNewerSafetyBackup';
 export {
   hasNote,

@@ -136,6 +136,17 @@ describe('a repair or restore on a terminal of 80 columns', () => {
       assert.doesNotMatch(text, /publishers/i);
     });
 
+    it('names both servers below the target if its backup came from one with another name', async () => {
+      await server.stop();
+      server = await startNatsServer({ version: server.version, port: server.port, config: 'server_name: east' });
+      const { rows } = await answer(0, ['restore', '--dry-run'], {});
+      assert.match(rows[0] ?? '', /^Restore prod/);
+      assert.deepEqual(rows.slice(1, 3), [
+        'The backup came from an unnamed server, but the target is the server or cluster',
+        'east. Check that it is the right one.',
+      ]);
+    });
+
     it('counts the messages that a replace removes, and asks for the name of their stream', async () => {
       await runApplication('second', 5);
       const args = ['repair', '--stream', 'ORDERS', '--existing', 'replace'];

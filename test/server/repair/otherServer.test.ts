@@ -382,10 +382,8 @@ describe('a context that leads to another server', () => {
     await own.backUp();
     await other.create('ORDERS', 5);
     connectTo(other);
-    assert.match(
-      await own.run(0, 'repair', '--dry-run'),
-      /cluster local, but the target is the server or cluster prod/,
-    );
+    const plan = await own.run(0, 'repair', '--dry-run');
+    assert.equal(plan.match(/cluster local, but the target is the server or cluster prod/g)?.length, 1, plan);
     await own.run(0, ...repairAll);
     assert.deepEqual(await other.countMessages(), { ORDERS: 35 });
   });

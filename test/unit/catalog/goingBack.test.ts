@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { Catalog } from '../../../src/engine/catalog/catalog';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import type { Deployment } from '../../../src/engine/catalog/judgement/deployment';
-import { findLatestSetWithMessages, looksLikeOtherServer } from '../../../src/engine/catalog/queries/disposableServer';
+import {
+  compareWithBackedUpServer,
+  findLatestSetWithMessages,
+} from '../../../src/engine/catalog/queries/disposableServer';
 import { encodeSample } from '../../../src/engine/catalog/streamSample';
 import { listRepairOffers } from '../../../src/engine/jobs/repairPlan/listOffers';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -22,8 +25,10 @@ describe('going back to a backup', () => {
   it('distinguishes a wiped server from another one', async () => {
     const catalog = await read();
     const streams = new Map([['A', buildLiveInfo('A', recreated)]]);
-    const isOther = (deployment: Deployment, directory = source) =>
-      looksLikeOtherServer(catalog, { time: november(3), deployment, streams, isComplete: true }, [directory]);
+    const isOther = async (deployment: Deployment, directory = source) => {
+      const live = { time: november(3), deployment, streams, isComplete: true };
+      return (await compareWithBackedUpServer(catalog, live, [directory])).looksLikeOtherServer;
+    };
     assert.equal(await isOther({ ...liveDeployment, serverId: 'RESTARTED' }), false);
     assert.equal(await isOther({ ...liveDeployment, name: 'prod' }), true);
     assert.equal(await isOther(staging), true);

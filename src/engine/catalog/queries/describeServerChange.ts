@@ -1,5 +1,6 @@
+import type { Manifest } from '../../backupSet/manifest/manifest';
 import { isCommandLine } from '../../util/userTerms';
-import { isOtherDomain, mayBeSameDeployment, type Deployment } from '../judgement/deployment';
+import { decodeDeployment, isOtherDomain, mayBeSameDeployment, type Deployment } from '../judgement/deployment';
 import type { CatalogSet } from '../restorePoint';
 
 /**
@@ -32,7 +33,23 @@ export function describeForeignSet(set: CatalogSet | undefined, live: Deployment
 
 /** Returns the sentences that name both deployments, if a set was taken from one with another configured name. */
 export function describeNameChange(set: CatalogSet, live: Deployment | undefined): string | undefined {
-  const origin = set.verdict?.deployment;
+  return describeNames(set.verdict?.deployment, live);
+}
+
+/**
+ * Returns the sentences of {@link describeNameChange} for a restore of a context's own backup. Another context's backup is
+ * expected to come from another server.
+ */
+export function describeOwnNameChange(
+  manifest: Pick<Manifest, 'context' | 'verdict'> | undefined,
+  context: string,
+  live: Deployment | undefined,
+): string | undefined {
+  const origin = manifest?.context === context ? manifest.verdict?.['deployment'] : undefined;
+  return origin === undefined ? undefined : describeNames(decodeDeployment(origin), live);
+}
+
+function describeNames(origin: Deployment | undefined, live: Deployment | undefined): string | undefined {
   if (origin === undefined || live === undefined || describeName(origin) === describeName(live)) return undefined;
   return `The backup came from ${describeName(origin)}, but the target is ${describeName(live)}. Check that it is the right one.`;
 }

@@ -27,27 +27,34 @@ export async function findLatestSetWithMessages(
   });
 }
 
-/**
- * Returns whether a server's name, address, account or messages suggest that the sets in these directories were taken from
- * another one. A set that the catalog lacks can be from any server.
- */
-export async function looksLikeOtherServer(
+export interface ServerComparison {
+  /** Whether the server's name, address, account or messages suggest that the sets were taken from another one. */
+  looksLikeOtherServer: boolean;
+  /** Sentences about the streams whose messages contradict their backups. Empty if the name, address or account differs. */
+  contradictions: string[];
+}
+
+/** Compares a server with the one that the sets in these directories were taken from. A set that the catalog lacks can be from any server. */
+export async function compareWithBackedUpServer(
   recorded: Catalog,
   live: LiveAccount,
   directories: readonly string[],
-): Promise<boolean> {
+): Promise<ServerComparison> {
   const isForeign = (directory: string) => {
     const set = recorded.input.sets.find((each) => each.directory === directory);
     return !set || (describeForeignSet(set, live.deployment) ?? describeNameChange(set, live.deployment)) !== undefined;
   };
-  if (directories.some(isForeign)) return true;
+  if (directories.some(isForeign)) return { looksLikeOtherServer: true, contradictions: [] };
   const catalog = await addLiveFindings(recorded, live);
   const mismatches = await findMismatches(catalog, {
     stateOf: (name) => liveSampleOf(live, name),
     deployment: live.deployment,
   });
   const strays = await findStraySets(recorded, await findMismatches(recorded));
-  return mismatches.size > 0 || directories.some((directory) => strays.has(directory));
+  return {
+    looksLikeOtherServer: mismatches.size > 0 || directories.some((directory) => strays.has(directory)),
+    contradictions: [...new Set([...mismatches.values()].map(({ text }) => text))],
+  };
 }
 
 /** Returns the catalog as it would be if the user had accepted every loss that is not a mismatch. Nothing is recorded. */

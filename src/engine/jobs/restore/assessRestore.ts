@@ -17,13 +17,15 @@ import { describeMerge, describeMergeOmissions, describeRenumbering } from './pl
 import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { describeReusedSequences } from './rewrite/nextSequence';
 import { describeMessageFilter } from './rewrite/parseMessageFilter';
+import { listTargetWarnings } from './outlinePlan';
 import { combineReplicaRefusals } from './standaloneReplicas';
 import { describeLeftBehind } from './upload/attempts/cleanUpFailedRestore';
 import { consumerActivity } from './upload/compareConsumers';
 import { describeDifference } from './upload/diffValues';
 
 /** Returns the lines of a restore plan: one for each stream, followed by its warnings. */
-export function describeRestorePlan({ context, server, streams, caution, configuration }: RestorePlan): string[] {
+export function describeRestorePlan(plan: RestorePlan): string[] {
+  const { context, server, streams, caution, configuration } = plan;
   const describeStream = (planned: PlannedStream) => {
     const changes = configuration?.items.flatMap(({ change }) => (change.stream === planned.name ? change : []));
     if (planned.action === 'update' && changes !== undefined) return describePlannedChanges(changes);
@@ -35,6 +37,7 @@ export function describeRestorePlan({ context, server, streams, caution, configu
   const { refusal, others } = combineReplicaRefusals(streams);
   return [
     `Plan for ${context} (${describeKnownServer(server)}):`,
+    ...listTargetWarnings(plan),
     ...others.flatMap(describeStream),
     ...(refusal ? [`  ${refusal.text}`] : []),
     ...[describeClientRestart(streams.filter((each) => uploadsOf([each]).length > 0)), caution].filter(

@@ -64,6 +64,11 @@ export function outlinePlan({ streams }: Pick<RestorePlan, 'streams'>): PlanOutl
   };
 }
 
+/** Returns the warnings that a plan starts with. A repair has them among the cautions of its streams instead. */
+export function listTargetWarnings({ nameChange, isRepair }: RestorePlan): string[] {
+  return nameChange === undefined || isRepair ? [] : [nameChange];
+}
+
 /** Returns whether a stream can lose messages that it has now, so that the user confirms it by its own name. */
 export function mayRemoveMessages(planned: PlannedStream): boolean {
   return needsConfirmation(planned) && !isOnlyMerged(planned) && planned.holdsOnlyCopies !== true;

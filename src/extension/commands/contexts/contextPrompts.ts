@@ -1,5 +1,5 @@
 import { ThemeIcon } from 'vscode';
-import { BackupError, isBackupError, type StreamInfo, type StreamListing } from '../../../engine';
+import { BackupError, isBackupError, type Deployment, type StreamInfo, type StreamListing } from '../../../engine';
 import { formatBytes, escapeInvisible } from '../../../engine/helpers';
 import type { ContextAccess, KnownContext } from '../../services/runs/contextAccess';
 import { countOf, joinWithDots } from '../../ui/format';
@@ -82,6 +82,11 @@ export class ContextPrompts {
   async isStandalone(context: string): Promise<boolean> {
     const isClustered = this.access.isClustered(context).catch(() => true);
     return !(await withWaitingIndicator(t('Connecting to {0}', context), isClustered));
+  }
+
+  /** Returns the server or cluster that a context leads to, or undefined if it does not respond. */
+  async identifyDeployment(context: string): Promise<Deployment | undefined> {
+    return await this.access.identifyDeployment(context).catch(() => undefined);
   }
 
   /**

@@ -1,9 +1,9 @@
 import { workspace } from 'vscode';
 import {
   isOnlyMerged,
-  looksLikeOtherServer,
   mayRemoveMessages,
   collectSteps,
+  compareWithBackedUpServer,
   needsConfirmation,
   openBackup,
   readLiveAccount,
@@ -14,6 +14,7 @@ import {
   type PlannedStream,
   type RestorePlan,
   type RestoreResult,
+  type ServerComparison,
 } from '../../../engine';
 import { escapeInvisible, groupBy } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
@@ -91,13 +92,11 @@ export class RestorePrompts {
     if (context === undefined) return;
     const config = selection.step?.kind === 'restore' ? selection.step.config : undefined;
     const isReturn = context === disposable && selection.restoreAction === undefined && selection.step === undefined;
+    const directories = sets.flatMap((set) => set?.path ?? []);
+    const comparison = isReturn ? await this.compareServer(context, directories) : undefined;
     await this.restoreInto(context, sources, {
-      replacesAll:
-        isReturn &&
-        (await this.isBackedUpServer(
-          context,
-          sets.flatMap((set) => set?.path ?? []),
-        )),
+      replacesAll: comparison?.looksLikeOtherServer === false,
+      warnings: comparison?.contradictions ?? [],
       action: selection.restoreAction,
       gaps: first.gaps ?? [],
       config,
@@ -150,28 +149,31 @@ export class RestorePrompts {
     return known.some(({ name, protection }) => name === context && protection === 'none');
   }
 
-  /** Returns false if the server looks like another one than that of the sets, or if that cannot be checked. */
-  private async isBackedUpServer(context: string, directories: readonly string[]): Promise<boolean> {
+  /** Compares a context's server with that of the sets. Returns undefined if the server or the sets cannot be read. */
+  private async compareServer(context: string, directories: readonly string[]): Promise<ServerComparison | undefined> {
     const check = async () => {
       const live = await this.services.connections.use(context, readLiveAccount);
       const { catalog } = await this.services.backupSets.readCatalog(context);
-      return !(await looksLikeOtherServer(catalog, live, directories));
+      return await compareWithBackedUpServer(catalog, live, directories);
     };
     return await withWaitingIndicator(
       t('Reading the streams of {0}', context),
-      check().catch(() => false),
+      check().catch(() => undefined),
     );
   }
 
   /** Prompts for everything that a plan needs confirmed. Returns undefined if the user declines. */
   private async confirm(
     context: string,
-    { streams }: RestorePlan,
+    { streams, nameChange }: RestorePlan,
     isRepair: boolean,
   ): Promise<WritePermit | undefined> {
     if (!(await confirmAssumedLost(context, listAssumedLostStreams(streams)))) return undefined;
     const confirmed = streams.filter(isRepair ? mayRemoveMessages : needsConfirmation);
-    const effects = describeEffects(confirmed, await this.findChangedStreams(context, confirmed));
+    const effects = [
+      ...(nameChange === undefined ? [] : [escapeInvisible(nameChange)]),
+      ...describeEffects(confirmed, await this.findChangedStreams(context, confirmed)),
+    ];
     if (isRepair) return await this.writes.requestPermit(context, t('Repair streams'), { effects });
     if (confirmed.length === 0) return await this.writes.requestPermit(context, t('Restore streams'));
     const mergeTitle = confirmed.every(isOnlyMerged) ? t('Merge streams') : t('Merge and replace streams');

@@ -1,7 +1,9 @@
 import {
   BackupError,
   formatUrlForDisplay,
+  identifyDeployment,
   readLiveMessages,
+  type Deployment,
   type JetStreamApi,
   type MessagePage,
   type MessageQuery,
@@ -64,6 +66,10 @@ export class ContextAccess {
 
   async isClustered(context: string): Promise<boolean> {
     return await this.withApi(context, (api) => Promise.resolve(api.clustered));
+  }
+
+  async identifyDeployment(context: string): Promise<Deployment> {
+    return await this.withApi(context, (api) => Promise.resolve(identifyDeployment(api)));
   }
 
   async readRestoredStream(context: string, stream: string): Promise<LiveStream> {

@@ -18,6 +18,7 @@ export function mergeRestorePlans(plans: readonly RestorePlan[]): RestorePlan {
     streams: plans.flatMap(({ streams }) => streams),
     repeated: plans.flatMap(({ repeated = [] }) => repeated),
     ...(plans.some(({ isRepair }) => isRepair) && { isRepair: true }),
+    nameChange: plans.find(({ nameChange }) => nameChange !== undefined)?.nameChange,
     ...(caution !== undefined && { caution }),
     ...(configurations.length > 0 && { configuration: configurations.reduce(mergeConfigurationPlans) }),
   };

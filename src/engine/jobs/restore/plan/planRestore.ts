@@ -1,4 +1,6 @@
 import type { SourceStream } from '../../../backupSet/read/source';
+import { describeOwnNameChange } from '../../../catalog/queries/describeServerChange';
+import { mayKeepFilesOf } from '../../../catalog/queries/mayKeepFilesOf';
 import { assertFieldSpelling } from '../../../config/fields/overrides';
 import { originStreamNamesOf, sortOriginsFirst } from '../../../config/names/origins';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
@@ -69,7 +71,6 @@ import { planServerOwnedObjects } from './serverOwnedObjects';
 import { planRollbackSpace, planServerSpace } from './space/planSpace';
 import { planUpdates } from './updateExisting';
 import { verifySources, type FindChanges } from './verifySources';
-import { mayKeepFilesOf } from '../../../catalog/queries/mayKeepFilesOf';
 
 /** A restore request whose source may be open already. */
 export type PlanRequest = Omit<RestoreRequest, 'source'> & { source: string | OpenedBackup };
@@ -268,6 +269,7 @@ async function createPlan(
       server: { ...known, ...(found.isUnlisted && { isUnlisted: true }) },
       source: request.source,
       backups: [backup],
+      nameChange: describeOwnNameChange(manifest, request.settings.context, identifyDeployment(api)),
       ...(request.isRepair && { isRepair: true }),
       streams: [...merges.finished, ...streams, ...(update?.planned ?? []), ...absent].map((each) =>
         withRepairDetails(

@@ -386,6 +386,8 @@ export interface RestorePlan {
   isRepair?: true;
   /** Warning for everyone who uses the server, to be shown before the restore starts. */
   caution?: string;
+  /** Warning that the context's own backup came from a server or cluster with another name. A repair has it among its cautions too. */
+  nameChange?: string | undefined;
   /** Configuration plan for the streams whose action is `update`. */
   configuration?: ConfigurationPlan;
   /** The handles of the backups that the plan reads. Running the plan closes them. */

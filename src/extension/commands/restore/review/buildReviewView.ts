@@ -2,6 +2,7 @@ import {
   adviseStoppingClients,
   clientRestartAdvice,
   describeKnownServer,
+  describeOwnNameChange,
   isLongRestore,
   mayRemoveMessages,
   type PlannedStream,
@@ -65,6 +66,7 @@ export function buildReviewView(review: RestoreReview): ReviewView {
     ].map(toDisplayText),
     notes: [
       ...(refreshError === undefined ? [] : [createNote('error', refreshError.message)]),
+      ...describeNameChanges(review),
       ...describeLateChanges(review),
       ...(stop === undefined ? [] : [createNote('warning', stop)]),
       ...review.warnings.map((text) => createNote('warning', text)),
@@ -97,6 +99,13 @@ export function buildReviewView(review: RestoreReview): ReviewView {
     refreshLabel: t('Refresh'),
     isLocked: review.phase === 'confirming',
   };
+}
+
+/** Warns of a backup from a server with another name, even if nothing is planned yet. A repair has its own cautions. */
+function describeNameChanges({ context, rows, target }: RestoreReview): Note[] {
+  const manifests = new Set(rows.flatMap(({ manifest, repair }) => (repair === undefined && manifest) || []));
+  const texts = [...manifests].flatMap((manifest) => describeOwnNameChange(manifest, context, target.deployment) ?? []);
+  return [...new Set(texts)].map((text) => createNote('warning', text));
 }
 
 function describeLateChanges({ lateChanges, unchangedRows, phase }: RestoreReview): Note[] {

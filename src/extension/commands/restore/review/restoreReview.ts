@@ -3,6 +3,7 @@ import {
   originStreamNamesOf,
   toBackupError,
   type BackupError,
+  type Deployment,
   type PlannedStream,
   type RestorePlan,
   type StreamRepair,
@@ -28,6 +29,7 @@ export interface ReviewTarget {
   /** Names of the clusters that host the account's streams. */
   clusters: string[];
   isStandalone?: boolean;
+  deployment?: Deployment | undefined;
   /** Descriptions of unfinished replaces and deletes, by stream name. */
   unfinished: ReadonlyMap<string, readonly string[]>;
   /** The current repair plan. Undefined unless the review repairs a loss and has been refreshed. */

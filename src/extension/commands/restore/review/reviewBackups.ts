@@ -51,6 +51,7 @@ export class ReviewBackups {
       describe: (stream, repair) => ({
         from,
         backedUp: contents.get(stream),
+        manifest,
         backupStreams,
         offers:
           repair?.backup?.directory === from.source

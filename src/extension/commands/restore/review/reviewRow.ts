@@ -1,6 +1,7 @@
 import {
   isUnusedStream,
   type JsonObject,
+  type Manifest,
   type OpenedBackup,
   type PlannedStream,
   type RepairOffer,
@@ -37,6 +38,8 @@ export interface RowBackup {
   from: ReviewSource;
   /** The stream's description in the backup. Undefined if the backup lacks the stream. */
   backedUp: Pick<SourceStream, 'config' | 'state' | 'manifestEntry'> | undefined;
+  /** Undefined if the backup is not a set. */
+  manifest?: Manifest | undefined;
   /** Names of all streams in the backup. */
   backupStreams?: ReadonlySet<string>;
   /** The other backups of the stream that the user may need instead. Undefined if they are unknown. */

@@ -236,6 +236,7 @@ export class ReviewScreen {
       ]),
       clusters: [...new Set(streams.flatMap(({ cluster }) => cluster?.name ?? []))].sort(),
       isStandalone: await this.contexts.isStandalone(context),
+      deployment: await this.contexts.identifyDeployment(context),
       unfinished: await this.transfers.describeUnfinishedOperations(context),
     };
   }
