@@ -48,6 +48,19 @@ describe('the restore review screen', () => {
     assert.deepEqual([await readStream(url, 'ORDERS'), await readStream(url, 'EVENTS')], [orders, events]);
   });
 
+  it('selects the plain replace if the user types "Replace" in a list of actions', async () => {
+    await createSampleStreams(url);
+    await withClient(url, (_, jsm) => jsm.streams.add({ name: 'UNUSED' }));
+    await backUp();
+    const vscode = await openReview();
+    for (const row of ['UNUSED', 'All streams']) {
+      const list = vscode.review.row(row).locator('.action select');
+      await list.pressSequentially('Replace');
+      await eventually(async () => assert.equal(await list.inputValue(), 'replace'));
+    }
+    await vscode.screenshot('review-typed-replace');
+  });
+
   it('warns about skipped empty streams, and replaces them without a typed name', async () => {
     await createSampleStreams(url);
     await backUp();

@@ -41,6 +41,15 @@ describe('the restore review', () => {
     );
   });
 
+  it('lists the plain replace before that of empty streams, because typing selects the first match', async () => {
+    const { rows } = await openReview(['A', 'B'], { existing: ['A'], live: { A: withMessages(0) } }).settled();
+    const firstMatches = rows.map(({ action }) => action.options.find(({ label }) => label.startsWith('Replace')));
+    assert.deepEqual(
+      firstMatches.map((option) => option?.value),
+      ['replace', 'replace', undefined],
+    );
+  });
+
   describe('with Replace for all streams', () => {
     const replaceAll = async () => {
       const unchanged = new Set(['B']);

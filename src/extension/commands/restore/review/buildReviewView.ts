@@ -153,9 +153,9 @@ function describeAllRow(review: RestoreReview): RowView {
   const offered = new Set(review.rows.flatMap((row) => listActions(row, review.target.streams)));
   const labels: [RowAction, string][] = [
     ['restore', t('Restore missing streams')],
-    ['replaceEmpty', t('Replace empty streams')],
     ['merge', t('Merge existing streams')],
     ['replace', t('Replace existing streams')],
+    ['replaceEmpty', t('Replace empty streams')],
     ['update', t('Update configurations only')],
     ['skip', t('Skip all streams')],
   ];

@@ -85,7 +85,10 @@ export function targetOf({ preset, stream }: ReviewRow): string {
   return preset.as ?? stream;
 }
 
-/** Returns the actions that a row offers. The first deletes nothing unless a preset asks for it. */
+/**
+ * Returns the actions that a row offers. The first deletes nothing unless a preset asks for it. `replace` precedes
+ * `replaceEmpty`, because typing in a list selects the first label that starts with the text.
+ */
 export function listActions(row: ReviewRow, existing: ExistingStreams): [RowAction, ...RowAction[]] {
   const found = existing.get(targetOf(row));
   if (row.preset.as !== undefined) return [found === undefined ? 'restore' : 'replace'];
@@ -93,7 +96,7 @@ export function listActions(row: ReviewRow, existing: ExistingStreams): [RowActi
   if (found.isLost) return ['skip', 'rename', 'replace'];
   const { config, state } = found;
   if (config !== undefined && state !== undefined && isUnusedStream({ config, state }))
-    return ['skip', 'replaceEmpty', 'rename', 'merge', 'replace', 'update'];
+    return ['skip', 'rename', 'merge', 'replace', 'replaceEmpty', 'update'];
   return ['skip', 'rename', 'merge', 'replace', 'update'];
 }
 
