@@ -47,8 +47,12 @@ describe("a team's own configuration files, with Git turned off", () => {
 
   it('underline only the typo, and have CodeLenses and completion, if they are wrapped in "config"', async () => {
     const config = { name: 'ORDERS', subjects: ['orders.>'], max_mesages: 5, storage: 'file' };
-    for (const name of ['orders.json', 'stream_ORDERS.json']) {
+    const names = ['orders.json', 'stream_ORDERS.json'];
+    // Write every file first, because "Go to File" keeps the list of its first search.
+    for (const name of names)
       writeFileSync(folder('workspace', 'nats', name), JSON.stringify({ config }, undefined, 2));
+    write('nats/new.json', { config: {} });
+    for (const name of names) {
       await vscode.openFile(name);
       await vscode.page.locator('.codelens-decoration a', { hasText: 'Apply to local' }).waitFor();
       await eventually(async () => assert.equal(await vscode.page.locator('.squiggly-warning').count(), 1));
@@ -59,7 +63,6 @@ describe("a team's own configuration files, with Git turned off", () => {
       await vscode.screenshot(`wrapped-${name}`);
       await vscode.runCommand('File: Revert File');
     }
-    write('nats/new.json', { config: {} });
     await vscode.openFile('new.json');
     await waitForLine(/^\{"config":\{\}\}$/);
     for (const key of ['End', 'ArrowLeft', 'ArrowLeft']) await vscode.page.keyboard.press(key);

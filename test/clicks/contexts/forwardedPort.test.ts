@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import { createBackup } from '../support/disk/backupSetFixtures';
-import { useCleanUp } from '../support/disk/cleanUp';
-import { useTempDir } from '../support/disk/tempDir';
-import { startNatsServer } from '../support/servers/natsServer';
-import { startRelay } from '../support/servers/network/relay';
-import { natsServerVersions } from '../support/servers/tools';
-import { withClient } from '../support/streams/sampleStreams';
-import { openWithContexts } from '../support/vscode/openWithContexts';
-import { anySetRow } from '../support/vscode/trees/rowText';
-import type { VscodePage } from '../support/vscode/vscodePage';
+import { createBackup } from '../../support/disk/backupSetFixtures';
+import { useCleanUp } from '../../support/disk/cleanUp';
+import { useTempDir } from '../../support/disk/tempDir';
+import { startNatsServer } from '../../support/servers/natsServer';
+import { startRelay } from '../../support/servers/network/relay';
+import { natsServerVersions } from '../../support/servers/tools';
+import { withClient } from '../../support/streams/sampleStreams';
+import { openWithContexts } from '../../support/vscode/openWithContexts';
+import { anySetRow } from '../../support/vscode/trees/rowText';
+import type { VscodePage } from '../../support/vscode/vscodePage';
 
 describe('a disposable context whose port forwards to production', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.

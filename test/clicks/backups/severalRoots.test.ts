@@ -1,24 +1,25 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
-import { createBackup } from '../support/disk/backupSetFixtures';
-import { useCleanUp } from '../support/disk/cleanUp';
-import { useTempDir } from '../support/disk/tempDir';
-import { plainSettings } from '../support/engine/engineRun';
-import { killDuring, markerOf, planReplace, readPayloads } from '../support/engine/replaceRun';
-import { eventually } from '../support/eventually';
-import { startNatsServer } from '../support/servers/natsServer';
-import { startRelay } from '../support/servers/network/relay';
-import { natsServerVersions } from '../support/servers/tools';
-import { withClient } from '../support/streams/sampleStreams';
-import { openWithContexts } from '../support/vscode/openWithContexts';
-import type { VscodePage } from '../support/vscode/vscodePage';
+import { createBackup } from '../../support/disk/backupSetFixtures';
+import { useCleanUp } from '../../support/disk/cleanUp';
+import { useTempDir } from '../../support/disk/tempDir';
+import { plainSettings } from '../../support/engine/engineRun';
+import { killDuring, markerOf, planReplace, readPayloads } from '../../support/engine/replaceRun';
+import { eventually } from '../../support/eventually';
+import { startNatsServer } from '../../support/servers/natsServer';
+import { startRelay } from '../../support/servers/network/relay';
+import { natsServerVersions } from '../../support/servers/tools';
+import { withClient } from '../../support/streams/sampleStreams';
+import { openWithContexts } from '../../support/vscode/openWithContexts';
+import type { VscodePage } from '../../support/vscode/vscodePage';
 
 describe("a workspace whose second root has a context's backups", () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();
   const locationOf = (root: string, ...parts: string[]) => temp(root, 'jetstream-backups', ...parts);
-  const countSets = (root: string) => readdirSync(locationOf(root, 'prod')).filter((name) => /^\d/.test(name)).length;
+  const countSets = (root: string) =>
+    readdirSync(locationOf(root, 'prod')).filter((name) => /^\d[^.]*$/.test(name)).length;
   let url: string;
   let source: string;
 
