@@ -54,6 +54,16 @@ describe('the context form', () => {
     await vscode.runContextMenuEntry('Contexts', /^local/, 'Test Connection');
   }
 
+  it('expands the first context after it is added with the welcome button', async () => {
+    await vscode.openContainer('JetStream');
+    await vscode.view('Contexts').getByRole('button', { name: 'Add Context', exact: true }).click();
+    await answer(/^Server URLs/, server.url);
+    await enterCredentials(password);
+    await acceptSuggestedName();
+    await vscode.treeRow('Contexts', /^Account/);
+    await vscode.screenshot('context-first-expanded');
+  });
+
   it('saves nothing until a wrong password is corrected, when adding and when editing', async () => {
     await vscode.runCommand('NATS JetStream: Add Context…');
     await answer(/^Server URLs/, server.url);

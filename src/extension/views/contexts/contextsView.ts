@@ -153,6 +153,12 @@ export class ContextsTree extends RowTree {
   }
 }
 
+/**
+ * Maximum number of requests to expand a new context. Adding a context refreshes the root rows several times, and VS Code
+ * drops a request that overlaps one of those refreshes.
+ */
+const maxRevealAttempts = 5;
+
 /** Creates the Contexts view. */
 export function createContextsView(
   contexts: Contexts,
@@ -173,8 +179,10 @@ export function createContextsView(
     }),
   );
   const reveal = async (context: string) => {
-    const row = await tree.findContextRow(context);
-    if (row !== undefined) await view.reveal(row, { expand: true, select: false });
+    for (let attempt = 0; attempt < maxRevealAttempts && !openRows.isExpanded(context); attempt += 1) {
+      const row = await tree.findContextRow(context);
+      if (row !== undefined) await view.reveal(row, { expand: true, select: false }).then(undefined, () => undefined);
+    }
   };
   owned.add(contexts.onDidRequestReveal((context) => void reveal(context).catch(() => undefined)));
   const updateBadge = () => {

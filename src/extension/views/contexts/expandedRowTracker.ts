@@ -60,6 +60,10 @@ export class ExpandedRowTracker implements Disposable {
     if (row instanceof ContextRow) this.stopRefreshing(this.getOrCreateContext(row.context));
   }
 
+  isExpanded(context: string): boolean {
+    return this.contexts.get(context)?.following !== undefined;
+  }
+
   setVisible(visible: boolean): void {
     this.visible = visible;
     this.live.setVisible(visible);
