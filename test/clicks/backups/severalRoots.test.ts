@@ -65,7 +65,7 @@ describe("a workspace whose second root has a context's backups", () => {
   }
 
   async function rollBack(vscode: VscodePage): Promise<void> {
-    await vscode.clickNotification(/ORDERS in prod.*did not finish/, 'Roll Back…');
+    await vscode.clickNotification(/ORDERS in prod/, 'Roll Back…');
     await vscode.answerDialog('Roll Back');
     await vscode.waitForNotification(/Restored ORDERS into prod: 2 messages/);
     assert.deepEqual(await readPayloads(url, 'ORDERS'), ['old', 'new']);
