@@ -13,20 +13,23 @@ import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/p
 import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
+import { isServerPatchAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../support/disk/tempDir';
 import { startCluster, type Cluster } from '../../support/servers/cluster';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { natsServerVersions } from '../../support/servers/tools';
+import { useServerVersion } from '../../support/servers/useServerVersion';
 
 const neverAborted = new AbortController().signal;
 
 /**
  * Tests cluster-only behavior, such as replicas and placement, on the newest server of each release line that validates
- * requests strictly.
+ * requests strictly. Server 2.15.2 stands for the clusters that do not check a work queue's filters on an update.
  */
-for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.'))) {
+for (const version of [...natsServerVersions.filter((each) => !each.startsWith('2.9.')), '2.15.2']) {
   describe(`configuration validation in a cluster of nats-server ${version}`, () => {
+    useServerVersion(version);
     const temp = useTempDir();
     let cluster: Cluster | undefined;
     let api: JetStreamApi;
@@ -136,7 +139,9 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         'allow_msg_ttl refused',
       ]);
       await assert.rejects(api.createStream(counterStreamConfig), { serverCode: 10052 });
+    });
 
+    it('predicts whether an update may overlap the filter of another work queue consumer', async () => {
       const createFilteredConsumerConfig = (durable: string, filter: string): ConsumerConfig => ({
         durable_name: durable,
         ack_policy: 'explicit',
@@ -150,11 +155,14 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         createFilteredConsumerConfig('B', 'S.a'),
         createRuleContext({ stream: queue, consumers: [other] }),
       );
-      assert.deepEqual(formatVerdicts(predicted), ['filter_subject applies']);
-      assert.equal(
-        (await api.updateConsumer('S', createFilteredConsumerConfig('B', 'S.a'))).config['filter_subject'],
-        'S.a',
-      );
+      const update = () => api.updateConsumer('S', createFilteredConsumerConfig('B', 'S.a'));
+      if (isServerPatchAtLeast(version, [14, 11], [15, 4])) {
+        assert.deepEqual(formatVerdicts(predicted), ['filter_subject refused']);
+        await assert.rejects(update(), { serverCode: 10100 });
+      } else {
+        assert.deepEqual(formatVerdicts(predicted), ['filter_subject applies']);
+        assert.equal((await update()).config['filter_subject'], 'S.a');
+      }
     });
 
     it('validates the other consumers on the server if a local rule rejects one that would get no reply', async () => {
