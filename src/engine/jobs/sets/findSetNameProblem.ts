@@ -47,12 +47,16 @@ export function findSetNameProblem(name: string, started?: Date): string | undef
  * @throws BackupError `invalidOption` if the name is invalid or in use; `notSupported` for a set in object storage; any
  * error of `assertSetNotInUse`.
  */
-export async function resolveRenameTarget(directory: string, name: string): Promise<string> {
+export async function resolveRenameTarget(
+  directory: string,
+  name: string,
+  operationLocations?: readonly string[],
+): Promise<string> {
   if (!traitsOf(directory).isOnDisk) {
     const text = `${directory} cannot be renamed, because object storage has no rename operation. To keep it from being pruned, copy it to another location.`;
     throw new BackupError('notSupported', text);
   }
-  const manifest = await assertSetNotInUse(directory);
+  const manifest = await assertSetNotInUse(directory, operationLocations);
   const problem = findSetNameProblem(name, manifest && new Date(manifest.started));
   if (problem !== undefined) {
     throw new BackupError('invalidOption', `The name "${name}" ${problem}. Choose another one.`, { option: 'name' });

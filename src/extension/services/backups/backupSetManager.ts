@@ -71,7 +71,7 @@ export class BackupSetManager {
    * @throws BackupError If the name is not allowed or the set is in use.
    */
   async rename(directory: string, name: string): Promise<RenameBackupResult> {
-    const path = await resolveRenameTarget(directory, name);
+    const path = await resolveRenameTarget(directory, name, this.destinations.operationLocations());
     try {
       // Rename through VS Code, so that editors for the set's files stay open.
       await workspace.fs.rename(Uri.file(directory), Uri.file(path), { overwrite: false });

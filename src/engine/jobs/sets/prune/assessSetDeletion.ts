@@ -41,7 +41,7 @@ export interface SetDeletionImpact {
  * Checks that a folder may be deleted, moved or renamed. It must be a backup set that is not being written or read and
  * that no unfinished operation needs.
  *
- * @param operationLocations Local locations whose unfinished operations may restore from a remote set.
+ * @param operationLocations Local locations whose unfinished operations may restore from a set in another location.
  * @returns The set's manifest, or undefined if the manifest is damaged.
  * @throws BackupError `notABackup`; an error of the storage.
  */

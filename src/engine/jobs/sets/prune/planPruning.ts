@@ -33,7 +33,7 @@ export interface PruneRequest extends Pick<ScanOptions, 'mayBlock'> {
    * their sizes and ETags in object storage. Default: false.
    */
   rehashes?: boolean | undefined;
-  /** Absolute paths of the local locations whose unfinished operations may restore from a remote set. Default: none. */
+  /** Absolute paths of the local locations whose unfinished operations may restore from a set in another location. Default: none. */
   operationLocations?: readonly string[] | undefined;
   /** Catalog reader whose cached manifests can be reused. Default: a new reader. */
   reader?: CatalogReader;
