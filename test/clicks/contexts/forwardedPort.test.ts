@@ -5,7 +5,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
-import { withClient } from '../../support/streams/sampleStreams';
+import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { openWithContexts } from '../../support/vscode/openWithContexts';
 import { anySetRow } from '../../support/vscode/trees/rowText';
 import type { VscodePage } from '../../support/vscode/vscodePage';
@@ -28,18 +28,19 @@ describe('a disposable context whose port forwards to production', () => {
   }
 
   /** Backs up an unnamed local server, and opens the review of that backup while its port leads to production. */
-  async function openReview(productionConfig: string): Promise<VscodePage> {
+  async function openReview(productionConfig: string, isEmpty = false): Promise<VscodePage> {
     const production = await startServer(500, productionConfig);
+    if (isEmpty) for (const name of ['EVENTS', 'ORDERS']) await deleteStream(`nats://${production}`, name);
     const relay = cleanUp(await startRelay({ target: await startServer(55) }), (each) => each.cut());
     await createBackup(relay.url, 'local', temp('workspace', 'jetstream-backups'));
     relay.redirect(production);
-    const settings = { 'jetstream.disposableContexts': ['local'] };
+    const settings = { [isEmpty ? 'jetstream.protectedContexts' : 'jetstream.disposableContexts']: ['local'] };
     const vscode = cleanUp(await openWithContexts(temp(), { local: { url: relay.url } }, { settings }), (each) =>
       each.close(),
     );
     await vscode.openContainer('JetStream');
     await vscode.runContextMenuEntry('Backups', anySetRow, 'Restore Streams…');
-    await vscode.review.waitFor('All streams already exist in local.');
+    await vscode.review.waitFor(isEmpty ? '2 streams will be restored' : 'All streams already exist in local.');
     return vscode;
   }
   const readWarnings = ({ review }: VscodePage) => review.frame.locator('li.warning').allInnerTexts();
@@ -54,6 +55,12 @@ describe('a disposable context whose port forwards to production', () => {
     await vscode.waitForInputPrompt(names);
     await vscode.screenshot('forwarded-confirmation');
     assert.match((await readWarnings(vscode))[0] ?? '', names);
+  });
+
+  it("has both names in a protected context's confirmation of a restore that deletes nothing", async () => {
+    const vscode = await openReview('server_name: prod', true);
+    await vscode.review.press('Restore');
+    await vscode.waitForInputPrompt(/^The backup came from an unnamed server.* Context local is protected\./);
   });
 
   it('has the evidence of the messages in the review if neither server has a name', async () => {

@@ -3,7 +3,7 @@ import { t } from '../../ui/l10n';
 import { runPromptSteps } from '../../ui/questions/ask';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 
-interface Confirmation {
+export interface Confirmation {
   /** Sentences about the consequences. */
   effects: readonly string[];
   /** The only affected stream. It must be the subject of the last sentence. */
@@ -29,6 +29,7 @@ export class WritePrompts {
    * @param operationTitle Description of the operation, such as `Restore 3 streams`.
    * @param confirmation If present, the user types one name in any context: that of the stream if there is one and the context is
    * not protected, and otherwise that of the context.
+   * @param caution A sentence that opens the prompt, but does not cause one.
    * @returns Undefined if the user cancels.
    * @throws BackupError `readOnlyContext`
    */
@@ -36,6 +37,7 @@ export class WritePrompts {
     context: string,
     operationTitle: string,
     confirmation?: Confirmation,
+    caution?: string,
   ): Promise<WritePermit | undefined> {
     const isProtected = this.guard.protectionOf(context) === 'protected';
     if (!isProtected && confirmation === undefined) return this.guard.permit(context);
@@ -46,7 +48,10 @@ export class WritePrompts {
         ? t('Type the name of the context to confirm.')
         : t('Type its name to confirm.');
     const isConfirmed = await runPromptSteps(t('{0} in {1}', operationTitle, context), () => [
-      createTypedConfirmationStep(stream ?? context, [...(confirmation?.effects ?? []), request].join(' ')),
+      createTypedConfirmationStep(
+        stream ?? context,
+        [caution, ...(confirmation?.effects ?? []), request].filter(Boolean).join(' '),
+      ),
     ]);
     if (!isConfirmed) return undefined;
     return stream === undefined ? this.guard.permit(context, context) : this.guard.permit(context);

@@ -26,7 +26,7 @@ import { createStepActions } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
 import { showModal } from '../../ui/questions/dialogs';
 import type { ContextPrompts } from '../contexts/contextPrompts';
-import type { WritePrompts } from '../contexts/writePrompts';
+import type { Confirmation, WritePrompts } from '../contexts/writePrompts';
 import { getSingleContext, type Selection } from '../options/selection';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import { chooseRestoreSources } from './chooseSources';
@@ -170,14 +170,13 @@ export class RestorePrompts {
   ): Promise<WritePermit | undefined> {
     if (!(await confirmAssumedLost(context, listAssumedLostStreams(streams)))) return undefined;
     const confirmed = streams.filter(isRepair ? mayRemoveMessages : needsConfirmation);
-    const effects = [
-      ...(nameChange === undefined ? [] : [escapeInvisible(nameChange)]),
-      ...describeEffects(confirmed, await this.findChangedStreams(context, confirmed)),
-    ];
-    if (isRepair) return await this.writes.requestPermit(context, t('Repair streams'), { effects });
-    if (confirmed.length === 0) return await this.writes.requestPermit(context, t('Restore streams'));
+    const effects = describeEffects(confirmed, await this.findChangedStreams(context, confirmed));
+    const requestPermit = (title: string, confirmation?: Confirmation) =>
+      this.writes.requestPermit(context, title, confirmation, nameChange && escapeInvisible(nameChange));
+    if (isRepair) return await requestPermit(t('Repair streams'), { effects });
+    if (confirmed.length === 0) return await requestPermit(t('Restore streams'));
     const mergeTitle = confirmed.every(isOnlyMerged) ? t('Merge streams') : t('Merge and replace streams');
-    return await this.writes.requestPermit(context, confirmed.some(isOnlyMerged) ? mergeTitle : t('Replace streams'), {
+    return await requestPermit(confirmed.some(isOnlyMerged) ? mergeTitle : t('Replace streams'), {
       effects,
       stream: confirmed.length === 1 ? confirmed[0]?.name : undefined,
     });
