@@ -61,6 +61,8 @@ export { isExcludedConsumer, isExcludedProblem, type ConsumerExclusion } from '.
 export { entityKey, parseEntityKey, type EntityName } from './config/names/entityKey';
 export { findEntityNameProblem } from './config/names/entityName';
 export { originStreamNamesOf, relatedStreamName, selectNextBatch } from './config/names/origins';
+export { hasPlaceholderSubject } from './config/names/pausedSubject';
+export { isProbeName, withoutProbes } from './config/names/probeName';
 export { isServerOwnedConsumer, isUsersDurableConsumer } from './config/names/serverOwned';
 export { formatConfiguration } from './config/text/canonicalJson';
 export { detectConfigurationKind } from './config/text/detectConfigurationKind';

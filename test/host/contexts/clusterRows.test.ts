@@ -3,6 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'nats';
 import { workspace } from 'vscode';
+import { buildProbeStream } from '../../../src/engine/jobs/restore/plan/space/spaceProbe';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
 import { eventually } from '../../support/eventually';
@@ -23,7 +24,8 @@ describe('Contexts tree rows of a cluster', () => {
   let tree: ContextsTreeDriver;
 
   beforeEach(async () => {
-    cluster = cleanUp(await startCluster({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    const config = (server: string) => `server_tags: [${server}]`;
+    cluster = cleanUp(await startCluster({ version: natsServerVersions.at(-1) ?? '', config }), (each) => each.stop());
     writeContextFiles(temp(), { [context]: { url: cluster.url } });
     tree = cleanUp(new ContextsTreeDriver(temp()), (each) => Promise.resolve(each.dispose()));
   });
@@ -80,6 +82,21 @@ describe('Contexts tree rows of a cluster', () => {
       const replicas = await tree.rows(context, 'THREE', '3 replicas');
       assert.match(replicas.join('\n'), new RegExp(`^${lost} \\| (offline|lagging|not current)`, 'm'));
     });
+  });
+
+  it('show a placement probe as safe to delete, and do not count it as down', async () => {
+    const probe = buildProbeStream({ name: 'THREE' }, 1024);
+    // The tree is connected to n1, so that server keeps running.
+    await withClient(cluster.url, (_, jsm) =>
+      jsm.streams.add({ name: probe.name, placement: { cluster: '', tags: ['n3'] } }),
+    );
+    await cluster.servers[2]?.stop();
+    await eventually(async () => {
+      assert.ok((await tree.rows(context)).includes(`${probe.name} | safe to delete`));
+      assert.deepEqual(await tree.rows(), [context]);
+    });
+    assert.equal(await tree.readDecoration(context, probe.name), '');
+    assert.match(await tree.tooltip(context, probe.name), /safe to delete/);
   });
 
   it('explain the leftovers of a failed restore', async () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { BackupError, type AccountInfo, type JetStreamApi, type StreamListing } from '../../../src/engine';
+import { countOf } from '../../../src/engine/helpers';
 import { AccountReader } from '../../../src/extension/services/contexts/accountReader';
 
 describe('AccountReader', () => {
@@ -18,4 +19,19 @@ describe('AccountReader', () => {
     assert.equal((await reader.read(api)).listing.status, 'rejected');
     assert.equal((await reader.refresh(api, false)).listing?.status, 'rejected');
   });
+
+  for (const { streams, isRepeated } of [
+    { streams: 1, isRepeated: true },
+    { streams: 1000, isRepeated: false },
+  ])
+    it(`${isRepeated ? 'repeats' : 'postpones'} a slow listing of ${countOf(streams, 'stream')} after an advisory`, async () => {
+      const api = {
+        accountInfo: () => Promise.resolve({ streams }),
+        listStreams: () => delay(300, { streams: [], missing: [] }),
+      } as unknown as JetStreamApi;
+      const reader = new AccountReader();
+      await reader.read(api);
+      await delay(300);
+      assert.equal((await reader.refresh(api, true)).listing !== undefined, isRepeated);
+    });
 });

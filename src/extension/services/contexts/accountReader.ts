@@ -57,7 +57,8 @@ export class AccountReader {
     const usage = usageFingerprintOf(account);
     this.isListingStale ||= hasAdvisory || usage === undefined || usage !== this.lastUsage;
     this.lastUsage = usage;
-    if (this.listingThrottle.isDue(this.isListingStale)) return { account, listing: await this.list(api) };
+    const streamCount = account.status === 'fulfilled' ? account.value.streams : undefined;
+    if (this.listingThrottle.isDue(this.isListingStale, streamCount)) return { account, listing: await this.list(api) };
     return this.failedListing === undefined ? { account } : { account, listing: this.failedListing };
   }
 

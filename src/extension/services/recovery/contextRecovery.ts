@@ -1,4 +1,4 @@
-import { simulateServerLoss, toBackupError, type BackupError, type RecoveryReport } from '../../../engine';
+import { isProbeName, simulateServerLoss, toBackupError, type BackupError, type RecoveryReport } from '../../../engine';
 import { mapYielding } from '../../../engine/helpers';
 import { formatBackupAge } from '../../ui/texts/formatBackupAge';
 
@@ -77,9 +77,10 @@ export class ContextRecovery {
     }
   }
 
-  /** Shows a report that the caller obtained. */
+  /** Shows a report that the caller obtained, without the probes of a restore, which hold nothing to recover. */
   async update(report: RecoveryReport): Promise<void> {
-    [this.actual, this.error] = [report, undefined];
+    this.actual = { ...report, streams: report.streams.filter(({ name }) => !isProbeName(name)) };
+    this.error = undefined;
     await this.publish();
   }
 

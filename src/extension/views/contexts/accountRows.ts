@@ -2,7 +2,9 @@ import { ThemeColor, ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import {
   compareNames,
   identifyDeployment,
+  listClosedStreams,
   toBackupError,
+  withoutProbes,
   type AccountInfo,
   type BackupError,
   type FirstStreamPage,
@@ -143,18 +145,20 @@ export class AccountRows {
     const before = this.streams;
     const changed: Row[] = [];
     const outdated: Row[] = [];
+    const closed = listClosedStreams(listing);
     const rows = await mapYielding(listInfosByName(listing), ([name, info]): [string, StreamRow] => {
       const row = before.get(name);
-      if (row?.applyInfo(info) === true) changed.push(row);
+      if (row?.applyInfo(info, closed.has(name)) === true) changed.push(row);
       else if (row?.isOutdated === true) outdated.push(row);
-      return [name, row ?? new StreamRow(this.parent, this.services, context, name, info)];
+      return [name, row ?? new StreamRow(this.parent, this.services, context, name, info, closed.has(name))];
     });
     if (this.isObsolete) return [];
     const accountInfo = account.status === 'fulfilled' ? account.value : undefined;
-    drift.recordStreamListing(context, listing, api, accountInfo);
+    const counted = withoutProbes(listing);
+    drift.recordStreamListing(context, counted, api, accountInfo);
     this.services.operations?.recordListing(context, listing);
     void losses?.recordListing(context, listing, { time: this.requestedAt, deployment });
-    const outage = describeOutage(listing);
+    const outage = describeOutage(counted, closed);
     if (outage !== this.outage) changed.push(this.parent);
     this.outage = outage;
     const isSame = rows.length === before.size && rows.every(([name]) => before.has(name));
@@ -164,7 +168,7 @@ export class AccountRows {
     }
     this.streams = new Map(rows);
     this.listingErrorRow = undefined;
-    lastBackups.recordStreamListing(context, toListedStreams(listing, api.rules.supportsMemorySnapshots));
+    lastBackups.recordStreamListing(context, toListedStreams(counted, api.rules.supportsMemorySnapshots));
     return [this.parent];
   }
 
@@ -173,8 +177,10 @@ export class AccountRows {
   }
 }
 
-function describeOutage({ streams, missing }: StreamListing): string | undefined {
-  const unavailable = missing.length + streams.filter(isLeaderless).length;
+/** @param closed The streams behind a fence, which do not respond while they are uploaded. */
+function describeOutage({ streams, missing }: StreamListing, closed: ReadonlyMap<string, unknown>): string | undefined {
+  const leaderless = streams.filter(isLeaderless).map(({ config }) => config.name);
+  const unavailable = [...missing, ...leaderless].filter((name) => !closed.has(name)).length;
   if (unavailable > 0) return t('{0} down', countOf(unavailable, 'stream'));
   const degraded = streams.filter(({ cluster }) => cluster?.replicas.some(({ offline }) => offline)).length;
   return degraded === 0 ? undefined : t('{0} degraded', countOf(degraded, 'stream'));

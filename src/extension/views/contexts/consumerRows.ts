@@ -50,7 +50,7 @@ export class ConsumerRows {
     const { stream } = this.parent;
     const [info, consumers] = await Promise.all([
       api.streamInfo(stream),
-      this.consumers === undefined || this.listingThrottle.isDue(true)
+      this.consumers === undefined || this.listingThrottle.isDue(true, this.consumers.size)
         ? this.listingThrottle.measure(() => api.listConsumers(stream))
         : undefined,
     ]);

@@ -12,7 +12,7 @@ const scheme = 'jetstream-row';
 
 /** A decoration on a row. */
 export interface RowMark {
-  kind: ReplicaProblemKind | DriftMarkKind | 'reset';
+  kind: ReplicaProblemKind | DriftMarkKind | 'reset' | 'closed';
   /** One-sentence explanation for the tooltip. */
   text: string;
   /** Description of the row. Default: the label of the kind. */
@@ -21,6 +21,7 @@ export interface RowMark {
 
 const badges: Readonly<Record<RowMark['kind'], { badge: string; label: string; color: string }>> = {
   reset: { badge: '!', label: t('data loss'), color: 'list.errorForeground' },
+  closed: { badge: '!', label: t('rejects publishers'), color: 'list.warningForeground' },
   lostQuorum: { badge: '!!', label: t('no quorum'), color: 'list.errorForeground' },
   noLeader: { badge: '!', label: t('no leader'), color: 'list.errorForeground' },
   offlineReplica: { badge: '!', label: t('peer offline'), color: 'list.warningForeground' },
@@ -29,6 +30,11 @@ const badges: Readonly<Record<RowMark['kind'], { badge: string; label: string; c
   withoutFile: { badge: 'U', label: t('no file'), color: 'gitDecoration.untrackedResourceForeground' },
   onlyInFiles: { badge: 'D', label: t('missing'), color: 'gitDecoration.deletedResourceForeground' },
   unreadable: { badge: '?', label: t('file unusable'), color: 'list.warningForeground' },
+};
+
+export const closedMark: RowMark = {
+  kind: 'closed',
+  text: t('Publishers are rejected, because an operation on this stream is in progress or did not finish.'),
 };
 
 /** Returns the description of a decorated row. It explains the badge, and is short enough to leave room for it. */

@@ -1,5 +1,7 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import {
+  hasPlaceholderSubject,
+  isProbeName,
   latestBackupOf,
   mayBeRestoreLeftover,
   findStreamReplicaProblem,
@@ -17,7 +19,15 @@ import { ErrorRow, InfoRow } from '../noteRows';
 import { EntriesRow } from '../buckets/entriesRow';
 import { Row } from '../row';
 import { ConsumerRows } from './consumerRows';
-import { createMarkUri, driftMarkOf, driftNoteOf, formatDriftLines, labelOfMark, type RowMark } from './decorations';
+import {
+  closedMark,
+  createMarkUri,
+  driftMarkOf,
+  driftNoteOf,
+  formatDriftLines,
+  labelOfMark,
+  type RowMark,
+} from './decorations';
 import { createFileOnlyRows } from './filesRow';
 import { isClustered } from './isClustered';
 import type { RowServices } from './rowServices';
@@ -42,13 +52,17 @@ export class StreamRow extends Row {
   /** When {@link info} was read, in milliseconds since 1970. */
   private readAt = Date.now();
 
-  /** @param info Latest stream info. Undefined if no server responded for the stream. */
+  /**
+   * @param info Latest stream info. Undefined if no server responded for the stream.
+   * @param isFenced Whether the latest listing had the stream closed behind a fence.
+   */
   constructor(
     parent: Row,
     private readonly services: RowServices,
     override readonly context: string,
     override readonly stream: string,
     private info: StreamInfo | undefined,
+    private isFenced = false,
   ) {
     super(parent);
   }
@@ -74,14 +88,21 @@ export class StreamRow extends Row {
 
   override tooltip(): MarkdownString {
     const { info, stream, drift } = this;
+    if (isProbeName(stream)) return buildTooltip(stream, [], { text: probeText, icon: 'info' });
     const { lastBackups } = this.services;
     const backup = formatBackupLines(latestBackupOf(this.backup), lastBackups.unreadLocationsOf(this.context));
     const overdue = this.isOverdue ? createOverdueNote(lastBackups.days) : undefined;
     return info === undefined
-      ? buildTooltip(stream, backup, findStreamReplicaProblem(info), overdue)
+      ? buildTooltip(stream, backup, this.closedMark, findStreamReplicaProblem(info), overdue)
       : buildStreamTooltip(info, {
           changes: formatDriftLines(drift),
-          notes: [this.createLossMark(this.backup), findStreamReplicaProblem(info), overdue, driftNoteOf(drift)],
+          notes: [
+            this.closedMark,
+            this.createLossMark(this.backup),
+            findStreamReplicaProblem(info),
+            overdue,
+            driftNoteOf(drift),
+          ],
           backup,
         });
   }
@@ -114,10 +135,13 @@ export class StreamRow extends Row {
    *
    * @returns Whether the row must be rendered again.
    */
-  applyInfo(info: StreamInfo | undefined): boolean {
+  applyInfo(info: StreamInfo | undefined, isFenced = this.isFenced): boolean {
     // The children depend on whether the stream responded.
     if ((info === undefined) !== (this.info === undefined)) this.clearChildren();
-    return this.applyAndCheckChanged(() => this.setInfo(info));
+    return this.applyAndCheckChanged(() => {
+      this.setInfo(info);
+      this.isFenced = isFenced;
+    });
   }
 
   /** Refreshes an expanded stream and renders the rows that changed. */
@@ -138,9 +162,15 @@ export class StreamRow extends Row {
   }
 
   private selectMark(backup: VerifiedBackup | undefined): RowMark | undefined {
+    if (isProbeName(this.stream)) return undefined;
     const replicaProblem = findStreamReplicaProblem(this.info);
     // Failures take precedence over drift.
-    return this.createLossMark(backup) ?? replicaProblem ?? driftMarkOf(this.drift);
+    return this.closedMark ?? this.createLossMark(backup) ?? replicaProblem ?? driftMarkOf(this.drift);
+  }
+
+  private get closedMark(): RowMark | undefined {
+    const isClosed = this.info === undefined ? this.isFenced : hasPlaceholderSubject(this.info.config);
+    return isClosed ? closedMark : undefined;
   }
 
   /** The stream's own state can show a loss before the check of the whole context has a plan for it. */
@@ -168,7 +198,8 @@ export class StreamRow extends Row {
 
   /** Returns the stream's worst problem, or else its message count. */
   private describe(mark: RowMark | undefined, backup: VerifiedBackup | undefined): string {
-    if (mark?.kind === 'reset') return labelOfMark(mark);
+    if (isProbeName(this.stream)) return t('safe to delete');
+    if (mark?.kind === 'reset' || mark?.kind === 'closed') return labelOfMark(mark);
     if (this.info === undefined) return t('no reply');
     if (mark !== undefined && findStreamReplicaProblem(this.info) !== undefined) return labelOfMark(mark);
     // Any other mark is drift. Its badge already shows it, and leaves less room.
@@ -224,6 +255,10 @@ export class StreamRow extends Row {
     return missing.includes(this.stream);
   }
 }
+
+const probeText = t(
+  'JetStream Backup creates this empty stream for a moment to test placement and free storage. If it remains, it reserves storage and is safe to delete.',
+);
 
 const nameWithoutStreamText = t(
   'The name is in use, but the stream does not exist: a restore failed or is in progress',

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { createProbeName } from '../../../../config/names/probeName';
 import { toBackupError } from '../../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../../model';
 import { isOutOfSpace, serverCodes } from '../../../../nats/api/apiRequest';
@@ -94,7 +95,7 @@ export class SpaceProbe {
 /** Returns an empty stream that a cluster places by the same rules as `config`. */
 export function buildProbeStream(config: StreamConfig, maxBytes: number): StreamConfig {
   const { num_replicas: replicas = 1, storage = 'file', placement } = config;
-  const name = `placement-check-${crypto.randomUUID()}`;
+  const name = createProbeName();
   return {
     name,
     subjects: [name],
