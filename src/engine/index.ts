@@ -159,7 +159,7 @@ export { findBucketByName } from './jobs/entries/bucketRun';
 export { mergeRevisions, type KnownRevision } from './jobs/entries/mergeRevisions';
 export { planSelectedEntries } from './jobs/entries/planSelectedEntries';
 export { findOperations, type FoundOperations, type UnfinishedOperation } from './jobs/journal/findOperations';
-export { listClosedStreams } from './jobs/journal/closedStreams';
+export { listAbandonedStreams, listClosedStreams } from './jobs/journal/closedStreams';
 export type { Proposal } from './jobs/recovery/finishInterrupted';
 export { createFinishedWork, listStillReserved, type FinishedWork } from './jobs/recovery/interrupted/finishedWork';
 export { mayHaveLeftStreamClosed, resolutionsOf, type Resolution } from './jobs/journal/resolutionsOf';
@@ -173,6 +173,13 @@ export { groupRisks, type RiskGroups } from './jobs/recovery/risks/groupRisks';
 export { describeReset } from './jobs/recovery/risks/describeResetBackups';
 export { describeResolution } from './jobs/recovery/interrupted/describeResolution';
 export type { ResolutionPlan } from './jobs/recovery/interrupted/planResolution';
+export type { ResolutionPlans } from './jobs/recovery/interrupted/planResolutions';
+export {
+  joinRestores,
+  listStreamsToConfirm,
+  toStreamResolutions,
+  type StreamResolution,
+} from './jobs/recovery/interrupted/resolutionOutcomes';
 export type { ResolutionResult } from './jobs/recovery/interrupted/resolveOperation';
 export { listOtherContextsAtRisk } from './jobs/recovery/peers/listOtherContextsAtRisk';
 export { planStreamRemoval, type StreamRemoval } from './jobs/recovery/peers/planStreamRemoval';

@@ -15,7 +15,7 @@ describe('Replace operations whose process was killed', () => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
 
-  it('are reported in the next window, where they can be rolled back or finished', async () => {
+  it('are reported in the next window, where they can be rolled back or finished separately', async () => {
     const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
     const relay = cleanUp(await startRelay({ target: new URL(url).host }), (each) => each.cut());
     const publish = (subject: string, body: string) => withClient(url, (nc) => nc.jetstream().publish(subject, body));
@@ -43,15 +43,17 @@ describe('Replace operations whose process was killed', () => {
     const vscode = cleanUp(await openWithContexts(temp(), { shop: { url: relay.url } }), (each) => each.close());
     await vscode.openContainer('JetStream');
     await vscode.view('Recovery').locator('.pane-header').click();
-    await vscode.treeRow('Recovery', /^ORDERSunfinished replace/);
-    await vscode.waitForNotification(/replacement of stream EVENTS in shop.*did not finish/);
+    await vscode.waitForNotification(/Publishers of EVENTS and ORDERS in shop may be rejected/);
+    await (await vscode.treeRow('Recovery', /^Resolve 2 Operations…shop/)).click();
+    await vscode.quickPickRow('Select Streams…').waitFor();
     await vscode.screenshot('unfinished-reported');
-    await vscode.clickNotification(/replacement of stream ORDERS in shop.*did not finish/, 'Roll Back…');
+    await vscode.pickQuickPick('Select Streams…');
+    await vscode.pickMany(['ORDERS']);
+    await vscode.pickQuickPick('Roll Back…');
     await vscode.waitForDialog(/Roll back the operation on stream ORDERS in shop\?.*2 messages/);
     await vscode.screenshot('unfinished-roll-back');
     await vscode.answerDialog('Roll Back');
-    await vscode.waitForNotification(/Restored ORDERS into shop: 2 messages/);
-    await vscode.waitForTreeRowRemoval('Recovery', /^ORDERSunfinished replace/);
+    await vscode.waitForNotification(/Restored ORDERS into shop: 2 messages.*shop still has 1 unfinished operation/);
     assert.deepEqual(await readPayloads(url, 'ORDERS'), ['old', 'new']);
 
     // The review of a restore reports the operation even though it skips the stream.
@@ -65,7 +67,7 @@ describe('Replace operations whose process was killed', () => {
     await vscode.page.keyboard.press('Escape');
     await vscode.review.close();
 
-    await vscode.clickRowButton('Recovery', /^EVENTSunfinished replace/, 'Resolve Unfinished Operation…');
+    await vscode.clickRowButton('Recovery', /^Resolve Operation on EVENTS…/, 'Resolve Unfinished Operation…');
     await vscode.screenshot('unfinished-choices');
     await vscode.pickQuickPick('Finish…');
     await vscode.waitForDialog(/Finish the operation on stream EVENTS in shop\?.*existing stream will be deleted/);
@@ -73,7 +75,7 @@ describe('Replace operations whose process was killed', () => {
     await vscode.answerDialog('Delete and Replace');
     await vscode.typeInput('EVENTS');
     await vscode.waitForNotification(/Restored EVENTS into shop: 1 message/);
-    await vscode.waitForTreeRowRemoval('Recovery', /^EVENTSunfinished replace/);
+    await vscode.waitForTreeRowRemoval('Recovery', /^Resolve Operation on EVENTS…/);
     await publish('EVENTS', 'next');
     assert.deepEqual(await readPayloads(url, 'EVENTS'), ['old', 'next']);
 

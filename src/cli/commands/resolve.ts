@@ -5,19 +5,18 @@ import {
   dismissOperation,
   findOperations,
   parseNextSequenceOption,
-  planResolution,
+  joinRestores,
+  listStreamsToConfirm,
+  planResolutions,
   reopenStreams,
   resolveOperations,
-  watchHeartbeats,
-  isCancelled,
+  toStreamResolutions,
   messageOf,
   collectSteps,
   type ConnectionSettings,
-  type ResolutionResult,
   type UnfinishedOperation,
   type OperationContext,
   type Resolution,
-  type ResolutionPlan,
 } from '../../engine';
 import { countOf, isStreamSelected } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
@@ -49,7 +48,12 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
       ? reportNoOperation(request, problems)
       : await dismiss(invocation, request, operations, ctx);
   if (operations.length === 0) return await reopenWithoutRecord(invocation, request, problems, ctx);
-  const plans = await planAll({ ...request, resolution, nextSequence }, operations, problems, ctx);
+  const { plans, problems: unplanned } = await planResolutions(
+    { ...request, resolution, nextSequence },
+    operations,
+    ctx,
+  );
+  problems.push(...unplanned);
   const lines = plans
     .flatMap((plan) => describeResolution(plan, settings.servers))
     // The lines without indentation that several plans share apply to all of them.
@@ -61,21 +65,14 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
     const status = plans.length < streamCount ? 'failed' : 'ok';
     return { status, details: [...lines, ...problems], summary, result: { operations: [] } };
   }
-  const destroyed = plans.flatMap(({ deletesStream, limitReset, operation }) =>
-    deletesStream || limitReset?.removesMessages ? operation.stream : [],
-  );
+  const destroyed = listStreamsToConfirm(plans);
   const question = `${resolution === 'finish' ? 'Finish' : 'Roll back'} ${countText}?`;
   await approvePlan(invocation, { lines, question, destroyed }, ctx.signal);
 
   const otherLocations = [findBackupLocation(invocation)];
   const startTime = performance.now();
   const outcomes = await resolveOperations({ ...request, otherLocations, confirmed: destroyed }, plans, ctx);
-  // Once the server has changed, the user needs the result.
-  if (outcomes.every((each) => 'error' in each)) throw outcomes[0]?.error;
-  const results = outcomes.map((each): ResolutionResult & { stream: string } => ({
-    stream: each.stream,
-    ...('result' in each ? each.result : { isResolved: false, warnings: [messageOf(each.error)] }),
-  }));
+  const results = toStreamResolutions(outcomes);
   const reports = joinRestores(results, (performance.now() - startTime) / 1000).map((result) =>
     assessResolution(settings.context, result),
   );
@@ -88,45 +85,6 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
     steps: collectSteps([...reports, ...results]),
     result: { operations: results },
   };
-}
-
-/** Joins the results that have restored a stream, so that they get one summary. */
-function joinRestores(results: readonly ResolutionResult[], seconds: number): ResolutionResult[] {
-  const restores = results.filter(({ restore }) => restore !== undefined);
-  if (restores.length < 2) return [...results];
-  const joined = {
-    isResolved: restores.every(({ isResolved }) => isResolved),
-    restore: { streams: restores.flatMap(({ restore }) => restore?.streams ?? []), seconds },
-    warnings: restores.flatMap(({ warnings = [] }) => warnings),
-  };
-  return [...results.filter(({ restore }) => restore === undefined), joined];
-}
-
-/** Plans the latest operation on each stream. Adds the others to `problems`, and throws only if none can be planned. */
-async function planAll(
-  request: Omit<Parameters<typeof planResolution>[0], 'folder'>,
-  operations: readonly UnfinishedOperation[],
-  problems: string[],
-  ctx: OperationContext,
-): Promise<ResolutionPlan[]> {
-  // A resolution changes the stream, which would outdate the plan for an earlier operation on it.
-  const latest = new Map(operations.map((each) => [each.stream, each]));
-  for (const each of operations)
-    if (latest.get(each.stream) !== each) problems.push(`${describeOperation(each)} Resolve or dismiss it next.`);
-  await watchHeartbeats(request, [...latest.values()], ctx);
-  const plans: ResolutionPlan[] = [];
-  const errors: unknown[] = [];
-  for (const { stream, folder } of latest.values()) {
-    try {
-      plans.push(await planResolution({ ...request, folder }, ctx));
-    } catch (error) {
-      if (isCancelled(error)) throw error;
-      errors.push(error);
-      problems.push(`${stream}: ${messageOf(error)}`);
-    }
-  }
-  if (plans.length === 0) throw errors[0];
-  return plans;
 }
 
 /** Reopens the streams that an operation has closed whose record is on another machine. */
@@ -147,7 +105,10 @@ async function reopenWithoutRecord(
   const found = await reopenStreams({ ...target, streams, exclude, isRollback, approve }, ctx);
   if (found.length === 0) return reportNoOperation(target, problems);
   const attempted = found.filter(({ outcome }) => outcome !== 'planned');
-  const operations = attempted.map(({ stream, outcome }) => ({ stream, isResolved: outcome === 'reopened' }));
+  const operations = attempted.map(({ stream, outcome }) => ({
+    stream,
+    isResolved: outcome === 'reopened' || outcome === 'discarded',
+  }));
   const reserved = found.flatMap(({ stream, outcome }) => (outcome === 'reserved' ? stream : []));
   const resolvedCount = operations.filter(({ isResolved }) => isResolved).length;
   return {

@@ -13,7 +13,7 @@ export function trackPaletteConditions(
     values.set(key, value);
   };
   return Disposable.from(
-    operations.onDidChange(() => setKey(contextKeys.hasUnfinishedOperations, operations.interrupted.length > 0)),
+    operations.onDidChange(() => setKey(contextKeys.hasUnfinishedOperations, operations.abandoned.size > 0)),
     connections.onDidUseCluster(() => setKey(contextKeys.hasCluster, true)),
     // An assessment has its own connection.
     recoveries.onDidChange(({ context }) => {

@@ -47,6 +47,7 @@ describe('A stream that a killed operation has left closed', () => {
     await vscode.answerDialog('Roll Back');
     await vscode.waitForNotification(/Restored ORDERS/);
     await vscode.waitForTreeRowRemoval('Contexts', resolveRow);
+    await vscode.waitForTreeRowRemoval('Contexts', /^testunfinished operation/);
     assert.deepEqual(await readPayloads(site.url(), 'ORDERS'), history);
   });
 

@@ -35,14 +35,14 @@ describe('A restore that was killed while max_bytes was lifted', () => {
     );
     await vscode.openContainer('JetStream');
     await vscode.view('Recovery').locator('.pane-header').click();
-    await vscode.treeRow('Recovery', /^ORDERSunfinished restore/);
+    await vscode.treeRow('Recovery', /^Resolve Operation on ORDERS…/);
     await vscode.clickNotification(/restore of stream ORDERS in shop.*max_bytes -1 instead of 12582912/, 'Finish…');
     await vscode.waitForDialog(/set back: max_bytes 12582912.*remove its oldest messages/s);
     await vscode.screenshot('unfinished-restore');
     await vscode.answerDialog('Finish');
     await vscode.typeInput('ORDERS');
     await vscode.waitForNotification(/The limits of stream ORDERS were set back/);
-    await vscode.waitForTreeRowRemoval('Recovery', /^ORDERSunfinished restore/);
+    await vscode.waitForTreeRowRemoval('Recovery', /^Resolve Operation on ORDERS…/);
     assert.equal((await store.read()).config.max_bytes, 12 * mebibyte);
   });
 });

@@ -18,6 +18,14 @@ export function listClosedStreams(listing: StreamListing): Map<string, BackupErr
   return errors;
 }
 
+/** Returns the streams of {@link listClosedStreams} whose operation is known to have ended. */
+export function listAbandonedStreams(listing: StreamListing): string[] {
+  const closed = listClosedStreams(listing);
+  return listFences(listing)
+    .filter((fence) => closed.has(fence.state.stream) && isKnownAbandoned(fence))
+    .map(({ state }) => state.stream);
+}
+
 /**
  * Returns the error of {@link listClosedStreams} for one stream. Sends no request for an open stream, and ignores a fence
  * that cannot be read.

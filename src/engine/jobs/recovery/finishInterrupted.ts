@@ -45,7 +45,8 @@ export async function finishInterrupted(
     return !request.dryRun;
   };
   for (const { stream, outcome, text } of await reopenStreams({ ...request, approve }, ctx)) {
-    if (outcome === 'reopened') work.finished.push(text);
+    if (outcome === 'discarded') work.discarded.push(stream);
+    else if (outcome === 'reopened') work.finished.push(text);
     else (outcome === 'reserved' ? work.reserved : work.obstacles).set(stream, { text });
   }
   const operations = (await findOperations(request.safetyFolder)).operations.filter(

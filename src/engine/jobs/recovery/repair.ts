@@ -79,7 +79,7 @@ export async function repair(options: RepairRequest, ctx: OperationContext): Pro
   let result: RepairResult;
   try {
     await finishInterrupted(request, work, ctx).finally(() =>
-      work.finished.push(...[...work.reserved.keys()].map(describeDiscardedRestore)),
+      work.finished.push(...[...work.discarded, ...work.reserved.keys()].map(describeDiscardedRestore)),
     );
     result = await repairLosses(request, ctx);
   } catch (error) {

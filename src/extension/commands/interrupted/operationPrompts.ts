@@ -1,28 +1,36 @@
 import { workspace, type Disposable } from 'vscode';
 import {
+  compareNames,
   describeOperation,
-  discardRestorePlan,
+  discardResolutionPlans,
+  listStreamsToConfirm,
+  mayHaveLeftStreamClosed,
   resolutionsOf,
   type Resolution,
-  type ResolutionPlan,
-  type ResolutionResult,
+  type ResolutionPlans,
   type UnfinishedOperation,
 } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
-import type { Operations } from '../../services/runs/operations';
-import { countOf } from '../../ui/format';
+import type { AbandonedWork, Operations } from '../../services/runs/operations';
+import { countOf, formatFirstNames, joinFirstStreams } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createCommandAction, createStepActions, type Notifier } from '../../ui/notify';
-import { confirm, pickOne, runPromptSteps } from '../../ui/questions/ask';
-import { createTypedConfirmationStep } from '../../ui/questions/typedName';
+import { createCommandAction, createStepActions, type NotificationAction, type Notifier } from '../../ui/notify';
+import { confirm, pickMany, pickOne, type Choice } from '../../ui/questions/ask';
+import { splitSentences } from '../../ui/shortenNotification';
 import { operationLabel } from '../../ui/texts/operationLabel';
 import { WritePrompts } from '../contexts/writePrompts';
-import type { Selection } from '../options/selection';
-import { promptToFinish, type FinishServices } from '../restore/promptToFinish';
-import { summarizeResolution } from './summarizeResolution';
+import { getSingleContext, type Selection } from '../options/selection';
+import { createRestoreAgainAction, promptToFinish, type FinishServices } from '../restore/promptToFinish';
+import { buildResolutionDialog } from './buildResolutionDialog';
+import { summarizeResolutions } from './summarizeResolutions';
 
-/** Reports interrupted stream replacements and deletions, and lets the user finish them or roll them back. */
+/** Maximum number of streams that a notification or a prompt names. */
+const maxNames = 3;
+
+const formatPath = (path: string) => workspace.asRelativePath(path);
+
+/** Reports the interrupted operations of each context, and lets the user finish them or roll them back together. */
 export class OperationPrompts {
   private readonly operations: Operations;
   private readonly writes: WritePrompts;
@@ -34,66 +42,95 @@ export class OperationPrompts {
     this.notifier = services.notifier;
   }
 
-  /** Shows one notification for each interrupted operation, now and whenever another one is found. */
+  /** Shows one notification for each context that has interrupted operations, now and whenever more are found. */
   watchInterruptedOperations(): Disposable {
     const announced = new Set<string>();
     const subscription = this.operations.onDidChange(() => {
       // Ignore the operation records of an untrusted workspace, because they could be forged.
       if (!workspace.isTrusted) return;
-      for (const operation of this.operations.interrupted.filter(({ folder }) => !announced.has(folder))) {
-        announced.add(operation.folder);
-        const actions = resolutionsOf(operation).map((resolution) => ({
-          title: buildResolutionChoice(operation, resolution).label,
-          run: () => this.resolve(operation, resolution),
-        }));
-        this.notifier.prompt(describeOperation(operation), ...actions);
+      for (const [context, work] of this.operations.abandoned) {
+        const keyOf = (stream: string) => `${context}/${stream}`;
+        const keys = [...work.operations.map(({ folder }) => folder), ...work.unrecorded.map(keyOf)];
+        if (keys.every((key) => announced.has(key))) continue;
+        // The listing of a fence can outlast its record.
+        for (const key of [...keys, ...work.operations.map(({ stream }) => keyOf(stream))]) announced.add(key);
+        this.announce(context, work);
       }
     });
     void this.operations.reload();
     return subscription;
   }
 
-  /** Prompts for the operation to resolve, unless one is selected, and for how to resolve it. */
-  async chooseAndResolve({ paths, contexts: [selected] }: Selection): Promise<void> {
+  /** Prompts for how to resolve the operations of the selected context or streams. */
+  async chooseAndResolve(selection: Selection): Promise<void> {
     await this.operations.reload();
-    const candidates = this.operations.interrupted
-      .filter(({ folder }) => paths.length === 0 || paths.includes(folder))
-      .filter(
-        ({ context, stream }) =>
-          selected === undefined || (context === selected.context && (selected.streams?.includes(stream) ?? true)),
-      );
-    if (candidates.length === 0) return await this.resolveWithoutRecord(selected);
-    const title = t('Resolve Unfinished Operation');
-    const choices = candidates.map((value) => ({
-      label: operationLabel(value),
-      detail: describeOperation(value),
-      value,
-    }));
-    const operation = candidates.length === 1 ? candidates[0] : await pickOne(title, t('Select an operation'), choices);
-    if (operation === undefined) return;
-    const resolution = await pickOne(title, operationLabel(operation), [
-      ...resolutionsOf(operation).map((value) => ({ ...buildResolutionChoice(operation, value), value })),
-      {
-        label: t('Dismiss…'),
-        detail: t('Leave the stream unchanged and remove the record of the operation.'),
-        value: 'dismiss' as const,
-      },
-    ]);
-    if (resolution === 'dismiss') await this.dismiss(operation);
-    else if (resolution !== undefined) await this.resolve(operation, resolution);
+    const contexts = [...this.operations.abandoned.keys()];
+    if (contexts.length + selection.contexts.length === 0)
+      return this.notifier.info(t('There are no unfinished operations.'));
+    const context = getSingleContext(selection) ?? (await chooseContext(contexts));
+    if (context === undefined) return;
+    const streams = selection.contexts[0]?.streams;
+    const operations = this.listInterrupted(context).filter(({ stream }) => streams?.includes(stream) ?? true);
+    if (operations.length === 0) await this.resolveWithoutRecord(context, streams);
+    else await this.chooseResolution(context, operations);
   }
 
-  /** Acts on the fences of a context, whose operations may have run on another machine. */
-  private async resolveWithoutRecord(selected: Selection['contexts'][number] | undefined): Promise<void> {
-    const work = selected && (await promptToFinish(this.services, selected.context, selected));
-    if (work === undefined || work.finished.length + work.obstacles.size + work.reserved.size === 0)
+  private listInterrupted(context: string): UnfinishedOperation[] {
+    return this.operations.interrupted.filter((operation) => operation.context === context);
+  }
+
+  private announce(context: string, work: AbandonedWork): void {
+    const choices = listResolutionChoices(work.operations).map(({ label, value }) => ({
+      title: label,
+      run: async () => {
+        // The user may have resolved some of them since.
+        await this.operations.reload();
+        const folders = new Set(work.operations.map(({ folder }) => folder));
+        const remaining = this.listInterrupted(context).filter(({ folder }) => folders.has(folder));
+        if (remaining.length === 0) this.notifier.info(t('These operations have already been resolved.'));
+        else await this.resolve(context, remaining, value);
+      },
+    }));
+    const actions = choices.length > 0 ? choices : [createResolveAction(context)];
+    this.notifier.prompt(describeAbandonedWork(context, work), ...actions);
+  }
+
+  private async chooseResolution(context: string, operations: readonly UnfinishedOperation[]): Promise<void> {
+    const title = t('Resolve Unfinished Operation');
+    const only = operations.length === 1 ? operations[0] : undefined;
+    const streams = formatFirstNames([...new Set(operations.map(({ stream }) => stream))], maxNames);
+    const prompt = only ? operationLabel(only) : t('Unfinished operations on {0} in {1}', streams, context);
+    const choice = await pickOne<Resolution | 'dismiss' | 'select'>(title, prompt, [
+      ...listResolutionChoices(operations),
+      only
+        ? {
+            label: t('Dismiss…'),
+            detail: t('Leave the stream unchanged and remove the record of the operation.'),
+            value: 'dismiss',
+          }
+        : { label: t('Select Streams…'), detail: t('Resolve only some of them, or dismiss one.'), value: 'select' },
+    ]);
+    if (choice === 'select') {
+      const choices = operations.map((value) => ({ label: value.stream, detail: describeOperation(value), value }));
+      const selected = await pickMany(title, t('Select the streams to resolve first'), choices);
+      if (selected !== undefined) await this.chooseResolution(context, selected);
+    } else if (choice === 'dismiss') await this.dismiss(only!);
+    else if (choice !== undefined) await this.resolve(context, operations, choice);
+  }
+
+  /** Acts on the fences of a context, whose operations are plain restores or have run on another machine. */
+  private async resolveWithoutRecord(context: string, streams: string[] | undefined): Promise<void> {
+    const { finished, discarded, obstacles, reserved } = await promptToFinish(this.services, context, { streams });
+    const isReopened = (name: string) =>
+      (streams?.includes(name) ?? true) && !obstacles.has(name) && !reserved.has(name);
+    this.operations.recordReopening(context, [...this.operations.closedStreamsOf(context).keys()].filter(isReopened));
+    if (finished.length + discarded.length + obstacles.size + reserved.size === 0)
       return this.notifier.info(t('There are no unfinished operations.'));
-    for (const { text } of work.obstacles.values()) this.notifier.warn(text);
-    for (const [stream, { text }] of work.reserved)
-      this.notifier.warn(
-        text,
-        ...createStepActions([{ steps: [{ kind: 'repair', streams: [stream] }] }], selected?.context),
-      );
+    for (const { text } of obstacles.values()) this.notifier.warn(text);
+    if (reserved.size === 0) return;
+    const repairs = createStepActions([{ steps: [{ kind: 'repair', streams: [...reserved.keys()] }] }], context);
+    const text = [...reserved.values()].map((advice) => advice.text).join(' ');
+    this.notifier.warn(text, ...repairs, createRestoreAgainAction(context));
   }
 
   private async dismiss(operation: UnfinishedOperation): Promise<void> {
@@ -107,99 +144,97 @@ export class OperationPrompts {
     for (const warning of await this.operations.dismiss(operation)) this.notifier.warn(warning);
   }
 
-  private async resolve(operation: UnfinishedOperation, resolution: Resolution): Promise<void> {
-    this.writes.assertWritable(operation.context);
-    const plan = await this.operations.plan(operation, resolution);
+  private async resolve(
+    context: string,
+    operations: readonly UnfinishedOperation[],
+    resolution: Resolution,
+  ): Promise<void> {
+    this.writes.assertWritable(context);
+    const planned = await this.operations.plan(context, operations, resolution);
     try {
-      await this.confirmAndResolve(plan, resolution);
+      await this.confirmAndResolve(context, planned, resolution);
     } finally {
-      if (plan.restore?.plan !== undefined) await discardRestorePlan(plan.restore.plan);
+      await discardResolutionPlans(planned.plans);
     }
   }
 
-  private async confirmAndResolve(plan: ResolutionPlan, resolution: Resolution): Promise<void> {
-    const { context, stream } = plan.operation;
-    const title = t('Resolve Unfinished Operation');
-    const { question, detail, button } = buildResolutionDialog(plan, resolution);
+  private async confirmAndResolve(context: string, planned: ResolutionPlans, resolution: Resolution): Promise<void> {
+    const { question, detail, button } = buildResolutionDialog(context, planned, resolution, formatPath);
     if (!(await confirm(question, detail, button))) return;
-    const permit = await this.writes.requestPermit(context, title);
-    if (permit === undefined) return;
-    const confirmationStep = createTypedConfirmationStep(
-      stream,
-      plan.deletesStream
-        ? t('Stream {0} will be deleted. Type its name to confirm.', escapeInvisible(stream))
-        : t('The oldest messages of stream {0} may be deleted. Type its name to confirm.', escapeInvisible(stream)),
+    const permit = await this.writes.requestPermit(
+      context,
+      t('Resolve Unfinished Operation'),
+      describeDeletions(planned),
     );
-    const needsName = plan.deletesStream || plan.limitReset?.removesMessages === true;
-    if (needsName && !(await runPromptSteps(title, () => [confirmationStep]))) return;
-    this.reportResult(plan, await this.operations.resolve(permit, plan, needsName ? [stream] : []));
-  }
-
-  private reportResult(plan: ResolutionPlan, result: ResolutionResult): void {
-    const retry = createCommandAction(t('Resolve Unfinished Operation…'), 'resolveOperation', {
-      path: plan.operation.folder,
-    });
-    const summary = summarizeResolution(plan, result, (path) => workspace.asRelativePath(path));
-    this.notifier.report(summary, ...(result.isResolved ? [] : [retry]));
+    if (permit === undefined) return;
+    const startTime = performance.now();
+    const results = await this.operations.resolve(permit, planned.plans);
+    const seconds = (performance.now() - startTime) / 1000;
+    await this.operations.reload();
+    const summary = summarizeResolutions(context, planned.plans, { results, seconds }, formatPath);
+    const remaining = this.operations.abandoned.get(context);
+    if (remaining === undefined) return this.notifier.report(summary);
+    const count = remaining.operations.length + remaining.unrecorded.length;
+    const rest = t('{0} still has {1}.', context, countOf(count, 'unfinished operation'));
+    // A problem of this run matters more than the operations that the user has left for later.
+    const headline = summary.needsAttention ? summary.headline : `${splitSentences(summary.headline)[0]} ${rest}`;
+    this.notifier.warn({ text: `${summary.text} ${rest}`, headline }, createResolveAction(context));
   }
 }
 
-/** Returns the button or quick pick item for a resolution. */
-function buildResolutionChoice({ kind, isRepair }: UnfinishedOperation, resolution: Resolution) {
-  if (resolution === 'rollBack') {
-    return { label: t('Roll Back…'), detail: t('Return the stream to its state before the operation.') };
-  }
-  if (kind === 'restore') return { label: t('Finish…'), detail: t('Set back the limits that the restore changed.') };
-  if (kind === 'merge' || isRepair) return { label: t('Finish…'), detail: t('Merge the backup into the stream.') };
-  const detail = kind === 'replace' ? t('Replace the stream with the backup.') : t('Delete the stream.');
-  return { label: t('Finish…'), detail };
+async function chooseContext(contexts: readonly string[]): Promise<string | undefined> {
+  const choices = contexts.map((value) => ({ label: value, value }));
+  return contexts.length === 1
+    ? contexts[0]
+    : await pickOne(t('Resolve Unfinished Operation'), t('Select a context'), choices);
 }
 
-/**
- * Builds the texts of the dialog that confirms how an unfinished operation will be resolved. If the plan deletes the
- * stream, the button label says so.
- */
-function buildResolutionDialog(plan: ResolutionPlan, resolution: Resolution) {
-  const { operation, restore, deletesStream, warnings } = plan;
-  const { stream, context } = operation;
-  const isRollback = resolution === 'rollBack';
-  const question = isRollback
-    ? t('Roll back the operation on stream {0} in {1}?', stream, context)
-    : t('Finish the operation on stream {0} in {1}?', stream, context);
-  const deleteButton = restore === undefined ? t('Delete') : t('Delete and Replace');
-  const button = deletesStream && plan.merges === undefined ? deleteButton : isRollback ? t('Roll Back') : t('Finish');
-  return { question, detail: [describeResolutionPlan(plan), ...warnings].map(escapeInvisible).join('\n\n'), button };
+function createResolveAction(context: string): NotificationAction {
+  return createCommandAction(t('Resolve Unfinished Operation…'), 'resolveOperation', { context });
 }
 
-function describeResolutionPlan({
-  original,
-  restore,
-  limitReset,
-  merges,
-  verified,
-  deletesStream,
-}: ResolutionPlan): string {
-  if (verified !== undefined) return t('The stream has been restored and verified. It will accept messages again.');
-  if (merges !== undefined && !deletesStream) return t('The stream will be restored.');
-  if (merges !== undefined)
-    return t('The stream will be backed up again, and recreated with the messages of all parts.');
-  if (limitReset !== undefined) {
-    const values = limitReset.limits.map(({ field, planned }) => `${field} ${planned}`).join(', ');
-    return values === ''
-      ? t('No limit needs to be set back. Only the record of the operation will be removed.')
-      : t('These values will be set back: {0}.', values);
-  }
-  if (restore !== undefined) {
-    const source = workspace.asRelativePath(restore.request.source);
-    const messages = restore.plan?.streams[0]?.expected.messages;
-    return messages === undefined
-      ? t('The stream will be restored from {0}.', source)
-      : t('The stream will be restored with {0} from {1}.', countOf(messages, 'message'), source);
-  }
-  if (deletesStream) return t('The stream will be backed up again and then deleted with its messages and consumers.');
-  if (original === undefined)
-    return t('The stream has already been deleted. Only the record of the operation will be removed.');
-  return original.isPaused
-    ? t('The stream was not deleted. Its subjects will be restored, so that it accepts messages again.')
-    : t('The stream was not changed. Only the record of the operation will be removed.');
+/** Returns the text of the notification about a context. Its first sentence names the streams that may be closed. */
+function describeAbandonedWork(context: string, { operations, unrecorded }: AbandonedWork) {
+  const closed = new Set([...operations.filter(mayHaveLeftStreamClosed).map(({ stream }) => stream), ...unrecorded]);
+  if (closed.size === 0 && operations.length === 1) return describeOperation(operations[0]!);
+  const count = countOf(operations.length + unrecorded.length, 'unfinished operation');
+  const opening =
+    closed.size === 0
+      ? t('{0} has {1}.', context, count)
+      : t(
+          'Publishers of {0} in {1} may be rejected until you resolve {2}.',
+          joinFirstStreams([...closed].sort(compareNames), maxNames),
+          context,
+          count,
+        );
+  const text = [opening, ...operations.map(describeOperation)].join(' ');
+  return { text, headline: operations.length === 1 ? text : opening };
+}
+
+/** Returns the buttons or quick pick items of the resolutions that apply to at least one of the operations. */
+function listResolutionChoices(operations: readonly UnfinishedOperation[]): Choice<Resolution>[] {
+  const choices: Choice<Resolution>[] = [
+    { label: t('Roll Back…'), detail: t('Return to the state before the operation.'), value: 'rollBack' },
+    { label: t('Finish…'), detail: [...new Set(operations.map(describeFinish))].join(' '), value: 'finish' },
+  ];
+  return choices.filter(({ value }) => operations.some((operation) => resolutionsOf(operation).includes(value)));
+}
+
+function describeFinish({ kind, isRepair }: UnfinishedOperation): string {
+  if (kind === 'restore') return t('Set back the limits that the restore changed.');
+  if (kind === 'merge' || isRepair) return t('Merge the backup into the stream.');
+  return kind === 'replace' ? t('Replace the stream with the backup.') : t('Delete the stream.');
+}
+
+/** Returns what the user confirms by typing a name. Undefined if the plans delete nothing. */
+function describeDeletions({ plans }: ResolutionPlans) {
+  const streams = listStreamsToConfirm(plans);
+  if (streams.length === 0) return undefined;
+  const deleted = plans.flatMap(({ deletesStream, operation }) => (deletesStream ? operation.stream : []));
+  const trimmed = streams.filter((stream) => !deleted.includes(stream));
+  const effects = [
+    ...(deleted.length > 0 ? [t('{0} will be deleted.', joinFirstStreams(deleted, maxNames))] : []),
+    ...(trimmed.length > 0 ? [t('{0} may lose the oldest messages.', joinFirstStreams(trimmed, maxNames))] : []),
+  ];
+  return { effects, stream: streams.length === 1 ? streams[0] : undefined };
 }

@@ -10,9 +10,9 @@ import {
 import { escapeInvisible } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import { summarizeJudgement } from '../../ui/describeFindings';
-import { formatFirstNames } from '../../ui/format';
+import { formatFirstNames, joinFirstStreams } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createStepActions } from '../../ui/notify';
+import { createCommandAction, createStepActions, type NotificationAction } from '../../ui/notify';
 import { confirm, runPromptSteps } from '../../ui/questions/ask';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { WritePrompts } from '../contexts/writePrompts';
@@ -47,6 +47,13 @@ export async function promptToFinish(
     throw error;
   } finally {
     if (wasApproved) requests.request({ context, hasChangedMessages: true });
+    if (work.discarded.length > 0) {
+      const text = t(
+        'Restore {0} again before you start the publishers, because the interrupted upload was discarded.',
+        joinFirstStreams(work.discarded, 3),
+      );
+      notifier.warn(text, createRestoreAgainAction(context));
+    }
     if (work.streams.length > 0) {
       const assessment = assessRestore(context, work);
       notifier.report(
@@ -56,6 +63,11 @@ export async function promptToFinish(
     } else if (work.finished.length > 0) notifier.info(work.finished.join(' '));
   }
   return work;
+}
+
+/** Returns a button that restores a whole backup, because an interrupted restore may not have reached all its streams. */
+export function createRestoreAgainAction(context: string): NotificationAction {
+  return createCommandAction(t('Restore Again…'), 'restoreStream', { context });
 }
 
 async function confirmProposal(

@@ -1,19 +1,25 @@
+import { isDeepStrictEqual } from 'node:util';
 import { EventEmitter, type Disposable, type Event } from 'vscode';
 import {
   autoNextSequence,
   describeOperation,
   dismissOperation,
+  listAbandonedStreams,
   listClosedStreams,
   mayHaveLeftStreamClosed,
-  planResolution,
-  resolveOperation,
+  planResolutions,
+  resolveOperations,
+  toStreamResolutions,
+  listStreamsToConfirm,
   type BackupError,
   type Resolution,
   type ResolutionPlan,
-  type ResolutionResult,
+  type ResolutionPlans,
   type StreamListing,
+  type StreamResolution,
   type UnfinishedOperation,
 } from '../../../engine';
+import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { RefreshRequests } from '../refreshRequests';
@@ -24,12 +30,28 @@ import type { BackupDestinations } from './undoFolders';
 /** Interval in milliseconds between checks of a running operation, to detect when its process exits. */
 const pollIntervalMs = 5000;
 
+/** A stream that the latest listing of its context showed closed behind a fence. */
+interface FencedStream {
+  description: string;
+  /** Whether its operation is known to have ended. */
+  isAbandoned: boolean;
+}
+
+/** The operations of a context that wait for the user. */
+export interface AbandonedWork {
+  operations: UnfinishedOperation[];
+  /** The closed streams whose operation has no record here, such as a plain restore. */
+  unrecorded: string[];
+}
+
 /**
  * Tracks and resolves stream replacements and deletions that were interrupted. Their records are stored in the folder
  * for safety backups, which are taken before a stream is replaced or deleted.
  */
 export class Operations implements Disposable {
   interrupted: readonly UnfinishedOperation[] = [];
+  /** The work that waits for the user, by context. Operations that ran together are listed once all of them have ended. */
+  abandoned: ReadonlyMap<string, AbandonedWork> = new Map();
   /** One error for each operation record that cannot be read. */
   problems: readonly BackupError[] = [];
   private readonly changeEmitter = new EventEmitter<void>();
@@ -37,8 +59,8 @@ export class Operations implements Disposable {
   private readonly closedEmitter = new EventEmitter<string>();
   /** Fires with the name of a context whose {@link closedStreamsOf} may have changed. */
   readonly onDidChangeClosedStreams: Event<string> = this.closedEmitter.event;
-  /** The descriptions of the streams behind a fence, by context and then by stream. */
-  private readonly fenced = new Map<string, ReadonlyMap<string, string>>();
+  /** The streams behind a fence, by context and then by stream. */
+  private readonly fenced = new Map<string, Map<string, FencedStream>>();
   private readonly subscription: Disposable;
   private timer: NodeJS.Timeout | undefined;
   private pendingRead: Promise<void> = Promise.resolve();
@@ -61,7 +83,7 @@ export class Operations implements Disposable {
 
   /** Returns the streams that an operation of any machine may have left missing or closed, each with its description. */
   closedStreamsOf(context: string): ReadonlyMap<string, string> {
-    const closed = new Map(this.fenced.get(context));
+    const closed = new Map([...(this.fenced.get(context) ?? [])].map(([name, { description }]) => [name, description]));
     for (const operation of this.interrupted)
       if (operation.context === context && mayHaveLeftStreamClosed(operation))
         closed.set(operation.stream, describeOperation(operation));
@@ -70,38 +92,62 @@ export class Operations implements Disposable {
 
   /** Records the fences of a listing that the tree has read, unless they may belong to a run of this window. */
   recordListing(context: string, listing: StreamListing): void {
-    const closed = new Map([...listClosedStreams(listing)].map(([name, { message }]) => [name, message]));
+    const abandoned = listAbandonedStreams(listing);
+    const closed = new Map(
+      [...listClosedStreams(listing)].map(([name, { message }]) => [
+        name,
+        { description: message, isAbandoned: abandoned.includes(name) },
+      ]),
+    );
     if (closed.size > 0 && this.transfers.listPendingChanges(context).length > 0) return;
-    if ([...closed].join() === [...(this.fenced.get(context) ?? [])].join()) return;
+    if (isDeepStrictEqual(closed, this.fenced.get(context) ?? new Map())) return;
     this.fenced.set(context, closed);
     this.closedEmitter.fire(context);
     // The tool may have written or removed a record in this workspace.
     void this.reload();
   }
 
+  /** Forgets the fences of streams that have been reopened, because the tree does not list a collapsed context again. */
+  recordReopening(context: string, streams: readonly string[]): void {
+    for (const stream of streams) this.fenced.get(context)?.delete(stream);
+    this.closedEmitter.fire(context);
+    void this.reload();
+  }
+
   /**
-   * Plans how to finish or roll back an operation.
+   * Plans how to finish or roll back operations of one context.
    *
-   * @throws BackupError if the operation cannot be resolved that way.
+   * @throws BackupError if none of them can be resolved that way.
    */
-  async plan({ context, stream, folder }: UnfinishedOperation, resolution: Resolution): Promise<ResolutionPlan> {
-    const title = t('Checking stream {0} in {1}', stream, context);
+  async plan(
+    context: string,
+    operations: readonly UnfinishedOperation[],
+    resolution: Resolution,
+  ): Promise<ResolutionPlans> {
+    const title = t('Checking {0} in {1}', formatStreamNameOrCount(operations.map(({ stream }) => stream)), context);
     return await this.transfers.run(context, { title }, (target, ctx) =>
-      planResolution({ ...target, folder, resolution, nextSequence: autoNextSequence }, ctx),
+      planResolutions({ ...target, resolution, nextSequence: autoNextSequence }, operations, ctx),
     );
   }
 
   /**
-   * Applies a resolution plan.
+   * Applies plans that the user has confirmed.
    *
-   * @param confirmed The stream names that the user typed.
+   * @throws BackupError if none of them can be applied.
    */
-  async resolve({ context }: WritePermit, plan: ResolutionPlan, confirmed: string[]): Promise<ResolutionResult> {
-    const title = t('Resolving the operation on stream {0} in {1}', plan.operation.stream, context);
+  async resolve({ context }: WritePermit, plans: readonly ResolutionPlan[]): Promise<StreamResolution[]> {
+    const streams = formatStreamNameOrCount(plans.map(({ operation }) => operation.stream));
+    const title = t('Resolving the operation on {0} in {1}', streams, context);
     try {
-      return await this.transfers.run(context, { title }, (target, ctx) =>
-        resolveOperation({ ...target, confirmed }, plan, ctx),
+      const outcomes = await this.transfers.run(context, { title }, (target, ctx) =>
+        resolveOperations({ ...target, confirmed: listStreamsToConfirm(plans) }, plans, ctx),
       );
+      const results = toStreamResolutions(outcomes);
+      this.recordReopening(
+        context,
+        results.flatMap(({ stream, isResolved }) => (isResolved ? stream : [])),
+      );
+      return results;
     } finally {
       this.requests.request({ context, hasChangedMessages: true });
     }
@@ -119,6 +165,7 @@ export class Operations implements Disposable {
     const warnings = await this.runner.run(title, (ctx) =>
       dismissOperation({ folder: operation.folder, settings }, ctx),
     );
+    this.recordReopening(operation.context, [operation.stream]);
     await this.reload();
     return warnings;
   }
@@ -140,13 +187,32 @@ export class Operations implements Disposable {
     const before = this.computeFingerprint();
     const contexts = new Set([...this.interrupted, ...operations].map(({ context }) => context));
     this.interrupted = operations.filter(({ isRunning }) => !isRunning);
+    this.abandoned = this.findAbandonedWork(operations);
     this.problems = problems;
     if (this.computeFingerprint() === before) return;
     this.changeEmitter.fire();
     for (const context of contexts) this.closedEmitter.fire(context);
   }
 
+  private findAbandonedWork(records: readonly UnfinishedOperation[]): Map<string, AbandonedWork> {
+    const runningWaves = new Set(records.flatMap(({ isRunning, wave }) => (isRunning && wave) || []));
+    const work = new Map<string, AbandonedWork>();
+    for (const context of new Set([...records.map((each) => each.context), ...this.fenced.keys()])) {
+      const own = records.filter((each) => each.context === context);
+      const operations = own.filter(({ isRunning, wave = '' }) => !isRunning && !runningWaves.has(wave));
+      const unrecorded = [...(this.fenced.get(context) ?? [])].flatMap(([name, { isAbandoned }]) =>
+        isAbandoned && !own.some(({ stream }) => stream === name) ? name : [],
+      );
+      if (operations.length + unrecorded.length > 0) work.set(context, { operations, unrecorded });
+    }
+    return work;
+  }
+
   private computeFingerprint(): string {
-    return [...this.interrupted.map(({ folder }) => folder), ...this.problems.map(({ message }) => message)].join('\n');
+    return JSON.stringify([
+      this.interrupted.map(({ folder }) => folder),
+      [...this.abandoned].map(([context, { operations, unrecorded }]) => [context, operations.length, unrecorded]),
+      this.problems.map(({ message }) => message),
+    ]);
   }
 }

@@ -28,6 +28,7 @@ import { ErrorRow, InfoRow } from '../noteRows';
 import { ResolveOperationRow } from '../resolveOperationRow';
 import { Row } from '../row';
 import { AccountRows } from './accountRows';
+import { closedMark, createMarkUri, labelOfMark } from './decorations';
 import { ConfigurationFilesRow } from './filesRow';
 import { maxIndividualRedraws, type RowServices } from './rowServices';
 import type { StreamRow } from './streamRow';
@@ -79,7 +80,7 @@ export class ContextRow extends Row {
     const schedule = this.services.schedules?.stateOf(this.context);
     const hasWarning = file !== undefined && hasScheduleWarning(schedule);
     const { lostCount, outage } = this;
-    const unfinished = this.closedStreams.length > 0 ? t('unfinished operation') : undefined;
+    const unfinished = this.closedStreams.size > 0 ? t('unfinished operation') : undefined;
     const problemIcon = lostCount > 0 ? dataLossIcon : hasWarning || outage || unfinished ? warningIcon : undefined;
     const lockIcon = problemIcon && this.protection !== 'none' ? new ThemeIcon('lock', problemIcon.color) : undefined;
     item.iconPath = lockIcon ?? problemIcon ?? rowAppearance.icon;
@@ -128,7 +129,7 @@ export class ContextRow extends Row {
     const [first, ...others] = this.account?.rows ?? [];
     if (first === undefined) return fallbackRows;
     return [
-      ...this.closedStreams.map(([name, text]) => new ResolveOperationRow(this, this.context, { name, text })),
+      ...this.createClosedRows(),
       ...(this.lostCount > 0 ? [this.loss, ...this.createMissingRow()] : []),
       first,
       this.files,
@@ -207,6 +208,17 @@ export class ContextRow extends Row {
     this.services.redraw(this);
   }
 
+  /** Returns the row of the unfinished operations, and one for each stream that they have deleted. */
+  private createClosedRows(): Row[] {
+    const closed = this.closedStreams;
+    if (closed.size === 0) return [];
+    const deleted = [...closed].filter(([name]) => this.streamRow(name) === undefined);
+    return [
+      new ResolveOperationRow(this, this.context, closed),
+      ...deleted.map(([name, description]) => new DeletedStreamRow(this, name, description)),
+    ];
+  }
+
   /** Names the lost streams that no longer exist, and therefore have no row of their own. */
   private createMissingRow(): Row[] {
     const lost = [...(this.services.losses?.of(this.context).values() ?? [])];
@@ -228,8 +240,8 @@ export class ContextRow extends Row {
     return joinWithDots(...facts.filter(Boolean).slice(0, 2));
   }
 
-  private get closedStreams(): [name: string, description: string][] {
-    return [...(this.services.operations?.closedStreamsOf(this.context) ?? [])];
+  private get closedStreams(): ReadonlyMap<string, string> {
+    return this.services.operations?.closedStreamsOf(this.context) ?? new Map();
   }
 
   private get lostCount(): number {
@@ -262,6 +274,30 @@ class ConnectRow extends Row {
     item.contextValue = 'connect';
     item.command = { command: commandId('connectContext'), title: t('Connect'), arguments: [this] };
     return item;
+  }
+}
+
+/** A stream that an unfinished operation has deleted and not yet restored. */
+class DeletedStreamRow extends Row {
+  constructor(
+    override readonly parent: ContextRow,
+    private readonly name: string,
+    private readonly description: string,
+  ) {
+    super(parent);
+  }
+
+  override item(): TreeItem {
+    const item = new TreeItem(this.name);
+    item.description = labelOfMark(closedMark);
+    item.iconPath = new ThemeIcon('circle-slash');
+    item.contextValue = 'info';
+    item.resourceUri = createMarkUri(closedMark, `${this.parent.context}/${this.name}`);
+    return item;
+  }
+
+  override tooltip(): MarkdownString {
+    return buildTooltip(this.name, [], closedMark, { text: this.description, icon: 'info' });
   }
 }
 

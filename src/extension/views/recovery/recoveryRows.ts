@@ -29,7 +29,6 @@ import {
 import { buildTooltip } from '../buildTooltip';
 import { DataLossRow } from '../dataLossRow';
 import { ErrorRow, InfoRow } from '../noteRows';
-import { ResolveOperationRow } from '../resolveOperationRow';
 import { Row } from '../row';
 import { createShowMapCommand, DetailRow } from './detailRow';
 import { createStateIcon, recoveryStatusIcons } from './recoveryIcons';
@@ -61,16 +60,7 @@ export function buildRecoveryRows(shown: ShownRecovery | undefined, order: Strea
   const missingRows = (report.onlyInBackups ?? [])
     .filter(riskOf)
     .map((each) => new BackupOnlyStreamRow(undefined, context, each));
-  const closedRows = (report.closedStreams ?? []).map((each) => new ResolveOperationRow(undefined, context, each));
-  return [
-    ...failed,
-    ...unread,
-    new AccountRow(shown, report),
-    ...closedRows,
-    ...lossRows,
-    ...missingRows,
-    ...streamRows,
-  ];
+  return [...failed, ...unread, new AccountRow(shown, report), ...lossRows, ...missingRows, ...streamRows];
 }
 
 /**

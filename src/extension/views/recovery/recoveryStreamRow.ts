@@ -1,4 +1,4 @@
-import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
+import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import {
   hasLostData,
   riskOf,
@@ -68,6 +68,10 @@ export class RecoveryStreamRow extends Row {
     item.description =
       riskOf(this.recovery) === undefined ? backupText : (briefLabel ?? formatRecoveryStatus(this.recovery));
     item.iconPath = recoveryStatusIconOf(this.recovery);
+    if (this.report.closedStreams?.some((closed) => closed.name === name)) {
+      item.description = t('rejects publishers');
+      item.iconPath = new ThemeIcon('warning', new ThemeColor('list.warningForeground'));
+    }
     const remedy = hasLostData(this.recovery) && command !== undefined ? 'restoreLostStreams' : command?.id;
     const repairs = [remedy, lastVerifiedBackup?.reset && 'reset', verdict === 'leftByRestore' && 'left'];
     item.contextValue = ['recovery stream', ...(this.isSimulated ? [] : repairs)].filter(Boolean).join(' ');

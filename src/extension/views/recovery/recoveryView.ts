@@ -1,15 +1,14 @@
-import { commands, ThemeColor, ThemeIcon, TreeItem, type Disposable, type MarkdownString } from 'vscode';
-import { describeOperation, findDataLosses, type UnfinishedOperation } from '../../../engine';
+import { commands, type Disposable } from 'vscode';
+import { describeOperation, findDataLosses } from '../../../engine';
+import { groupBy } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import { contextKeys, viewIds } from '../../ids';
 import { Disposables } from '../../services/disposables';
 import type { ShownRecovery } from '../../services/recovery/contextRecovery';
 import type { Operations } from '../../services/runs/operations';
-import { t } from '../../ui/l10n';
-import { operationLabel } from '../../ui/texts/operationLabel';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
-import { buildTooltip } from '../buildTooltip';
-import { Row } from '../row';
+import { ResolveOperationRow } from '../resolveOperationRow';
+import type { Row } from '../row';
 import { ErrorRow } from '../noteRows';
 import { createRowView, RowTree } from '../rowTree';
 import { createRecoveryBadge } from './recoveryBadge';
@@ -29,7 +28,10 @@ type RecoveryServices = Pick<
 export function createRecoveryView(services: RecoveryServices): Disposable {
   const { recoveries, followedRecovery, lastBackups, losses, operations, requests, guard } = services;
   const owned = new Disposables();
-  const rows = () => [...buildOperationRows(operations), ...buildRecoveryRows(recoveries.shown, recoveries.order)];
+  const rows = () => [
+    ...buildOperationRows(operations, recoveries.shown),
+    ...buildRecoveryRows(recoveries.shown, recoveries.order),
+  ];
   const tree = owned.add(new RowTree(() => Promise.resolve(rows())));
   const view = owned.add(createRowView(viewIds.recovery, tree));
   followedRecovery.setViewVisible(view.visible);
@@ -83,41 +85,20 @@ function updateContextKey(shown: ShownRecovery | undefined): void {
   if (state !== undefined) completeWalkthroughStep('recovery');
 }
 
-/** Returns a row for each interrupted operation of any context, and for each record that cannot be read. */
-function buildOperationRows({ interrupted, problems }: Operations): Row[] {
+/** Returns a row for each context that has unfinished operations, and for each record that cannot be read. */
+function buildOperationRows({ interrupted, problems }: Operations, shown: ShownRecovery | undefined): Row[] {
+  const closed = shown?.report?.closedStreams?.map(({ name, text }) => ({
+    context: shown.context,
+    stream: name,
+    text,
+  }));
+  const recorded = interrupted.map((operation) => ({ ...operation, text: describeOperation(operation) }));
+  const contexts = groupBy([...(closed ?? []), ...recorded], ({ context }) => context);
   return [
-    ...interrupted.map((operation) => new OperationRow(operation)),
+    ...[...contexts].map(
+      ([context, group]) =>
+        new ResolveOperationRow(undefined, context, new Map(group.map(({ stream, text }) => [stream, text]))),
+    ),
     ...problems.map((problem) => new ErrorRow(undefined, problem)),
   ];
-}
-
-const unfinishedLabels: Readonly<Record<UnfinishedOperation['kind'], string>> = {
-  restore: t('unfinished restore'),
-  merge: t('unfinished merge'),
-  replace: t('unfinished replace'),
-  delete: t('unfinished delete'),
-};
-
-class OperationRow extends Row {
-  override readonly path: string;
-
-  constructor(private readonly operation: UnfinishedOperation) {
-    super(undefined);
-    this.path = operation.folder;
-  }
-
-  override item(): TreeItem {
-    const item = new TreeItem(this.operation.stream);
-    item.description = unfinishedLabels[this.operation.kind];
-    item.iconPath = new ThemeIcon('warning', new ThemeColor('list.warningForeground'));
-    item.contextValue = 'unfinishedOperation';
-    return item;
-  }
-
-  override tooltip(): MarkdownString {
-    return buildTooltip(operationLabel(this.operation), [[t('Context'), this.operation.context]], {
-      text: describeOperation(this.operation),
-      icon: 'warning',
-    });
-  }
 }

@@ -26,7 +26,7 @@ import type { RemovedFrom } from '../../../../src/engine/results/runResults';
 import { presentRecovery, presentVerification } from '../../../../src/extension/agents/formatToolResult';
 import { summarizeBackup } from '../../../../src/extension/commands/backup/summarizeBackup';
 import { summarizeVerification } from '../../../../src/extension/commands/verify/summarizeVerification';
-import { summarizeResolution } from '../../../../src/extension/commands/interrupted/summarizeResolution';
+import { summarizeResolutions } from '../../../../src/extension/commands/interrupted/summarizeResolutions';
 import { summarizeMap } from '../../../../src/extension/commands/recovery/map/buildMapView';
 import { summarizeRestore } from '../../../../src/extension/commands/restore/summarizeRestore';
 import { summarizePrune } from '../../../../src/extension/commands/sets/summarizePrune';
@@ -236,7 +236,12 @@ describe('the front ends, given the same resolution of an interrupted operation,
   for (const [title, result, exitCode, problem] of cases) {
     it(`agree about one ${title}`, () => {
       const tool = printAsTool(assessResolution('shop', result));
-      const notification = summarizeResolution(plan, result, asIs);
+      const notification = summarizeResolutions(
+        'shop',
+        [plan],
+        { results: [{ ...result, stream: 'A' }], seconds: 1 },
+        asIs,
+      );
       assert.deepEqual([tool.exitCode, notification.needsAttention], [exitCode, problem !== undefined]);
       if (problem !== undefined) for (const { text } of [tool, notification]) assert.match(text, problem);
     });

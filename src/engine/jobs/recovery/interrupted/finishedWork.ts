@@ -6,8 +6,10 @@ export interface FinishedWork {
   /** The results of the restores and merges. */
   streams: StreamRestoreResult[];
   seconds: number;
-  /** One sentence for each operation that was ended. */
+  /** One sentence for each operation that was ended and has left its stream open. */
   finished: string[];
+  /** The streams that no longer exist, because their unverified upload was discarded. */
+  discarded: string[];
   /** The reason why a stream is left as it is, by its name. */
   obstacles: Map<string, Advice>;
   /** The reason why a missing stream stays closed unless the repair restores it, by its name. */
@@ -17,7 +19,15 @@ export interface FinishedWork {
 }
 
 export function createFinishedWork(): FinishedWork {
-  return { streams: [], seconds: 0, finished: [], obstacles: new Map(), reserved: new Map(), preview: [] };
+  return {
+    streams: [],
+    seconds: 0,
+    finished: [],
+    discarded: [],
+    obstacles: new Map(),
+    reserved: new Map(),
+    preview: [],
+  };
 }
 
 /** Returns the reasons why the reserved streams that a repair has not restored are still closed. */

@@ -31,8 +31,11 @@ interface ReopenRequest extends StreamSelection, Pick<SafetyBackupRequest, 'sett
 /** The result for a stream whose operation has no record in this location. */
 export interface ReopenedStream {
   stream: string;
-  /** `planned` means that the plan did not run, and `reserved` that only the fence is left, for a restore to take over. */
-  outcome: 'reopened' | 'planned' | 'reserved' | 'closed';
+  /**
+   * `planned` means that the plan did not run. After `discarded` and `reserved` the stream does not exist, and `reserved`
+   * leaves its fence for a restore to take over.
+   */
+  outcome: 'reopened' | 'discarded' | 'planned' | 'reserved' | 'closed';
   text: string;
 }
 
@@ -181,7 +184,7 @@ async function reopen(
       discard: describeDiscardedRestore(stream),
       removeFence: `The interrupted operation on stream ${stream} was ended. The stream is unchanged.`,
     };
-    return { outcome: 'reopened', text: texts[plan.action] };
+    return { outcome: plan.action === 'discard' ? 'discarded' : 'reopened', text: texts[plan.action] };
   } catch (error) {
     await fence?.abandon();
     return { outcome: 'closed', text: `Stream ${stream} could not be reopened. ${messageOf(error)}` };

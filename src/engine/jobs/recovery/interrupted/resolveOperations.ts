@@ -8,9 +8,8 @@ import { TransferSlot } from '../../run/transferSlot';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import { awaitAbandonedOperation } from './abandonedOperation';
 import type { ResolutionPlan } from './planResolution';
-import { resolveOperation, type ResolutionResult } from './resolveOperation';
-
-type ResolutionOutcome = { stream: string } & ({ result: ResolutionResult } | { error: unknown });
+import type { ResolutionOutcome } from './resolutionOutcomes';
+import { resolveOperation } from './resolveOperation';
 
 /** Returns a key that is equal for the operations that ran together. */
 export function waveKeyOf({ wave, folder }: UnfinishedOperation): string {

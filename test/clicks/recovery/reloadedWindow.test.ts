@@ -1,0 +1,148 @@
+import assert from 'node:assert/strict';
+import { AckPolicy, RetentionPolicy } from 'nats';
+import { isKnownAbandoned, parseFence } from '../../../src/engine/jobs/journal/fenceState';
+import { isFenceName } from '../../../src/engine/util/fenceName';
+import { useCleanUp } from '../../support/disk/cleanUp';
+import { readPayloads } from '../../support/engine/replaceRun';
+import { useTool } from '../../support/engine/useTool';
+import { eventually } from '../../support/eventually';
+import { startCluster } from '../../support/servers/cluster';
+import { startNatsServer } from '../../support/servers/natsServer';
+import { startRelay } from '../../support/servers/network/relay';
+import { natsServerVersions } from '../../support/servers/tools';
+import { deleteStream, withClient } from '../../support/streams/sampleStreams';
+import { openWithContexts } from '../../support/vscode/openWithContexts';
+
+describe('A window that is reloaded while streams are closed', () => {
+  // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
+  const cleanUp = useCleanUp();
+  const tool = useTool();
+
+  const publish = (url: string, stream: string, payload: string) =>
+    withClient(url, (nc) => eventually(() => nc.jetstream().publish(stream, payload, { msgID: payload })));
+
+  const readFences = (url: string) =>
+    withClient(url, async (_, jsm) => {
+      const names = (await jsm.streams.names().next()).filter(isFenceName);
+      const infos = await Promise.all(names.map((name) => jsm.streams.info(name)));
+      return infos.map(({ config: { name, metadata = {} } }) => parseFence({ name, metadata }));
+    });
+
+  /** Backs up streams that have one unread message each, and opens a window in which they can be restored. */
+  async function openSite(
+    url: string,
+    streams: string[],
+    config: { retention: RetentionPolicy; num_replicas: number },
+  ) {
+    for (const name of streams) {
+      await withClient(url, async (_, jsm) => {
+        await jsm.streams.add({ name, subjects: [name], ...config });
+        await jsm.consumers.add(name, { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
+      });
+      await publish(url, name, 'old');
+    }
+    let shouldStall: ((traffic: string) => boolean) | undefined;
+    const hold = (bytes: Buffer) =>
+      shouldStall?.(bytes.toString('latin1')) ? new Promise(() => undefined) : undefined;
+    const relay = cleanUp(await startRelay({ target: new URL(url).host, hold }), (each) => each.cut());
+    const location = tool.folder('workspace', 'jetstream-backups');
+    await tool.run(0, 'backup', '--server', relay.url, '--name', 'shop', '--directory', location);
+    const vscode = cleanUp(await openWithContexts(tool.folder(), { shop: { url: relay.url } }), (each) => each.close());
+    await vscode.openContainer('JetStream');
+
+    /** Reloads the window at the first traffic that `isReached` accepts. The old window cannot clean up after that. */
+    const reloadDuring = async (start: () => Promise<void>, isReached: (traffic: string) => boolean) => {
+      let isStalled = false;
+      shouldStall = (traffic) => (isStalled ||= isReached(traffic));
+      await start();
+      await eventually(() => assert.ok(isStalled));
+      await vscode.open();
+      await eventually(async () => assert.ok((await readFences(url)).every(isKnownAbandoned)));
+      shouldStall = undefined;
+      relay.dropConnections();
+      await vscode.openContainer('JetStream');
+    };
+    return { vscode, reloadDuring };
+  }
+
+  async function assertRestoredAndOpen(url: string, streams: string[]): Promise<void> {
+    for (const stream of streams) {
+      await publish(url, stream, 'next');
+      assert.deepEqual(await readPayloads(url, stream), ['old', 'next']);
+    }
+    assert.deepEqual(await readFences(url), []);
+  }
+
+  it('finishes the replace of all queues of a cluster with one confirmation', async function () {
+    this.timeout(2 * this.timeout());
+    const { url } = cleanUp(await startCluster({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    const streams = ['EMAILS', 'INVOICES', 'ORDERS', 'REPORTS'];
+    const { vscode, reloadDuring } = await openSite(url, streams, {
+      retention: RetentionPolicy.Workqueue,
+      num_replicas: 3,
+    });
+    for (const stream of streams) await publish(url, stream, 'new');
+    await vscode.runCommand('NATS JetStream: Restore Streams…');
+    await vscode.pickNewestBackup();
+    for (const stream of streams) await vscode.review.choose(stream, 'Replace');
+    const uploads = new Set<string>();
+    await reloadDuring(
+      () => vscode.review.repair('Delete and Replace', 'shop'),
+      (traffic) => {
+        for (const [, stream = ''] of traffic.matchAll(/STREAM\.RESTORE\.(\w+) \S+ [1-9]/g)) uploads.add(stream);
+        return streams.every((stream) => uploads.has(stream));
+      },
+    );
+
+    const notification = /Publishers of .* in shop may be rejected until you resolve 4 unfinished operations/;
+    await vscode.expandTreeRow('Contexts', /^shop/);
+    await vscode.treeRow('Contexts', /^Resolve 4 Operations…/);
+    for (const stream of streams) await vscode.treeRow('Contexts', new RegExp(`^${stream}rejects publishers`));
+    await vscode.waitForNotification(notification);
+    await vscode.screenshot('reloaded-replace');
+    assert.doesNotMatch(await vscode.view('Contexts').innerText(), /down|lost/);
+    await vscode.clickNotification(notification, 'Finish…');
+    await vscode.waitForDialog(/Finish 4 operations in shop\?/);
+    await vscode.screenshot('reloaded-replace-plan');
+    await vscode.answerDialog('Finish');
+    await vscode.waitForNotification(/Restored 4 streams into shop|Resolved 4 of 4 operations/);
+    await vscode.waitForTreeRowRemoval('Contexts', /^Resolve|unfinished operation/);
+    for (const stream of streams) await vscode.treeRow('Contexts', new RegExp(`^${stream}1 message`));
+    await vscode.screenshot('reloaded-replace-done');
+    await assertRestoredAndOpen(url, streams);
+  });
+
+  it('discards the upload of a plain restore, and offers that restore again', async () => {
+    // A standalone server restores an interest stream closed only from a V1 archive.
+    const { url } = cleanUp(await startNatsServer({ version: '2.14.9' }), (each) => each.stop());
+    const { vscode, reloadDuring } = await openSite(url, ['EVENTS'], {
+      retention: RetentionPolicy.Interest,
+      num_replicas: 1,
+    });
+    await deleteStream(url, 'EVENTS');
+    await vscode.runCommand('NATS JetStream: Restore Streams…');
+    await vscode.pickNewestBackup();
+    await reloadDuring(
+      () => vscode.review.press('Restore'),
+      (traffic) => traffic.includes('CONSUMER.LIST.EVENTS'),
+    );
+
+    await vscode.expandTreeRow('Contexts', /^shop/);
+    const notification = /Publishers of EVENTS in shop may be rejected/;
+    await vscode.waitForNotification(notification);
+    await vscode.treeRow('Contexts', /^EVENTSrejects publishers/);
+    await vscode.screenshot('reloaded-restore');
+    await vscode.clickNotification(notification, 'Resolve Unfinished Operation…');
+    await vscode.waitForDialog(/discard the interrupted restore of EVENTS/);
+    await vscode.screenshot('reloaded-restore-plan');
+    await vscode.answerDialog('Resolve');
+    await vscode.waitForNotification(/Restore EVENTS again/);
+    await vscode.waitForTreeRowRemoval('Contexts', /^Resolve|unfinished operation/);
+    await vscode.screenshot('reloaded-restore-discarded');
+    await vscode.clickNotification(/Restore EVENTS again/, 'Restore Again…');
+    await vscode.pickNewestBackup();
+    await vscode.review.press('Restore');
+    await vscode.waitForNotification(/Restored EVENTS into shop/);
+    await assertRestoredAndOpen(url, ['EVENTS']);
+  });
+});
