@@ -218,6 +218,7 @@ export { describeFewerMessages } from './jobs/restore/describeFewerMessages';
 export {
   assessRestore,
   describeMissingMessages,
+  describeUnprotectedStreams,
   findOriginal,
   isMissingAfterOutage,
 } from './jobs/restore/assessRestore';

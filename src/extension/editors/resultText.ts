@@ -1,4 +1,10 @@
-import { describeFewerMessages, describeMissingMessages, findOriginal, type StreamRestoreResult } from '../../engine';
+import {
+  describeFewerMessages,
+  describeMissingMessages,
+  describeUnprotectedStreams,
+  findOriginal,
+  type StreamRestoreResult,
+} from '../../engine';
 import { escapeInvisible, groupDigits, mapYielding } from '../../engine/helpers';
 import { isUnmatched, type RestoredStream } from '../services/documents/restoredStreams';
 import type { ResultPage } from '../services/documents/resultPages';
@@ -18,9 +24,11 @@ export async function renderResultPage(page: ResultPage): Promise<PageLine[]> {
     describeTime(page.at.getTime()),
     page.from,
   );
+  const crashRisk = describeUnprotectedStreams(page.streams.map(({ result }) => result));
+  const warnings = crashRisk === undefined ? [] : ['', styled('warning', crashRisk)];
   const overview = await renderOverview(page);
   const streamLines = await mapYielding(page.streams, renderStream);
-  return [...[styled('heading', restored), ...overview].map(escapeLine), ...streamLines.flat()];
+  return [...[styled('heading', restored), ...warnings, ...overview].map(escapeLine), ...streamLines.flat()];
 }
 
 /**
@@ -120,11 +128,12 @@ function renderComparison(result: StreamRestoreResult): PageLine[] {
     what,
     t('backup {0}, server {1}: {2}', expected, actual, because),
   ]);
+  const advice = result.advice?.map(({ text }) => text) ?? [];
   return [
     ...describeFilter(result),
     ...describeComparison(result),
     ...describeOriginal(result),
-    ...[...describeMissingMessages(result), ...(result.nextSteps ?? [])].flatMap((step) => [
+    ...[...describeMissingMessages(result), ...advice, ...(result.nextSteps ?? [])].flatMap((step) => [
       '',
       styled('warning', step),
     ]),

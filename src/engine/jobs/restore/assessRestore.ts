@@ -120,11 +120,10 @@ export function assessRestore(
   if (refusal) streamFindings.push({ severity: 'error', ...refusal });
   // Several streams can have the same next step.
   const distinct = new Map(streamFindings.map((each) => [each.kind === undefined ? each.text : each, each]));
-  const unprotected = streams.filter((each) => each.mayBeLostInCrash).map((each) => each.restoredAs);
   const findings = [
     ...distinct.values(),
     ...toFindings('error', gaps),
-    ...toFindings('warning', unprotected.length > 0 ? [describeCrashRisk(unprotected)] : []),
+    ...toFindings('warning', [describeUnprotectedStreams(streams)]),
     ...findClientEffects(streams),
   ];
   const withOutcome = (outcome: StreamRestoreResult['outcome']) => streams.filter((each) => each.outcome === outcome);
@@ -188,6 +187,12 @@ export function assessRestore(
   const remaining = findings.filter(({ text }) => text !== fewer);
   const summarized = findings.filter(({ text }) => text === fewer);
   return { ...createAssessment(status, summary, remaining), conclusion: undefined, summarized };
+}
+
+/** Returns the warning about the restored streams that a server crash can still lose, if there are any. */
+export function describeUnprotectedStreams(streams: readonly StreamRestoreResult[]): string | undefined {
+  const names = streams.filter((each) => each.mayBeLostInCrash).map((each) => each.restoredAs);
+  return names.length === 0 ? undefined : describeCrashRisk(names);
 }
 
 /** Returns whether an outage has kept a stream from being restored, and no step of its own completes it. A rollback does not. */

@@ -40,6 +40,17 @@ describe('the restore result document', () => {
     );
   });
 
+  it('starts with the warning about the streams that a server crash can lose', async () => {
+    const unprotected = createRestoredStream('A', { mayBeLostInCrash: true });
+    for (const streams of [[unprotected], [unprotected, createRestoredStream('B')]])
+      assert.match((await renderLines(streams))[2] ?? '', /^Wait two minutes before you publish to A, .*restore again/);
+  });
+
+  it("has the advice of a stream in that stream's section", async () => {
+    const lines = await renderLines([createRestoredStream('A', { advice: [{ text: 'Check its limits.' }] })]);
+    assert.ok(lines.indexOf('Check its limits.') > lines.indexOf('Information for Stream A'));
+  });
+
   it('counts the messages that a merge found in neither the backup nor the stream', async () => {
     const omitted = { filtered: 0, superseded: 0, expired: 0 };
     const gap = { first: '101', last: '120' };
