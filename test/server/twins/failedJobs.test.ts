@@ -116,6 +116,17 @@ describe(`the failed jobs of an interest stream on nats-server ${newestVersion}`
     await site.assertKept();
   });
 
+  it('are not announced as deleted when a killed restore gets its retention back', async () => {
+    await site.create({ retention: RetentionPolicy.Interest });
+    await site.tool.run(0, 'backup', ...site.target());
+    await deleteStream(site.url(), 'ORDERS');
+    await site.kill(['restore'], 'directly after the upload');
+    const { out, log } = await site.tool.run(0, 'restore', '--resolve', 'finish', '--yes', ...site.target());
+    assert.match(out + log, /set retention of ORDERS to interest/);
+    assert.doesNotMatch(out + log, /deletes/);
+    await site.assertKept();
+  });
+
   it('are restored after max_deliver has been lifted', async () => {
     await site.create({ retention: RetentionPolicy.Interest });
     await site.connect((_, jsm) => jsm.consumers.update('ORDERS', 'worker', { max_deliver: -1 }));

@@ -1,8 +1,11 @@
 import type { TemporaryValue } from '../../../config/fields/temporaryValue';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
-import { BackupError } from '../../../errors';
+import { BackupError, isBackupError } from '../../../errors';
 import type { StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { orDenial } from '../../../nats/api/orDenial';
+import type { MessagesAtStake } from '../../../results/configurationResults';
+import { minBigint } from '../../../util/bigintBounds';
 import { countOf } from '../../../util/text/format';
 import { countMessagesAtRisk } from '../../configuration/plan/messagesAtRisk';
 import type { OperationRecord } from '../../journal/operationRecord';
@@ -59,9 +62,7 @@ async function buildLimitReset(
     return { limits: [], removesMessages: false, warnings: [`Stream ${stream} does not exist. Restore it again.`] };
   const limits = recorded.filter(({ field, relaxed }) => live.config[field] === relaxed);
   const exceeded = limits.filter((limit) => isExceeded(live, limit));
-  const unneeded = limits.some(({ field }) => field === 'retention')
-    ? await countMessagesAtRisk(api, live, { ...live.config, retention: 'interest' })
-    : undefined;
+  const unneeded = limits.some(({ field }) => field === 'retention') ? await countUnneeded(api, live) : undefined;
   const warnings = [
     ...(unneeded === undefined
       ? []
@@ -75,6 +76,25 @@ async function buildLimitReset(
     `If the restore reported no result, stream ${stream} may lack messages or consumers. To be sure, replace it with its backup.`,
   ];
   return { limits, removesMessages: exceeded.length > 0 || unneeded !== undefined, warnings };
+}
+
+/**
+ * Counts the messages that interest retention removes from an upload. A standalone server that reads V2 archives keeps the
+ * jobs that have reached `max_deliver`, although their consumer has passed them.
+ */
+async function countUnneeded(api: JetStreamApi, live: StreamInfo): Promise<MessagesAtStake | undefined> {
+  const passed = await countMessagesAtRisk(api, live, { ...live.config, retention: 'interest' });
+  if (passed === undefined || passed.exact || api.clustered || !api.rules.readsArchiveV2) return passed;
+  const consumers = await orDenial(api.listConsumers(live.config.name));
+  if (isBackupError(consumers)) return passed;
+  // Only the failed jobs of the slowest consumer are certain to be among the counted messages.
+  const positions = consumers.map(({ position }) => position);
+  const slowest = positions.map(({ delivered }) => delivered.stream).reduce(minBigint, live.state.lastSeq);
+  const failedCounts = positions.map((each) =>
+    each.delivered.stream === slowest ? each.redelivered - each.ackPending : 0,
+  );
+  const messages = passed.messages - Math.max(0, ...failedCounts);
+  return messages > 0 ? { ...passed, messages } : undefined;
 }
 
 function isExceeded({ state }: StreamInfo, { field, planned }: TemporaryValue): boolean {
