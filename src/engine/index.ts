@@ -180,7 +180,6 @@ export {
   toStreamResolutions,
   type StreamResolution,
 } from './jobs/recovery/interrupted/resolutionOutcomes';
-export type { ResolutionResult } from './jobs/recovery/interrupted/resolveOperation';
 export { listOtherContextsAtRisk } from './jobs/recovery/peers/listOtherContextsAtRisk';
 export { planStreamRemoval, type StreamRemoval } from './jobs/recovery/peers/planStreamRemoval';
 export { readServerAccounts } from './jobs/recovery/peers/readServerAccounts';

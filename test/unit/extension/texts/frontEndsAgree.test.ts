@@ -12,13 +12,13 @@ import {
   type PrunedSet,
   type RecoveryReport,
   type ResolutionPlan,
-  type ResolutionResult,
   type RunReport,
   type StreamBackupResult,
   type StreamRestoreResult,
   type VerifiedArchive,
   type VerifyResult,
 } from '../../../../src/engine';
+import type { ResolutionResult } from '../../../../src/engine/jobs/recovery/interrupted/resolveOperation';
 import { createEmptyStreamResult } from '../../../../src/engine/jobs/backup/backupStreams';
 import { assessStream } from '../../../../src/engine/jobs/recovery/risks/assessStreams';
 import type { SeenStream } from '../../../../src/engine/results/recoveryResults';
