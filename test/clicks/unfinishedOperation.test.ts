@@ -15,16 +15,16 @@ describe('Replace operations whose process was killed', () => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
 
-  it('are reported in the next window, where they can be rolled back or finished separately', async () => {
+  async function startSite() {
     const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
     const relay = cleanUp(await startRelay({ target: new URL(url).host }), (each) => each.cut());
     const publish = (subject: string, body: string) => withClient(url, (nc) => nc.jetstream().publish(subject, body));
-    const killReplace = async (name: string, request: 'UPDATE' | 'DELETE') => {
+    const killReplace = async (name: string, request: 'UPDATE' | 'DELETE', root = 'workspace') => {
       await withClient(url, (_, jsm) => jsm.streams.add({ name, subjects: [name] }));
       await publish(name, 'old');
       const source = await backUpStream(url, name, temp('workspace', 'older'));
       await publish(name, 'new');
-      const folders = { source, safetyFolder: temp('workspace', 'jetstream-backups') };
+      const folders = { source, safetyFolder: temp(root, 'jetstream-backups') };
       const planned = await planReplace(url, name, folders, { settings: plainSettings(relay.url, 'shop') });
       const assertNotListed = () =>
         withClient(url, async (_, jsm) => {
@@ -37,6 +37,32 @@ describe('Replace operations whose process was killed', () => {
         repliesDropped.then(() => eventually(assertNotListed)),
       );
     };
+    return { url, relay, publish, killReplace };
+  }
+
+  it('do not hide a closed stream whose record is elsewhere, even the second time', async () => {
+    const { relay, publish, killReplace } = await startSite();
+    await killReplace('ORDERS', 'DELETE');
+    await killReplace('EVENTS', 'UPDATE', 'elsewhere');
+    const vscode = cleanUp(await openWithContexts(temp(), { shop: { url: relay.url } }), (each) => each.close());
+    await vscode.openContainer('JetStream');
+    await vscode.expandTreeRow('Contexts', /^shop/);
+    const notification = /Publishers of EVENTS and ORDERS in shop may be rejected/;
+    await vscode.clickNotification(notification, 'Resolve Unfinished Operation…');
+    await vscode.quickPickRow('Resolve EVENTS…').waitFor();
+    await vscode.screenshot('unfinished-mixed');
+    await vscode.pickQuickPick('Resolve EVENTS…');
+    await vscode.answerDialog('Resolve');
+    await vscode.waitForNotification(/Stream EVENTS accepts messages again/);
+    await publish('EVENTS', 'next');
+
+    await vscode.treeRow('Contexts', /^Resolve Operation on ORDERS…/);
+    await killReplace('EVENTS', 'UPDATE', 'elsewhere');
+    await vscode.waitForNotification(notification);
+  });
+
+  it('are reported in the next window, where they can be rolled back or finished separately', async () => {
+    const { url, relay, publish, killReplace } = await startSite();
     await killReplace('ORDERS', 'DELETE');
     await killReplace('EVENTS', 'UPDATE');
 

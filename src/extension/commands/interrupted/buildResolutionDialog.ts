@@ -89,7 +89,9 @@ function summarizeWarnings({ warnings, restore }: ResolutionPlan): string[] {
   const notes = restore?.plan?.streams[0]?.warnings ?? [];
   const texts = warnings.flatMap((text) => {
     const note = notes.find((each) => textOfWarning(each) === text);
-    return typeof note === 'object' && !isShownInFull(note.kind) ? (noteSummaries[note.kind] ?? []) : text;
+    // The dialog has no other figure for the messages that are removed.
+    const isRoutine = typeof note === 'object' && !isShownInFull(note.kind) && note.kind !== 'newerRemoved';
+    return isRoutine ? (noteSummaries[note.kind] ?? []) : text;
   });
   return [...new Set(texts)];
 }

@@ -1,4 +1,4 @@
-import { workspace, type Disposable } from 'vscode';
+import { Disposable, workspace } from 'vscode';
 import {
   compareNames,
   describeOperation,
@@ -44,21 +44,28 @@ export class OperationPrompts {
 
   /** Shows one notification for each context that has interrupted operations, now and whenever more are found. */
   watchInterruptedOperations(): Disposable {
-    const announced = new Set<string>();
-    const subscription = this.operations.onDidChange(() => {
+    const { operations } = this;
+    const records = new Set<string>();
+    /** The announced streams of each context. The listing of a fence can outlast its record. */
+    const streams = new Map<string, string[]>();
+    const announceNew = () => {
       // Ignore the operation records of an untrusted workspace, because they could be forged.
       if (!workspace.isTrusted) return;
-      for (const [context, work] of this.operations.abandoned) {
-        const keyOf = (stream: string) => `${context}/${stream}`;
-        const keys = [...work.operations.map(({ folder }) => folder), ...work.unrecorded.map(keyOf)];
-        if (keys.every((key) => announced.has(key))) continue;
-        // The listing of a fence can outlast its record.
-        for (const key of [...keys, ...work.operations.map(({ stream }) => keyOf(stream))]) announced.add(key);
+      for (const [context, work] of operations.abandoned) {
+        const known = streams.get(context) ?? [];
+        const hasNewRecord = work.operations.some(({ folder }) => !records.has(folder));
+        if (!hasNewRecord && work.unrecorded.every((stream) => known.includes(stream))) continue;
+        for (const { folder } of work.operations) records.add(folder);
+        streams.set(context, [...known, ...work.unrecorded, ...work.operations.map(({ stream }) => stream)]);
         this.announce(context, work);
       }
-    });
-    void this.operations.reload();
-    return subscription;
+    };
+    const forgetReopened = (context: string) => {
+      const closed = operations.closedStreamsOf(context);
+      streams.set(context, streams.get(context)?.filter((stream) => closed.has(stream)) ?? []);
+    };
+    void operations.reload();
+    return Disposable.from(operations.onDidChange(announceNew), operations.onDidChangeClosedStreams(forgetReopened));
   }
 
   /** Prompts for how to resolve the operations of the selected context or streams. */
@@ -70,13 +77,26 @@ export class OperationPrompts {
     const context = getSingleContext(selection) ?? (await chooseContext(contexts));
     if (context === undefined) return;
     const streams = selection.contexts[0]?.streams;
-    const operations = this.listInterrupted(context).filter(({ stream }) => streams?.includes(stream) ?? true);
-    if (operations.length === 0) await this.resolveWithoutRecord(context, streams);
-    else await this.chooseResolution(context, operations);
+    const isSelected = (stream: string) => streams?.includes(stream) ?? true;
+    const operations = this.listInterrupted(context).filter(({ stream }) => isSelected(stream));
+    const unrecorded = this.operations.listUnrecordedStreams(context).filter(isSelected);
+    if (operations.length > 0) await this.chooseResolution(context, operations, unrecorded);
+    else if (unrecorded.length > 0 || !this.reportRunning(context)) await this.resolveWithoutRecord(context, streams);
   }
 
   private listInterrupted(context: string): UnfinishedOperation[] {
     return this.operations.interrupted.filter((operation) => operation.context === context);
+  }
+
+  /** Reports that another window or the tool is working on a context's streams. Returns false if none is. */
+  private reportRunning(context: string): boolean {
+    const running = this.operations.running.filter((operation) => operation.context === context);
+    if (running.length === 0) return false;
+    const streams = joinFirstStreams([...new Set(running.map(({ stream }) => stream))], maxNames);
+    this.notifier.info(
+      t('The operation on {0} in {1} is still in progress. Wait until it has ended.', streams, context),
+    );
+    return true;
   }
 
   private announce(context: string, work: AbandonedWork): void {
@@ -87,20 +107,25 @@ export class OperationPrompts {
         await this.operations.reload();
         const folders = new Set(work.operations.map(({ folder }) => folder));
         const remaining = this.listInterrupted(context).filter(({ folder }) => folders.has(folder));
-        if (remaining.length === 0) this.notifier.info(t('These operations have already been resolved.'));
-        else await this.resolve(context, remaining, value);
+        if (remaining.length > 0) await this.resolve(context, remaining, value);
+        else if (!this.reportRunning(context)) this.notifier.info(t('These operations have already been resolved.'));
       },
     }));
-    const actions = choices.length > 0 ? choices : [createResolveAction(context)];
+    const actions = choices.length > 0 && work.unrecorded.length === 0 ? choices : [createResolveAction(context)];
     this.notifier.prompt(describeAbandonedWork(context, work), ...actions);
   }
 
-  private async chooseResolution(context: string, operations: readonly UnfinishedOperation[]): Promise<void> {
+  /** @param unrecorded The closed streams that have no record, and are therefore resolved separately. */
+  private async chooseResolution(
+    context: string,
+    operations: readonly UnfinishedOperation[],
+    unrecorded: string[] = [],
+  ): Promise<void> {
     const title = t('Resolve Unfinished Operation');
     const only = operations.length === 1 ? operations[0] : undefined;
     const streams = formatFirstNames([...new Set(operations.map(({ stream }) => stream))], maxNames);
     const prompt = only ? operationLabel(only) : t('Unfinished operations on {0} in {1}', streams, context);
-    const choice = await pickOne<Resolution | 'dismiss' | 'select'>(title, prompt, [
+    const choice = await pickOne<Resolution | 'dismiss' | 'select' | 'reopen'>(title, prompt, [
       ...listResolutionChoices(operations),
       only
         ? {
@@ -109,8 +134,10 @@ export class OperationPrompts {
             value: 'dismiss',
           }
         : { label: t('Select Streams…'), detail: t('Resolve only some of them, or dismiss one.'), value: 'select' },
+      ...(unrecorded.length > 0 ? [createReopenChoice(unrecorded)] : []),
     ]);
-    if (choice === 'select') {
+    if (choice === 'reopen') await this.resolveWithoutRecord(context, unrecorded);
+    else if (choice === 'select') {
       const choices = operations.map((value) => ({ label: value.stream, detail: describeOperation(value), value }));
       const selected = await pickMany(title, t('Select the streams to resolve first'), choices);
       if (selected !== undefined) await this.chooseResolution(context, selected);
@@ -123,7 +150,7 @@ export class OperationPrompts {
     const { finished, discarded, obstacles, reserved } = await promptToFinish(this.services, context, { streams });
     const isReopened = (name: string) =>
       (streams?.includes(name) ?? true) && !obstacles.has(name) && !reserved.has(name);
-    this.operations.recordReopening(context, [...this.operations.closedStreamsOf(context).keys()].filter(isReopened));
+    this.operations.recordReopening(context, this.operations.listUnrecordedStreams(context).filter(isReopened));
     if (finished.length + discarded.length + obstacles.size + reserved.size === 0)
       return this.notifier.info(t('There are no unfinished operations.'));
     for (const { text } of obstacles.values()) this.notifier.warn(text);
@@ -187,6 +214,11 @@ async function chooseContext(contexts: readonly string[]): Promise<string | unde
   return contexts.length === 1
     ? contexts[0]
     : await pickOne(t('Resolve Unfinished Operation'), t('Select a context'), choices);
+}
+
+function createReopenChoice(streams: string[]): Choice<'reopen'> {
+  const label = t('Resolve {0}…', joinFirstStreams(streams, maxNames));
+  return { label, detail: t('End the operation of a plain restore or of another machine.'), value: 'reopen' };
 }
 
 function createResolveAction(context: string): NotificationAction {

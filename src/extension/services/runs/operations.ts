@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { EventEmitter, type Disposable, type Event } from 'vscode';
 import {
@@ -50,6 +51,8 @@ export interface AbandonedWork {
  */
 export class Operations implements Disposable {
   interrupted: readonly UnfinishedOperation[] = [];
+  /** The operations that a process is still working on, in this window or elsewhere. */
+  running: readonly UnfinishedOperation[] = [];
   /** The work that waits for the user, by context. Operations that ran together are listed once all of them have ended. */
   abandoned: ReadonlyMap<string, AbandonedWork> = new Map();
   /** One error for each operation record that cannot be read. */
@@ -90,6 +93,14 @@ export class Operations implements Disposable {
     return closed;
   }
 
+  /** Returns the streams behind a fence whose operation has no record here, whether or not it is known to have ended. */
+  listUnrecordedStreams(context: string): string[] {
+    const records = [...this.interrupted, ...this.running].filter((each) => each.context === context);
+    return [...(this.fenced.get(context)?.keys() ?? [])].filter(
+      (name) => !records.some(({ stream }) => stream === name),
+    );
+  }
+
   /** Records the fences of a listing that the tree has read, unless they may belong to a run of this window. */
   recordListing(context: string, listing: StreamListing): void {
     const abandoned = listAbandonedStreams(listing);
@@ -115,7 +126,8 @@ export class Operations implements Disposable {
   }
 
   /**
-   * Plans how to finish or roll back operations of one context.
+   * Plans how to finish or roll back operations of one context. A run links only the records of one location, so this leaves
+   * out those that are in another workspace folder than the first.
    *
    * @throws BackupError if none of them can be resolved that way.
    */
@@ -124,9 +136,11 @@ export class Operations implements Disposable {
     operations: readonly UnfinishedOperation[],
     resolution: Resolution,
   ): Promise<ResolutionPlans> {
-    const title = t('Checking {0} in {1}', formatStreamNameOrCount(operations.map(({ stream }) => stream)), context);
+    const safetyFolder = locationOf(operations[0]!);
+    const planned = operations.filter((operation) => locationOf(operation) === safetyFolder);
+    const title = t('Checking {0} in {1}', formatStreamNameOrCount(planned.map(({ stream }) => stream)), context);
     return await this.transfers.run(context, { title }, (target, ctx) =>
-      planResolutions({ ...target, resolution, nextSequence: autoNextSequence }, operations, ctx),
+      planResolutions({ ...target, safetyFolder, resolution, nextSequence: autoNextSequence }, planned, ctx),
     );
   }
 
@@ -138,9 +152,10 @@ export class Operations implements Disposable {
   async resolve({ context }: WritePermit, plans: readonly ResolutionPlan[]): Promise<StreamResolution[]> {
     const streams = formatStreamNameOrCount(plans.map(({ operation }) => operation.stream));
     const title = t('Resolving the operation on {0} in {1}', streams, context);
+    const safetyFolder = locationOf(plans[0]!.operation);
     try {
       const outcomes = await this.transfers.run(context, { title }, (target, ctx) =>
-        resolveOperations({ ...target, confirmed: listStreamsToConfirm(plans) }, plans, ctx),
+        resolveOperations({ ...target, safetyFolder, confirmed: listStreamsToConfirm(plans) }, plans, ctx),
       );
       const results = toStreamResolutions(outcomes);
       this.recordReopening(
@@ -187,6 +202,7 @@ export class Operations implements Disposable {
     const before = this.computeFingerprint();
     const contexts = new Set([...this.interrupted, ...operations].map(({ context }) => context));
     this.interrupted = operations.filter(({ isRunning }) => !isRunning);
+    this.running = operations.filter(({ isRunning }) => isRunning);
     this.abandoned = this.findAbandonedWork(operations);
     this.problems = problems;
     if (this.computeFingerprint() === before) return;
@@ -200,8 +216,8 @@ export class Operations implements Disposable {
     for (const context of new Set([...records.map((each) => each.context), ...this.fenced.keys()])) {
       const own = records.filter((each) => each.context === context);
       const operations = own.filter(({ isRunning, wave = '' }) => !isRunning && !runningWaves.has(wave));
-      const unrecorded = [...(this.fenced.get(context) ?? [])].flatMap(([name, { isAbandoned }]) =>
-        isAbandoned && !own.some(({ stream }) => stream === name) ? name : [],
+      const unrecorded = this.listUnrecordedStreams(context).filter(
+        (name) => this.fenced.get(context)?.get(name)?.isAbandoned,
       );
       if (operations.length + unrecorded.length > 0) work.set(context, { operations, unrecorded });
     }
@@ -215,4 +231,8 @@ export class Operations implements Disposable {
       this.problems.map(({ message }) => message),
     ]);
   }
+}
+
+function locationOf({ folder }: UnfinishedOperation): string {
+  return dirname(dirname(folder));
 }

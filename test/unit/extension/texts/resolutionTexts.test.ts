@@ -31,6 +31,15 @@ describe('the dialog that confirms several resolutions', () => {
     ]);
   });
 
+  it('states for each stream how many messages are removed', () => {
+    const planRemoval = (stream: string, count: number) => {
+      const note = { kind: 'newerRemoved', text: `${count} messages are newer than the backup.` };
+      const plan = { streams: [{ expected: { messages: 2 }, warnings: [note] }] };
+      return planOf(stream, { restore: { request: { source: 'set' }, plan }, warnings: [note.text] });
+    };
+    assert.match(finish([planRemoval('A', 445), planRemoval('B', 7)]).detail, /^A: 445 messages[^]*^B: 7 messages/m);
+  });
+
   it('names the streams of a warning that not all of them have', () => {
     assert.match(finish([planOf('A', { warnings: ['It is late.'] }), planOf('B')]).detail, /^A: It is late\.$/m);
   });
