@@ -9,7 +9,7 @@ import { eventually } from '../../support/eventually';
 import { startCluster } from '../../support/servers/cluster';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/network/relay';
-import { natsServerVersions } from '../../support/servers/tools';
+import { natsServerVersions, newestV1Version } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { openWithContexts } from '../../support/vscode/openWithContexts';
 
@@ -114,7 +114,7 @@ describe('A window that is reloaded while streams are closed', () => {
 
   it('discards the upload of a plain restore, and offers that restore again', async () => {
     // A standalone server restores an interest stream closed only from a V1 archive.
-    const { url } = cleanUp(await startNatsServer({ version: '2.14.9' }), (each) => each.stop());
+    const { url } = cleanUp(await startNatsServer({ version: newestV1Version }), (each) => each.stop());
     const { vscode, reloadDuring } = await openSite(url, ['EVENTS'], {
       retention: RetentionPolicy.Interest,
       num_replicas: 1,
