@@ -20,6 +20,7 @@ export const releaseCommits: readonly string[] = [
   'becf9bb',
   'f2fa8e2',
   '306c0ab',
+  'd0f7e96',
 ];
 
 export function archivePathOf(commit: string): string {
