@@ -79,7 +79,9 @@ describe('Replace operations whose process was killed', () => {
     await vscode.waitForDialog(/Roll back the operation on stream ORDERS in shop\?.*2 messages/);
     await vscode.screenshot('unfinished-roll-back');
     await vscode.answerDialog('Roll Back');
-    await vscode.waitForNotification(/Restored ORDERS into shop: 2 messages.*shop still has 1 unfinished operation/);
+    await vscode.waitForNotification(
+      /Rollback: Restored ORDERS into shop: 2 messages.*shop still has 1 unfinished operation/,
+    );
     assert.deepEqual(await readPayloads(url, 'ORDERS'), ['old', 'new']);
 
     // The review of a restore reports the operation even though it skips the stream.

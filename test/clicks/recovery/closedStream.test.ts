@@ -51,6 +51,24 @@ describe('A stream that a killed operation has left closed', () => {
     assert.deepEqual(await readPayloads(site.url(), 'ORDERS'), history);
   });
 
+  it('is not offered for a resolution while its operation is running, but as soon as that is killed', async () => {
+    await site.loseBacklog();
+    const hold = (step: SwapStep) => (step === 'before the upload' ? new Promise(() => undefined) : undefined);
+    const { child, ended } = site.start([...mergeCommand, '--safety-directory', ownLocation()], hold);
+    const kill = async () => {
+      child.kill('SIGKILL');
+      await ended;
+    };
+    cleanUp(child, kill);
+    const vscode = await open(/^testoperation in progress/);
+    await vscode.treeRow('Contexts', /^ORDERSrejects publishers/);
+    await vscode.screenshot('closed-running');
+    assert.doesNotMatch(await vscode.view('Contexts').innerText(), /Resolve|unfinished/);
+    await kill();
+    await vscode.treeRow('Contexts', resolveRow);
+    await vscode.waitForNotification(/Publishers of ORDERS in test may be rejected/);
+  });
+
   it('is reopened by a repair if the record is on another machine', async () => {
     const createEvents = () => withClient(site.url(), (_, jsm) => jsm.streams.add({ name: 'EVENTS' }));
     await createEvents();

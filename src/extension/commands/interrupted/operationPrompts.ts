@@ -94,7 +94,7 @@ export class OperationPrompts {
     if (running.length === 0) return false;
     const streams = joinFirstStreams([...new Set(running.map(({ stream }) => stream))], maxNames);
     this.notifier.info(
-      t('The operation on {0} in {1} is still in progress. Wait until it has ended.', streams, context),
+      t('An operation is still in progress. Wait until it has reopened {0} in {1}.', streams, context),
     );
     return true;
   }
@@ -198,7 +198,7 @@ export class OperationPrompts {
     const results = await this.operations.resolve(permit, planned.plans);
     const seconds = (performance.now() - startTime) / 1000;
     await this.operations.reload();
-    const summary = summarizeResolutions(context, planned.plans, { results, seconds }, formatPath);
+    const summary = summarizeResolutions(context, planned.plans, { results, seconds, resolution }, formatPath);
     const remaining = this.operations.abandoned.get(context);
     if (remaining === undefined) return this.notifier.report(summary);
     const count = remaining.operations.length + remaining.unrecorded.length;

@@ -2,6 +2,7 @@ import {
   assessResolution,
   joinRestores,
   needsAttention,
+  type Resolution,
   type ResolutionPlan,
   type StreamResolution,
 } from '../../../engine';
@@ -15,7 +16,7 @@ import { summarizeRestore } from '../restore/summarizeRestore';
 export function summarizeResolutions(
   context: string,
   plans: readonly ResolutionPlan[],
-  { results, seconds }: { results: readonly StreamResolution[]; seconds: number },
+  { results, seconds, resolution }: { results: readonly StreamResolution[]; seconds: number; resolution: Resolution },
   formatPath: (path: string) => string,
 ): Summary & { headline: string } {
   const parts = joinRestores(results, seconds).map((result) => {
@@ -36,9 +37,12 @@ export function summarizeResolutions(
   const total = only
     ? undefined
     : t('Resolved {0} of {1} in {2}.', resolvedCount, countOf(results.length, 'operation'), context);
+  // The summary of a restore would otherwise read like that of the finished replace.
+  const isRolledBack = resolution === 'rollBack' && only?.change !== undefined && resolvedCount === results.length;
+  const label = (text: string) => (isRolledBack ? t('Rollback: {0}', text) : text);
   return {
-    text: joinSentences([total, ...parts.map(({ text }) => text)]),
-    headline: only?.change?.headline ?? buildHeadline(judgement, total, only?.outcome),
+    text: label(joinSentences([total, ...parts.map(({ text }) => text)])),
+    headline: label(only?.change?.headline ?? buildHeadline(judgement, total, only?.outcome)),
     needsAttention: needsAttention(judgement),
   };
 }

@@ -93,6 +93,13 @@ export class Operations implements Disposable {
     return closed;
   }
 
+  /** Returns whether a context has closed streams, and a process is known to be working on each of them. */
+  isInProgress(context: string): boolean {
+    const closed = [...this.closedStreamsOf(context).keys()];
+    const isRunning = (name: string) => this.running.some((each) => each.context === context && each.stream === name);
+    return closed.length > 0 && closed.every(isRunning);
+  }
+
   /** Returns the streams behind a fence whose operation has no record here, whether or not it is known to have ended. */
   listUnrecordedStreams(context: string): string[] {
     const records = [...this.interrupted, ...this.running].filter((each) => each.context === context);
@@ -200,7 +207,7 @@ export class Operations implements Disposable {
     if (operations.some(({ isRunning }) => isRunning))
       this.timer = setTimeout(() => void this.reload(), pollIntervalMs);
     const before = this.computeFingerprint();
-    const contexts = new Set([...this.interrupted, ...operations].map(({ context }) => context));
+    const contexts = new Set([...this.interrupted, ...this.running, ...operations].map(({ context }) => context));
     this.interrupted = operations.filter(({ isRunning }) => !isRunning);
     this.running = operations.filter(({ isRunning }) => isRunning);
     this.abandoned = this.findAbandonedWork(operations);
@@ -226,7 +233,7 @@ export class Operations implements Disposable {
 
   private computeFingerprint(): string {
     return JSON.stringify([
-      this.interrupted.map(({ folder }) => folder),
+      [this.interrupted, this.running].map((operations) => operations.map(({ folder }) => folder)),
       [...this.abandoned].map(([context, { operations, unrecorded }]) => [context, operations.length, unrecorded]),
       this.problems.map(({ message }) => message),
     ]);

@@ -80,13 +80,14 @@ export class ContextRow extends Row {
     const schedule = this.services.schedules?.stateOf(this.context);
     const hasWarning = file !== undefined && hasScheduleWarning(schedule);
     const { lostCount, outage } = this;
-    const unfinished = this.closedStreams.size > 0 ? t('unfinished operation') : undefined;
+    const running = this.services.operations?.isInProgress(this.context) ? t('operation in progress') : undefined;
+    const unfinished = this.closedStreams.size > 0 && !running ? t('unfinished operation') : undefined;
     const problemIcon = lostCount > 0 ? dataLossIcon : hasWarning || outage || unfinished ? warningIcon : undefined;
     const lockIcon = problemIcon && this.protection !== 'none' ? new ThemeIcon('lock', problemIcon.color) : undefined;
     item.iconPath = lockIcon ?? problemIcon ?? rowAppearance.icon;
     const loss = lostCount > 0 ? formatLosses(this.loss.listLost()) : undefined;
     const activity = file && schedule && describeScheduleActivity(schedule);
-    item.description = loss ?? outage ?? (state || unfinished || activity || this.describeSetup());
+    item.description = loss ?? outage ?? (state || unfinished || running || activity || this.describeSetup());
     const flags = [
       file === undefined ? 'damaged' : lostCount > 0 ? 'lost' : outage ? 'outage' : unfinished && 'unfinished',
       this.selected && 'selected',
@@ -213,8 +214,9 @@ export class ContextRow extends Row {
     const closed = this.closedStreams;
     if (closed.size === 0) return [];
     const deleted = [...closed].filter(([name]) => this.streamRow(name) === undefined);
+    const isInProgress = this.services.operations?.isInProgress(this.context);
     return [
-      new ResolveOperationRow(this, this.context, closed),
+      ...(isInProgress ? [] : [new ResolveOperationRow(this, this.context, closed)]),
       ...deleted.map(([name, description]) => new DeletedStreamRow(this, name, description)),
     ];
   }

@@ -239,7 +239,7 @@ describe('the front ends, given the same resolution of an interrupted operation,
       const notification = summarizeResolutions(
         'shop',
         [plan],
-        { results: [{ ...result, stream: 'A' }], seconds: 1 },
+        { results: [{ ...result, stream: 'A' }], seconds: 1, resolution: 'finish' },
         asIs,
       );
       assert.deepEqual([tool.exitCode, notification.needsAttention], [exitCode, problem !== undefined]);

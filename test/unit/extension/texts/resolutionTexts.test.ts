@@ -62,7 +62,7 @@ describe('the summary of several resolutions', () => {
       { stream: 'A', isResolved: true },
       { stream: 'B', isResolved: true, ...second },
     ];
-    return summarizeResolutions('shop', plans, { results, seconds: 1 }, asIs);
+    return summarizeResolutions('shop', plans, { results, seconds: 1, resolution: 'finish' }, asIs);
   };
 
   it('counts the resolved operations', () => {

@@ -88,7 +88,7 @@ export async function planResolution(request: ResolutionRequest, ctx: OperationC
 const notRecreatedWarning = 'The stream keeps its previous configuration. Apply the new one again.';
 
 const discardedUploadWarning =
-  'The interrupted upload has accepted no message, and will be deleted. Messages that consumers have read from it are delivered again.';
+  'The interrupted upload has accepted no message from publishers, and will be deleted. Messages that consumers have read from it are delivered again.';
 
 /** Determines what the interrupted operation has left under the stream's name. */
 async function inspectUpload(
