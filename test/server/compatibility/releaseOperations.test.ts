@@ -14,9 +14,13 @@ import { findTestedPatchVersion } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 import { tierOfRelease } from './releaseTier';
 
+/** The locations with one record of each kind. The others are variants of these. */
+const mainOperations = /\/(delete|replace|replace-verified|replace-wave|merge)$/;
+
 for (const { folder, record } of readFixtures()) {
   for (const operation of record.operations ?? []) {
-    describe(`the interrupted operation that ${record.commit} left in ${operation.path} ${tierOfRelease(record.commit)}`, () => {
+    const tier = mainOperations.test(operation.path) ? tierOfRelease(record.commit) : '@full';
+    describe(`the interrupted operation that ${record.commit} left in ${operation.path} ${tier}`, () => {
       let site: ToolSite;
       useToolSite((started) => (site = started), findTestedPatchVersion(record.serverVersion));
       beforeEach(() => recreateInterruption(site, folder, operation));

@@ -41,7 +41,8 @@ for (const { folder, record } of readFixtures()) {
       }
 
       for (const item of items) {
-        it(`restore the configuration: ${item.title}`, () =>
+        // The restore of an item's messages already compares its configurations.
+        it(`restore the configuration: ${item.title}${item.streams.length > 0 ? ' @full' : ''}`, () =>
           withNatsServer({ version }, async ({ url }) => {
             if (item.kind === 'undo') await createChangedConfigurations(url, record, item);
             const settings = plainSettings(url);
