@@ -2,7 +2,7 @@ import { StoreCompression } from 'nats';
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import type { Resolution } from '../../../../src/engine/jobs/journal/resolutionsOf';
 import { dismissOperation } from '../../../../src/engine/jobs/recovery/interrupted/dismissOperation';
@@ -10,6 +10,7 @@ import { planResolution } from '../../../../src/engine/jobs/recovery/interrupted
 import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import { resolveOperation } from '../../../../src/engine/jobs/recovery/interrupted/resolveOperation';
 import { autoNextSequence } from '../../../../src/engine/jobs/restore/rewrite/nextSequence';
+import { fenceNameOf } from '../../../../src/engine/util/fenceName';
 import { deleteSet } from '../../../../src/engine/jobs/sets/prune/assessSetDeletion';
 import { planPruning } from '../../../../src/engine/jobs/sets/prune/planPruning';
 import { useTempDir } from '../../../support/disk/tempDir';
@@ -28,7 +29,7 @@ import { eventually } from '../../../support/eventually';
 import { eachServerTiered } from '../../../support/servers/eachServer';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay, type Relay } from '../../../support/servers/network/relay';
-import { withClient } from '../../../support/streams/sampleStreams';
+import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 eachServerTiered('an operation that is killed', (server, version) => {
   const temp = useTempDir();
@@ -156,6 +157,38 @@ eachServerTiered('an operation that is killed', (server, version) => {
       assert.equal((await runReplace(await plan())).outcome, 'restored');
     });
     assert.equal((await listOperations()).length, 1);
+  });
+
+  it('does not pass its sequences on to the same replace on another server @quick', async () => {
+    await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'WITNESS' }));
+    await killReplace('DELETE').finally(() => deleteStream(server().url, 'WITNESS'));
+    await withNatsServer({ version }, async ({ url }) => {
+      relay.redirect(new URL(url).host);
+      await runReplace(await plan({ nextSequence: autoNextSequence }));
+      assert.equal((await withClient(url, (nc) => nc.jetstream().publish('orders'))).seq, 2);
+    });
+  });
+
+  it('keeps its record if an attempt to resolve it has a safety backup of its own @quick', async () => {
+    await killReplace('DELETE');
+    const resolves = { id: basename((await listOperations())[0]?.folder ?? ''), hasOriginal: false };
+    await deleteFence(server().url, 'ORDERS');
+    await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
+    await publish('interim');
+    await killReplace('DELETE', { resolves });
+    assert.equal((await runReplace(await plan())).outcome, 'restored');
+    assert.equal((await listOperations())[0]?.attempts?.length, 1);
+  });
+
+  it('is not finished by the command for the fence that another replace leaves @quick', async () => {
+    const later = await backUpStream(server().url, 'ORDERS', temp('later'));
+    await killReplace('DELETE');
+    source = later;
+    const planned = await plan();
+    const drop = relay.dropRepliesAfter(markerOf('DELETE', fenceNameOf('ORDERS'))).then(() => relay.dropFor(1000));
+    const [result] = await Promise.all([runReplace(planned), drop]);
+    assert.match(JSON.stringify(result), /Could not remove stream/);
+    assert.deepEqual([result.outcome, result.steps?.filter(({ kind }) => kind === 'resolve') ?? []], ['restored', []]);
   });
 
   it('can be finished with the planned configuration if the stream was already deleted', async () => {
