@@ -47,6 +47,14 @@ export function isRestoreFailureBeforeMessages({ serverText = '' }: ServerError)
   return /expected sequence does not match store|failed to (add|decode|set) consumer/.test(serverText);
 }
 
+/**
+ * Returns whether the server failed a V1 restore at the files of a consumer that a client was creating or deleting. The server
+ * reads the consumers' folders when the stream already accepts requests, and deletes the stream if one is incomplete.
+ */
+export function isConsumerIncomplete({ serverText = '' }: ServerError): boolean {
+  return /error restoring consumer .*(meta\.(inf|sum):|unexpected end of JSON input)/.test(serverText);
+}
+
 /** Returns whether the server aborted a restore because it could not store a chunk within 5 seconds (2.12.6+). */
 export function isStalledRestore({ serverText = '' }: ServerError): boolean {
   return /read\/write on closed pipe|restore for stream .* is stalled/.test(serverText);

@@ -1,7 +1,7 @@
 import { mirrorAndSourcesOf } from '../../../../config/names/origins';
 import { isAccountLimit, isOutOfSpace } from '../../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
-import { isStalledRestore, isTooLargeToPlace } from '../../../../nats/api/serverTexts';
+import { isConsumerIncomplete, isStalledRestore, isTooLargeToPlace } from '../../../../nats/api/serverTexts';
 import type { StreamRestoreResult } from '../../../../results/runResults';
 import type { RestoreTaskFailure } from '../../../../transfer/threads/transferTasks';
 import { isFailedDial, maxOutageRetries } from '../../../server/outages';
@@ -12,6 +12,9 @@ import { describeConversion, mayDropByTtl } from '../../plan/effects/describeUpl
 import { listDurableConsumers, type PlannedStream } from '../../plan/restorePlan';
 import { SpaceProbe } from '../../plan/space/spaceProbe';
 import type { RewrittenArchive } from '../../rewrite/rewriteArchive';
+
+/** Maximum number of times that an upload is repeated because a client's consumer made it fail. */
+const maxConsumerRetries = 2;
 
 /** The next upload of a stream, and the sentence that announces it. */
 export interface Retry {
@@ -26,6 +29,7 @@ export class UploadAttempts {
   private copy: RewrittenArchive | undefined;
   private hasStalled = false;
   private hasLostConsumers = false;
+  private consumerFailures = 0;
   private outages = 0;
   private hasAnnouncedOutage = false;
 
@@ -62,7 +66,10 @@ export class UploadAttempts {
   async chooseAfterFailure(failed: UploadedStream, failure: RestoreTaskFailure): Promise<Retry | undefined> {
     const variants = this.selectSmallerVariants(failed, failure);
     if (variants.length > 0) return { attempt: { ...failed, variants }, text: 'Retrying with a temporary max_bytes.' };
-    const { summary, usesSmallBlocks } = failed.upload;
+    const { summary, usesSmallBlocks, openConfig } = failed.upload;
+    // An open stream may have acknowledged messages before the server deleted it, and a success would hide that.
+    if (openConfig && isConsumerIncomplete(failure.error) && ++this.consumerFailures <= maxConsumerRetries)
+      return { attempt: failed, text: 'A client was changing that consumer. Uploading the stream again.' };
     if (summary.format === 'v1' && !usesSmallBlocks && isStalledRestore(failure.error)) {
       this.hasStalled = true;
       return retryInSmallBlocks(failed);
@@ -101,7 +108,8 @@ export class UploadAttempts {
     const cause = mayDropByTtl(this.planned.upload)
       ? 'It was uploaded as a V1 archive, which keeps the messages whose Nats-TTL has passed.'
       : "It was uploaded as a V1 archive, because the server's disk was too slow for V2.";
-    const mayRepeat = (this.hasStalled || this.hasLostConsumers || this.outages > 0) && restored.expected.consumers > 0;
+    const wasRepeated = this.hasStalled || this.hasLostConsumers || this.consumerFailures > 0 || this.outages > 0;
+    const mayRepeat = wasRepeated && restored.expected.consumers > 0;
     return [
       ...(changes.length > 0 ? [[cause, ...changes].join(' ')] : []),
       ...(mayRepeat
