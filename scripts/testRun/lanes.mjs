@@ -2,7 +2,7 @@ import { availableParallelism, cpus } from 'node:os';
 import { setImmediate } from 'node:timers';
 
 /** Minimum fraction of CPU time that must have been idle since the last poll for an additional job to start. */
-const minIdleFraction = 0.2;
+const minIdleFraction = 0.1;
 
 /**
  * @typedef {object} LanesOptions
