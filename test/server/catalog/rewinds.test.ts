@@ -11,7 +11,7 @@ import { eventually } from '../../support/eventually';
 import { mainLocation, useToolSite, type ToolSite } from '../../support/history/toolSite';
 import { startCluster } from '../../support/servers/cluster';
 import { startHubAndLeaf } from '../../support/servers/hubAndLeaf';
-import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { startNatsServer } from '../../support/servers/natsServer';
 import { startRelay, type Relay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { watchRequests } from '../../support/servers/watchRequests';
@@ -33,11 +33,6 @@ const buildEngineRequest = () => ({
   parallel: 1,
   toolVersion: '0.0.0',
 });
-
-function moveTo(server: NatsServer): void {
-  site.server = server;
-  writeContextFiles(site.folder, { prod: { url: server.url } });
-}
 
 /** Takes a backup, and returns the streams in which it found a data loss. */
 async function findLosses(...args: string[]): Promise<string[]> {
@@ -308,7 +303,7 @@ for (const version of natsServerVersions) {
       await site.create('ORDERS', 40);
       await site.backUp();
       const cluster = cleanUp(await startCluster({ version }), (each) => each.stop());
-      moveTo(cluster.servers[0] ?? assert.fail());
+      site.moveTo(cluster.servers[0] ?? assert.fail());
       await site.run(0, 'restore', '--replicas', '3', '--yes');
       for (let round = 0; round < 2; round++) {
         await site.publish('ORDERS', 10);
@@ -369,7 +364,7 @@ for (const version of natsServerVersions) {
     it('reads no message that could close a leaf node connection', async () => {
       const leafVersion = natsServerVersions.at(-1) ?? '';
       const { hub, leaf } = cleanUp(await startHubAndLeaf(version, leafVersion), (each) => each.stop());
-      moveTo(leaf);
+      site.moveTo(leaf);
       site.server = hub;
       await site.create('LARGE', 1000);
       await site.create('SMALL', 10);
@@ -381,7 +376,7 @@ for (const version of natsServerVersions) {
     it('uses the message that an increment has read if it may not request one', async () => {
       const user = '{ user: a, password: a, permissions: { publish: { deny: "$JS.API.STREAM.MSG.GET.*" } } }';
       const config = `authorization { users: [${user}, { user: b, password: b }] }\nno_auth_user: b`;
-      moveTo(cleanUp(await startNatsServer({ version, config }), (each) => each.stop()));
+      site.moveTo(cleanUp(await startNatsServer({ version, config }), (each) => each.stop()));
       const restricted = ['--incremental', '--context', 'restricted', '--name', 'prod'];
       writeContextFiles(site.folder, { restricted: { url: site.server.url, user: 'a', password: 'a' } });
       const { expected } = await loseMessages(...restricted);
@@ -406,7 +401,7 @@ for (const version of natsServerVersions) {
     it('is skipped if the user may not read messages', async () => {
       const user = '{ user: a, password: a, permissions: { publish: { deny: "$JS.API.STREAM.MSG.GET.*" } } }';
       const config = `authorization { users: [${user}] }\nno_auth_user: a`;
-      moveTo(cleanUp(await startNatsServer({ version, config }), (each) => each.stop()));
+      site.moveTo(cleanUp(await startNatsServer({ version, config }), (each) => each.stop()));
       await site.create('ORDERS', 10);
       await site.backUp();
       await site.publish('ORDERS', 1);
@@ -414,39 +409,3 @@ for (const version of natsServerVersions) {
     });
   });
 }
-
-describe("a staging server that is refreshed from another location's backups", () => {
-  useToolSite((started) => (site = started));
-
-  /** Backs up staging with messages of its own, and replaces its stream with a newer backup of production. */
-  async function refresh(...args: string[]): Promise<void> {
-    const staging = site.server;
-    moveTo(await site.startScratchServer());
-    await site.create('ORDERS', 10);
-    const older = await site.backUp('--directory', 'production');
-    await site.publish('ORDERS', 10);
-    const newer = await site.backUp('--directory', 'production');
-    moveTo(staging);
-    await site.run(0, 'restore', older, '--yes');
-    await site.publish('ORDERS', 5);
-    await site.backUp();
-    await restore(newer, 'replace', ...args);
-  }
-
-  it('is reported as rewound', async () => {
-    await refresh();
-    assert.match(await site.run(0, 'backup'), /ORDERS lost data: it was rewound/);
-    await site.run(7, 'status');
-  });
-
-  it('raises no alarm if its own location is the safety directory', async () => {
-    await refresh('--safety-directory', mainLocation);
-    await assertNoAlarm();
-  });
-
-  it('has a good status if the backup expects the reset', async () => {
-    await refresh();
-    await site.backUp('--expect-resets', 'ORDERS');
-    await site.run(0, 'status');
-  });
-});

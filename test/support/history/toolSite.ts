@@ -61,6 +61,12 @@ export class ToolSite {
     return this.own(await startNatsServer({ version: this.server.version, config: this.config }));
   }
 
+  /** Makes another server the one that the context `prod` names. */
+  moveTo(server: NatsServer): void {
+    this.server = server;
+    writeContextFiles(this.folder, { prod: { url: server.url } });
+  }
+
   /** Kills the server, and starts one with an empty disk at its address. */
   async wipe(): Promise<void> {
     const { version, port } = this.server;
