@@ -3,6 +3,7 @@ import {
   headers,
   NatsError,
   StorageType,
+  type ConnectionOptions,
   type JetStreamManager,
   type NatsConnection,
   type StoredMsg,
@@ -13,6 +14,8 @@ import { connectTestClient } from '../servers/testClient';
 const noMessageFoundCode = 10037;
 /** Maximum number of messages that are requested together. Their replies must fit into the server's `max_pending`. */
 const maxConcurrentReads = 16;
+/** By default, the client captures two stack traces for each request, which takes longer than the request itself. */
+const forManyRequests = { noAsyncTraces: true };
 
 /**
  * Creates and fills sample streams through the client library, covering each kind of data that a backup must preserve.
@@ -26,7 +29,7 @@ export async function createSampleStreams(
     await createEvents(nc, jsm);
     await createBucket(nc);
   };
-  await withClient(url, createAll, credentials);
+  await withClient(url, createAll, { ...credentials, ...forManyRequests });
 }
 
 /**
@@ -36,9 +39,8 @@ export async function createSampleStreams(
 async function createOrders(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
   await jsm.streams.add({ name: 'ORDERS', subjects: ['orders.>'], storage: StorageType.File });
   const js = nc.jetstream();
-  for (let id = 1; id <= 500; id += 1) {
-    await js.publish(`orders.new.${id % 7}`, `order ${id} ${'x'.repeat(id)}`);
-  }
+  const ids = Array.from({ length: 500 }, (_, index) => index + 1);
+  await Promise.all(ids.map((id) => js.publish(`orders.new.${id % 7}`, `order ${id} ${'x'.repeat(id)}`)));
   await jsm.consumers.add('ORDERS', {
     durable_name: 'NEW',
     ack_policy: AckPolicy.Explicit,
@@ -102,7 +104,7 @@ export interface RestorableStreamState {
 
 /** Reads every message of a stream individually, and the position of each consumer. */
 export async function readStream(url: string, stream: string): Promise<RestorableStreamState> {
-  return await withClient(url, async (_, jsm) => {
+  const read = async (_: NatsConnection, jsm: JetStreamManager) => {
     const { state } = await jsm.streams.info(stream);
     const messages: MessageContents[] = [];
     for await (const found of readMessages(jsm, stream, Math.max(1, state.first_seq), state.last_seq)) {
@@ -134,7 +136,8 @@ export async function readStream(url: string, stream: string): Promise<Restorabl
         }))
         .sort((a, b) => (a.name < b.name ? -1 : 1)),
     };
-  });
+  };
+  return await withClient(url, read, forManyRequests);
 }
 
 /** Yields the existing messages in a range of sequences, in order. */
@@ -165,9 +168,9 @@ export async function deleteStream(url: string, stream: string): Promise<void> {
 export async function withClient<T>(
   url: string,
   body: (nc: NatsConnection, jsm: JetStreamManager) => Promise<T>,
-  credentials: { user?: string; pass?: string } = {},
+  options: Pick<ConnectionOptions, 'user' | 'pass' | 'noAsyncTraces'> = {},
 ): Promise<T> {
-  const nc = await connectTestClient({ servers: url, ...credentials });
+  const nc = await connectTestClient({ servers: url, ...options });
   try {
     return await body(nc, await nc.jetstreamManager());
   } finally {
