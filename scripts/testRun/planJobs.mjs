@@ -18,7 +18,7 @@ import { listTestFiles } from './testFiles.mjs';
 const defaultSeconds = 10;
 
 /** Duration up to which the quick tier runs shorter files in one process, because each process must load the engine. */
-const batchSeconds = 25;
+const batchSeconds = 60;
 
 /**
  * Returns the jobs of a run, longest first. Throws if an area has no tests.

@@ -142,8 +142,13 @@ export interface FixtureRecord extends ServerContents {
   operations?: StoredOperation[];
 }
 
+export interface Fixture {
+  folder: string;
+  record: FixtureRecord;
+}
+
 /** Returns every checked-in fixture with its absolute folder, oldest release first. */
-export function readFixtures(): { folder: string; record: FixtureRecord }[] {
+export function readFixtures(): Fixture[] {
   return releaseCommits
     .map(unpackRelease)
     .flatMap(listSubfolders)

@@ -6,7 +6,13 @@ import { newestManifestVersion } from '../../../src/engine/backupSet/manifest/ma
 import { findBackups, type FoundBackup } from '../../../src/engine/backupSet/read/findBackups';
 import { ScheduledBackup } from '../../../src/engine/jobs/unattended/schedule/scheduledBackup';
 import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
-import { hashFolder, readFixtures, storedFolderName, type StoredItem } from '../../releases/fixtureRecord';
+import {
+  hashFolder,
+  readFixtures,
+  storedFolderName,
+  type Fixture,
+  type StoredItem,
+} from '../../releases/fixtureRecord';
 import { releaseCommits, releasesFolder } from '../../releases/releaseArchives';
 import { testKey, useKeys } from '../../support/encryption/testKeys';
 import { finishRun } from '../../support/engine/engineRun';
@@ -60,11 +66,15 @@ describe('release fixtures @quick', () => {
   });
 });
 
-for (const { folder, record } of fixtures) {
-  describe(`files written by ${record.commit} from nats-server ${record.serverVersion} @quick`, () => {
+describe('files written by', () => {
+  useSpareThread();
+  for (const fixture of fixtures) describeFiles(fixture);
+});
+
+function describeFiles({ folder, record }: Fixture): void {
+  describe(`${record.commit} from nats-server ${record.serverVersion} @quick`, () => {
     const pathInCopy = useFixtureCopy(folder);
     useKeys([], [testKey]);
-    useSpareThread();
 
     it('match their recorded checksum', () => {
       assert.equal(hashFolder(join(folder, storedFolderName)), record.sha256);

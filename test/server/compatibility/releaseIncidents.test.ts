@@ -8,7 +8,7 @@ import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFil
 import { summarizeManifest } from '../../../src/engine/backupSet/manifest/summarizeManifest';
 import { readCatalogSet } from '../../../src/engine/catalog/readCatalogSet';
 import { decodeCatalogSet, encodeCatalogSet, readSetIndex } from '../../../src/engine/catalog/setIndex';
-import { incidentContext as context, readFixtures, storedFolderName } from '../../releases/fixtureRecord';
+import { incidentContext as context, readFixtures, storedFolderName, type Fixture } from '../../releases/fixtureRecord';
 import { createRewoundStream } from '../../releases/incidentSteps';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
@@ -19,6 +19,7 @@ import {
   runBackup,
   runRestore,
 } from '../../support/engine/engineRun';
+import { useSpareThread } from '../../support/engine/useSpareThread';
 import { mainLocation, useToolSite, type ToolSite } from '../../support/history/toolSite';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { findTestedPatchVersion, natsServerVersions } from '../../support/servers/tools';
@@ -46,7 +47,12 @@ function useLocation(fixture: string, { path, recordedAt }: { path: string; reco
   };
 }
 
-for (const { folder, record } of readFixtures()) {
+describe('among the incidents of a release,', () => {
+  useSpareThread();
+  for (const fixture of readFixtures()) describeIncidents(fixture);
+});
+
+function describeIncidents({ folder, record }: Fixture): void {
   const { commit, serverVersion, loss, repair, rewind, addedStart, salvage } = record;
   const version = findTestedPatchVersion(serverVersion);
 
