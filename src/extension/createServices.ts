@@ -142,7 +142,7 @@ export function createServices(context: ExtensionContext): Services {
   const operations = new Operations(transfers, runner, requests, settingsOf, undoFolders);
   const verifier = new BackupVerifier(settings, runner, backupSets);
 
-  const recoveries = new Recoveries(runner, settingsOf, backupSets, settings, failedRestores);
+  const recoveries = new Recoveries(runner, settingsOf, backupSets, settings, failedRestores, transfers);
   const runbooks = new Runbooks(recoveries, requests);
   const recoveryLiveUpdates = new LiveUpdates(contexts, connections, settings, log);
   const followedRecovery = new RecoveryRefresher(recoveries, contexts, recoveryLiveUpdates);

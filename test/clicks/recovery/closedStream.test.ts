@@ -3,9 +3,11 @@ import { createFollowers } from '../../support/application/followers';
 import { backlog, history, mergeCommand, useSwapSite, type SwapStep } from '../../support/application/useSwapSite';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { readPayloads } from '../../support/engine/replaceRun';
+import { eventually } from '../../support/eventually';
 import { newestV1Version } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { openWithContexts } from '../../support/vscode/openWithContexts';
+import type { VscodePage } from '../../support/vscode/vscodePage';
 
 describe('A stream that a killed operation has left closed', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
@@ -36,6 +38,13 @@ describe('A stream that a killed operation has left closed', () => {
     await site.assertOpen();
   }
 
+  async function assertNoResolutionInRecovery(vscode: VscodePage): Promise<void> {
+    await vscode.runContextMenuEntry('Contexts', /^test/, 'Assess Recovery…');
+    await vscode.treeRow('Recovery', /^test/);
+    await vscode.screenshot('closed-running-recovery');
+    assert.doesNotMatch(await vscode.view('Recovery').innerText(), /Resolve/);
+  }
+
   it("is resolved from its context's row in the next window", async () => {
     const vscode = await killAndOpen(ownLocation(), 'before the upload');
     await vscode.treeRow('Contexts', /^testunfinished operation/);
@@ -53,6 +62,8 @@ describe('A stream that a killed operation has left closed', () => {
 
   it('is not offered for a resolution while its operation is running, but as soon as that is killed', async () => {
     await site.loseBacklog();
+    // Open the window first, because that can take longer than the tool waits for its held request.
+    const vscode = await open(/^ORDERS/);
     const hold = (step: SwapStep) => (step === 'before the upload' ? new Promise(() => undefined) : undefined);
     const { child, ended } = site.start([...mergeCommand, '--safety-directory', ownLocation()], hold);
     const kill = async () => {
@@ -60,13 +71,32 @@ describe('A stream that a killed operation has left closed', () => {
       await ended;
     };
     cleanUp(child, kill);
-    const vscode = await open(/^testoperation in progress/);
+    await vscode.treeRow('Contexts', /^testoperation in progress/);
     await vscode.treeRow('Contexts', /^ORDERSrejects publishers/);
     await vscode.screenshot('closed-running');
     assert.doesNotMatch(await vscode.view('Contexts').innerText(), /Resolve|unfinished/);
+    await assertNoResolutionInRecovery(vscode);
     await kill();
+    await vscode.treeRow('Recovery', resolveRow);
     await vscode.treeRow('Contexts', resolveRow);
     await vscode.waitForNotification(/Publishers of ORDERS in test may be rejected/);
+  });
+
+  it('is not offered for a resolution while this window is replacing it', async () => {
+    await site.createBacklog();
+    await site.tool.run(0, 'backup', '--server', relayUrl(), '--name', 'test', '--directory', ownLocation());
+    const vscode = await open(/^ORDERS/);
+    await vscode.runCommand('NATS JetStream: Restore Streams…');
+    await vscode.pickNewestBackup();
+    await vscode.review.choose('ORDERS', 'Replace');
+    let proceed = (): void => undefined;
+    const checked = new Promise<void>((resolve) => (proceed = resolve));
+    const reached = site.holdAtSteps((step) => (step === 'before the upload' ? checked : undefined));
+    await vscode.review.press('Delete and Replace');
+    await vscode.typeInput('ORDERS');
+    await eventually(() => assert.ok(reached.has('before the upload')));
+    await assertNoResolutionInRecovery(vscode).finally(proceed);
+    await vscode.waitForNotification(/Restored ORDERS/);
   });
 
   it('is reopened by a repair if the record is on another machine', async () => {

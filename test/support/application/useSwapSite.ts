@@ -32,6 +32,7 @@ export const swapSteps = {
   'before the fence is deleted': /STREAM\.DELETE\._JETSTREAM_BACKUP_FENCE_/,
 };
 export type SwapStep = keyof typeof swapSteps;
+type StepHandler = (step: SwapStep, traffic: string) => Promise<unknown> | undefined;
 
 /** Steps whose traffic also occurs earlier, and the step that they follow. */
 const predecessors: Partial<Record<SwapStep, SwapStep>> = {
@@ -142,8 +143,8 @@ export function useSwapSite(version: string, replicas: number, serverConfig: Clu
     startApplication: async (habit: Habit, isWorkerIdle = false) =>
       (app = await DeclaringApplication.start(servers.url, { ...declarations, habit, isWorkerIdle })),
 
-    /** Starts the tool, and holds it the first time that it reaches each step until `onStep` resolves. */
-    start(args: string[], onStep: (step: SwapStep, traffic: string) => Promise<unknown> | undefined) {
+    /** Holds a swap the first time that it reaches each step until `onStep` resolves. Returns the steps so far. */
+    holdAtSteps(onStep: StepHandler) {
       const reached = new Set<SwapStep | undefined>([undefined]);
       hold = (bytes) => {
         const text = bytes.toString('latin1');
@@ -153,6 +154,12 @@ export function useSwapSite(version: string, replicas: number, serverConfig: Clu
         reached.add(step);
         return step && onStep(step, text);
       };
+      return reached;
+    },
+
+    /** Starts the tool, and holds it at its steps. */
+    start(args: string[], onStep: StepHandler) {
+      const reached = site.holdAtSteps(onStep);
       const { child, ended } = tool.start(...approved(args));
       return { child, reached, ended: ended.finally(() => (hold = undefined)) };
     },

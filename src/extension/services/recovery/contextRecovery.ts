@@ -29,11 +29,15 @@ export class ContextRecovery {
   private isPublicationQueued = false;
   private fingerprint = '';
 
-  /** @param onChange Receives whether the change affects what the user has to do, as opposed to a time or a lag. */
+  /**
+   * @param onChange Receives whether the change affects what the user has to do, as opposed to a time or a lag.
+   * @param isChanging Returns whether this window is running an operation that may close streams of the context.
+   */
   constructor(
     readonly context: string,
     private readonly assess: () => Promise<RecoveryReport>,
     private readonly onChange: (isSignificant: boolean) => void,
+    private readonly isChanging: () => boolean,
   ) {
     this.shown = { context, supposed: [] };
   }
@@ -79,7 +83,8 @@ export class ContextRecovery {
 
   /** Shows a report that the caller obtained, without the probes of a restore, which hold nothing to recover. */
   async update(report: RecoveryReport): Promise<void> {
-    this.actual = { ...report, streams: report.streams.filter(({ name }) => !isProbeName(name)) };
+    const streams = report.streams.filter(({ name }) => !isProbeName(name));
+    this.actual = { ...report, streams, closedStreams: this.selectClosedStreams(report) };
     this.error = undefined;
     await this.publish();
   }
@@ -95,6 +100,15 @@ export class ContextRecovery {
     this.selectedServers = servers;
     this.onChange(false);
     await this.publish();
+  }
+
+  /**
+   * Leaves out the newly closed streams if they may belong to a run of this window. A run requests an assessment when it
+   * ends, so a report that a queued assessment will replace may also have been read during a run.
+   */
+  private selectClosedStreams({ closedStreams = [] }: RecoveryReport): NonNullable<RecoveryReport['closedStreams']> {
+    if (!this.isChanging() && this.assessment?.again === undefined) return closedStreams;
+    return closedStreams.filter(({ name }) => this.actual?.closedStreams?.some((known) => known.name === name));
   }
 
   private async assessAndShow(): Promise<void> {

@@ -13,6 +13,7 @@ import { describeUnreadLocation, type UnreadLocation } from '../backups/listedBa
 import { signalOf } from '../runs/cancellation';
 import type { FailedRestores } from '../runs/failedRestores';
 import type { Runner } from '../runs/runner';
+import type { Transfers } from '../runs/transfers';
 import type { Settings } from '../settings';
 import { ContextRecovery, type ShownRecovery } from './contextRecovery';
 
@@ -42,6 +43,7 @@ export class Recoveries implements Disposable {
     private readonly sets: BackupSets,
     private readonly settings: Settings,
     private readonly failedRestores: FailedRestores,
+    private readonly transfers: Transfers,
   ) {}
 
   /** The state of the context in the Recovery view. */
@@ -113,6 +115,7 @@ export class Recoveries implements Disposable {
         context,
         () => this.assess(context),
         (isSignificant) => this.changes.fire({ context, isSignificant }),
+        () => this.transfers.listPendingChanges(context).length > 0,
       );
     this.viewed = recovery;
     this.changes.fire({ context, isSignificant: true });

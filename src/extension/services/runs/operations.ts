@@ -96,8 +96,12 @@ export class Operations implements Disposable {
   /** Returns whether a context has closed streams, and a process is known to be working on each of them. */
   isInProgress(context: string): boolean {
     const closed = [...this.closedStreamsOf(context).keys()];
-    const isRunning = (name: string) => this.running.some((each) => each.context === context && each.stream === name);
-    return closed.length > 0 && closed.every(isRunning);
+    return closed.length > 0 && closed.every((stream) => this.isRunning(context, stream));
+  }
+
+  /** Returns whether a process is known to be working on a stream. */
+  isRunning(context: string, stream: string): boolean {
+    return this.running.some((each) => each.context === context && each.stream === stream);
   }
 
   /** Returns the streams behind a fence whose operation has no record here, whether or not it is known to have ended. */

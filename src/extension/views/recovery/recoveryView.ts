@@ -86,12 +86,11 @@ function updateContextKey(shown: ShownRecovery | undefined): void {
 }
 
 /** Returns a row for each context that has unfinished operations, and for each record that cannot be read. */
-function buildOperationRows({ interrupted, problems }: Operations, shown: ShownRecovery | undefined): Row[] {
-  const closed = shown?.report?.closedStreams?.map(({ name, text }) => ({
-    context: shown.context,
-    stream: name,
-    text,
-  }));
+function buildOperationRows(operations: Operations, shown: ShownRecovery | undefined): Row[] {
+  const { interrupted, problems } = operations;
+  const closed = shown?.report?.closedStreams
+    ?.filter(({ name }) => !operations.isRunning(shown.context, name))
+    .map(({ name, text }) => ({ context: shown.context, stream: name, text }));
   const recorded = interrupted.map((operation) => ({ ...operation, text: describeOperation(operation) }));
   const contexts = groupBy([...(closed ?? []), ...recorded], ({ context }) => context);
   return [

@@ -41,6 +41,7 @@ export async function openMap(assess: () => RecoveryReport | Promise<RecoveryRep
     'test',
     async () => await nextAssess(),
     (isSignificant) => changes.push(isSignificant),
+    () => false,
   );
   const map = new RecoveryMap(recovery, (action) => Promise.resolve(actions.push(action)));
   await recovery.refresh();
