@@ -13,6 +13,8 @@ import { withClient } from '../../support/streams/sampleStreams';
 const rules = serverRules('2.14.9');
 /** An API subject that deletes the stream "1". Its last token is also a valid number for the first chunk. */
 const deleteCommandSubject = '$JS.API.STREAM.DELETE.1';
+/** The same command of an imported API. 2.14.11 and 2.15.4 reject a client's reply subject below `$JS` (`isReservedReply`). */
+const importedDeleteSubject = 'imported.STREAM.DELETE.1';
 
 /**
  * Tests replies from a JetStream API that is imported from another account. The responder in that account must not be
@@ -21,26 +23,29 @@ const deleteCommandSubject = '$JS.API.STREAM.DELETE.1';
 eachServer('a reply that names an API command as the data subject', (server) => {
   const settings = (): ConnectionSettings => ({ ...plainSettings(server().url), apiPrefix: 'theirs' });
 
-  /** Runs `operation` while `respond` simulates another account's API, and asserts that the stream still exists afterward. */
+  /** Runs `operation` while `respond` simulates another account's API, and asserts that nothing is sent to `subject`. */
   async function assertStreamSurvives(
+    subject: string,
     respond: (request: Msg, nc: NatsConnection) => void,
     operation: (connection: ServerConnection) => Promise<unknown>,
   ) {
     await withClient(server().url, async (nc, jsm) => {
       await jsm.streams.add({ name: '1', subjects: ['victim'] });
       nc.subscribe('theirs.>', { callback: (_, request) => respond(request, nc) });
+      const commands = nc.subscribe(subject, { callback: () => undefined });
       await nc.flush();
       const connection = await connectServer(settings(), { purpose: 'transfer' });
       try {
         await assert.rejects(operation(connection), {
           code: 'serverError',
-          message: /specified an unexpected subject for the transfer, "\$JS\.API/,
+          message: new RegExp(`specified an unexpected subject for the transfer, "${subject.replace('$', '\\$')}"`),
         });
         await connection.flush();
       } finally {
         await connection.close();
       }
       assert.deepEqual(await jsm.streams.names().next(), ['1']);
+      assert.equal(commands.getReceived(), 0);
     });
   }
 
@@ -48,6 +53,7 @@ eachServer('a reply that names an API command as the data subject', (server) => 
     const source = { next: () => Promise.resolve(undefined), checkSent: () => undefined };
     const listener = { reached: () => undefined, uploaded: () => undefined, refused: () => undefined };
     await assertStreamSurvives(
+      deleteCommandSubject,
       (request) => {
         const respond = (kind: string, fields: object) =>
           request.respond(JSON.stringify({ type: `io.nats.jetstream.api.v1.stream_${kind}_response`, ...fields }));
@@ -70,12 +76,13 @@ eachServer('a reply that names an API command as the data subject', (server) => 
       failed: new Promise<never>(() => undefined),
     };
     await assertStreamSurvives(
+      importedDeleteSubject,
       (snapshotRequest, nc) => {
         snapshotRequest.respond(
           '{"type":"io.nats.jetstream.api.v1.stream_snapshot_response","config":{"name":"S"},"state":{}}',
         );
         nc.publish(snapshotRequest.json<{ deliver_subject: string }>().deliver_subject, 'chunk', {
-          reply: deleteCommandSubject,
+          reply: importedDeleteSubject,
         });
       },
       (connection) => takeSnapshot(connection, rules, request, sink),
