@@ -82,9 +82,10 @@ export class ContextRecovery {
   }
 
   /** Shows a report that the caller obtained, without the probes of a restore, which hold nothing to recover. */
-  async update(report: RecoveryReport): Promise<void> {
+  async update({ closedStreams: found = [], ...report }: RecoveryReport): Promise<void> {
     const streams = report.streams.filter(({ name }) => !isProbeName(name));
-    this.actual = { ...report, streams, closedStreams: this.selectClosedStreams(report) };
+    const closedStreams = found.filter(({ name }) => this.canShowClosed(name));
+    this.actual = { ...report, streams, ...(closedStreams.length > 0 && { closedStreams }) };
     this.error = undefined;
     await this.publish();
   }
@@ -103,12 +104,12 @@ export class ContextRecovery {
   }
 
   /**
-   * Leaves out the newly closed streams if they may belong to a run of this window. A run requests an assessment when it
+   * Returns false for a newly closed stream that may belong to a run of this window. A run requests an assessment when it
    * ends, so a report that a queued assessment will replace may also have been read during a run.
    */
-  private selectClosedStreams({ closedStreams = [] }: RecoveryReport): NonNullable<RecoveryReport['closedStreams']> {
-    if (!this.isChanging() && this.assessment?.again === undefined) return closedStreams;
-    return closedStreams.filter(({ name }) => this.actual?.closedStreams?.some((known) => known.name === name));
+  private canShowClosed(stream: string): boolean {
+    if (!this.isChanging() && this.assessment?.again === undefined) return true;
+    return this.actual?.closedStreams?.some(({ name }) => name === stream) ?? false;
   }
 
   private async assessAndShow(): Promise<void> {
