@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { isUtf8 } from 'node:buffer';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { headers } from 'nats';
 import { exportMessages, type BackupResult } from '../../../src/engine';
@@ -88,7 +88,9 @@ for (const version of natsServerVersions)
       const { directory = '', streams } = (await runWithJson<BackupResult>(0, 'backup', '--incremental')).result;
       assert.deepEqual(streams[0]?.increment, { messages: 3 });
       await run(0, 'copy', directory, 'full', '--full');
-      for (const source of [directory, folder('full', 'prod', basename(directory))]) {
+      // The copy lacks the suffix that the name of a second backup within one second has.
+      const [copy = assert.fail('no copy')] = readdirSync(folder('full', 'prod')).filter((name) => /^\d/.test(name));
+      for (const source of [directory, folder('full', 'prod', copy)]) {
         const { out, log } = await run(0, 'messages', source, 'ORDERS');
         assert.deepEqual(parseLines(out), await readWithClient());
         assert.doesNotMatch(log, /may include/);
