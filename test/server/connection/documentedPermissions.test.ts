@@ -1,6 +1,4 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { AckPolicy, type JetStreamManager } from 'nats';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import { compareConfiguration } from '../../../src/engine/jobs/configuration/compare/compareLive';
@@ -24,38 +22,23 @@ import {
 } from '../../support/engine/engineRun';
 import { backUpStream, buildDeleteStreamRequest, planReplace, runReplace } from '../../support/engine/replaceRun';
 import { useBuckets } from '../../support/engine/useBuckets';
+import {
+  documentedRoles,
+  documentedSubscriptions,
+  extractQuotedSubjects,
+  permissionsSectionOf,
+  publishSubjectsOf,
+} from '../../support/servers/documentedRoles';
 import { eachServer } from '../../support/servers/eachServer';
-import { repositoryRoot } from '../../support/servers/tools';
 import { consume, deleteConsumer } from '../../support/streams/consumerClients';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const signal = new AbortController().signal;
-const permissionsDoc = readFileSync(join(repositoryRoot, 'docs', 'reference', 'permissions.md'), 'utf8');
-const sectionOf = (heading: string) =>
-  permissionsDoc.split('\n## ').find((section) => section.startsWith(heading)) ?? '';
-const extractQuotedSubjects = (text: string) =>
-  [...text.matchAll(/[`"]([^`"\n]+)[`"]/g)].map(([, subject = '']) => subject);
 
-const [introduction = '', , , ...rowLines] = sectionOf('Permissions by operation').split('\n|');
-const rows = rowLines.map((line) => {
-  const [operation = '', includes = '', publish = ''] = line.split('|').map((cell) => cell.trim());
-  return { operation, includes: includes.split(', ').filter(Boolean), publish: extractQuotedSubjects(publish) };
-});
-
-/**
- * Returns the publish subjects that docs/reference/permissions.md lists for an operation, including the subjects of other
- * operations that its table row includes.
- */
-function publishSubjectsOf(operation: string): string[] {
-  const row = rows.find((each) => each.operation === operation);
-  assert.ok(row, `docs/reference/permissions.md has no row "${operation}"`);
-  return [...new Set([...row.includes.flatMap(publishSubjectsOf), ...row.publish])];
-}
-
-const users = rows.map(({ operation }) => ({
+const users = documentedRoles.map((operation) => ({
   user: operation,
   password: 'secret',
-  permissions: { publish: publishSubjectsOf(operation), subscribe: extractQuotedSubjects(introduction) },
+  permissions: { publish: publishSubjectsOf(operation), subscribe: documentedSubscriptions },
 }));
 
 /**
@@ -68,8 +51,8 @@ const config = `
 
 describe('docs/reference/permissions.md', () => {
   it('gives the example user the permissions of a backup', () => {
-    const example = extractQuotedSubjects(sectionOf('Example: a backup user'));
-    assert.deepEqual(example.sort(), [...extractQuotedSubjects(introduction), ...publishSubjectsOf('Back up')].sort());
+    const example = extractQuotedSubjects(permissionsSectionOf('Example: a backup user'));
+    assert.deepEqual(example.sort(), [...documentedSubscriptions, ...publishSubjectsOf('Back up')].sort());
   });
 });
 

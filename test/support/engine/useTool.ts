@@ -17,8 +17,8 @@ export function buildToolEnv(home: string): NodeJS.ProcessEnv {
   return { ...compileCacheEnv, XDG_CONFIG_HOME: home, HOME: home, PATH: process.env['PATH'] };
 }
 
-export function startTool(args: readonly string[], cwd: string, env: NodeJS.ProcessEnv) {
-  const child = spawn(process.execPath, [toolFile, ...args], { cwd, env });
+export function startTool(args: readonly string[], cwd: string, env: NodeJS.ProcessEnv, file = toolFile) {
+  const child = spawn(process.execPath, [file, ...args], { cwd, env });
   const ended = Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
   return { child, ended: ended.then(([out, log]) => ({ code: child.exitCode, out, log })) };
 }

@@ -37,6 +37,8 @@ export interface ClusterOptions {
   flushDelayMs?: number | undefined;
   /** See `NatsServerOptions`. */
   maxCatchUpBytes?: number;
+  /** See `NatsServerOptions`. */
+  maxHaAssets?: number | undefined;
   /**
    * Names of the servers to start with little storage, so that they receive an R1 stream only through placement tags.
    * Use this for servers that a test kills: 2.9.10 assigns new streams to the server that had the most free disk space
@@ -81,6 +83,7 @@ async function startServers(name: string, options: ClusterOptions): Promise<Nats
         version: options.version,
         flushDelayMs: options.flushDelayMs,
         maxCatchUpBytes: options.maxCatchUpBytes,
+        maxHaAssets: options.maxHaAssets,
         ...(index === 0 && options.port !== undefined && { port: options.port }),
         ...(options.domain === undefined ? {} : { domain: options.domain }),
         ...(options.small?.includes(server) === true ? { maxFileStore: 16 * 1024 * 1024 } : {}),

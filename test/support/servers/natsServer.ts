@@ -20,6 +20,8 @@ export interface NatsServerOptions {
   maxFileStore?: number;
   /** Bytes that a leader sends ahead to the replicas that are catching up. Default: the server's own limit. */
   maxCatchUpBytes?: number | undefined;
+  /** Number of Raft groups above which a cluster places nothing more on the server. Default: unlimited. */
+  maxHaAssets?: number | undefined;
   /** JetStream domain. Default: none. */
   domain?: string;
   /** Encryption at rest. Default: none. */
@@ -113,7 +115,8 @@ async function startOnPort(options: NatsServerOptions, clientPort: number): Prom
   const encryption = key === undefined ? '' : `, key: ${JSON.stringify(key)}, cipher: ${cipher}`;
   const sync = options.flushDelayMs === undefined ? '' : ', sync_interval: always';
   const catchUp = options.maxCatchUpBytes === undefined ? '' : `, max_outstanding_catchup: ${options.maxCatchUpBytes}`;
-  const jetstreamBlock = `jetstream { store_dir: ${JSON.stringify(storeDirectory)}${domain}${fileStoreLimit}${encryption}${sync}${catchUp} }`;
+  const limits = options.maxHaAssets === undefined ? '' : `, limits { max_ha_assets: ${options.maxHaAssets} }`;
+  const jetstreamBlock = `jetstream { store_dir: ${JSON.stringify(storeDirectory)}${domain}${fileStoreLimit}${encryption}${sync}${catchUp}${limits} }`;
   const jetstream = options.jetstream === false ? '' : jetstreamBlock;
   // Put the JetStream block last so that it takes precedence. Without store_dir, all servers would share one directory.
   writeFileSync(configFile, `${options.config ?? ''}\n${jetstream}\n`);

@@ -1,0 +1,75 @@
+import { SeededRandom } from '../../support/mutation/seededRandom';
+import { hasArchiveV2, newestV1Version, newestVersion } from '../../support/servers/tools';
+import type { ComparedCase, Faults } from '../compareCase';
+import { coverPairs, type Combination } from '../coverPairs';
+import { runSituation, type AccountOutcome } from './runSituation';
+import { chooseShapes, type StreamShape } from './streamShapes';
+
+const dimensions = {
+  version: [newestV1Version, newestVersion],
+  command: ['restore', 'replace', 'merge', 'repair'],
+  surroundings: [
+    'no obstacle',
+    'the documented role',
+    'that role for named streams',
+    'a leaf node that forwards only that role',
+    'just enough streams',
+    'just enough storage',
+    'just enough max_ha_assets',
+    'a restart during the run',
+    'a load balancer and a recreated stream',
+  ],
+  earlier: ['no killed run', 'a killed replace', 'a killed restore'],
+  origin: ['the origin in the backup', 'a surviving origin'],
+  publishers: ['stopped publishers', 'running publishers'],
+  afterward: ['new leaders', 'a crash'],
+} as const;
+
+export interface Situation extends Combination<typeof dimensions> {
+  /** With more than one, the servers are a cluster. */
+  replicas: number;
+  shapes: StreamShape[];
+  /** Seed of the remaining choices, such as the step at which a run is killed. */
+  seed: number;
+}
+
+/** Returns the cases in which a command returns a backup to an account. */
+export function listAccountCases(replicas: number, seed: number): ComparedCase<AccountOutcome>[] {
+  const random = new SeededRandom(seed * 10 + replicas);
+  const isPossible = ({ command, surroundings, publishers }: Combination<typeof dimensions>) =>
+    (replicas > 1 || !/max_ha_assets|load balancer/.test(surroundings)) &&
+    // A replace removes the messages from before its pause, so none of them is owed.
+    (command !== 'replace' || publishers === 'stopped publishers');
+  return coverPairs(dimensions, random, isPossible).map((combination) => {
+    const { version, surroundings } = combination;
+    const shapes = chooseShapes(random, {
+      hasMemoryStreams: hasArchiveV2(version) && (replicas > 1 || surroundings !== 'a restart during the run'),
+      needsSizeLimit: surroundings === 'just enough storage',
+      // In a cluster, a hundred consumers cost as much as the rest of the account.
+      hasHundredConsumers: replicas === 1 || random.oneIn(8),
+    });
+    const situation = { ...combination, replicas, shapes, seed: random.intBelow(2 ** 31) };
+    return {
+      title: Object.values(combination).join(', '),
+      run: (tool) => runSituation(situation, tool),
+      isFlawless: ({ faults }) => faults.length === 0,
+      findRegressions: findAccountRegressions,
+    };
+  });
+}
+
+/**
+ * Returns the faults that the release does not have. If its command has failed, that may have left any stream in any
+ * state, so only a fault that is newly hidden counts.
+ */
+export function findAccountRegressions(current: AccountOutcome, released: readonly AccountOutcome[]): Faults {
+  const hasReleaseSucceeded = released.every(({ exitCode }) => exitCode === 0);
+  const known = released.flatMap(({ faults }) => faults);
+  return new Map(
+    current.faults.flatMap(({ name, detail, isReported }): [string, string][] => {
+      const same = known.filter((fault) => fault.name === name);
+      if (same.length === 0) return hasReleaseSucceeded || !isReported ? [[name, detail]] : [];
+      return !isReported && same.every((fault) => fault.isReported) ? [[`${name}, and nothing says so`, detail]] : [];
+    }),
+  );
+}

@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict';
+import type { NatsConnection } from 'nats';
+import { messageOf } from '../../../src/engine/errors';
+import { findOperations } from '../../../src/engine/jobs/journal/findOperations';
+import type { Situation } from './accountCases';
+import { requestApi, settle } from './accountClient';
+import type { AccountSite } from './accountSite';
+import { describeShape, isVolatile } from './streamShapes';
+import type { UsedStream } from './usedStream';
+
+export interface AccountFault {
+  /** What is wrong, and with which stream. */
+  name: string;
+  detail: string;
+  /** Whether the user has learned of a problem, by the command's exit code or a record of an unfinished operation. */
+  isReported: boolean;
+}
+
+/** An account after the situation's command. */
+export interface UsedAccount {
+  situation: Situation;
+  site: AccountSite;
+  nc: NatsConnection;
+  streams: UsedStream[];
+  /** Names of the account's other streams. */
+  others: string[];
+  exitCode: number | null;
+  /** Command line of the account's regular backup. */
+  backup: string[];
+}
+
+/**
+ * Continues after a command as production does, and returns all that differs from the ideal. Unlike `checkAftermath`, it
+ * goes on after a fault, because a limit that the release has too must not hide a regression in another stream.
+ */
+export async function findFaults(account: UsedAccount): Promise<AccountFault[]> {
+  const { situation, site, nc, exitCode } = account;
+  const { operations } = await findOperations(site.location);
+  const faults: AccountFault[] = [];
+  const check = (name: string, body: () => unknown, isReported = exitCode !== 0 || operations.length > 0) =>
+    (async () => await body())().then(
+      () => true,
+      (error: unknown) => !faults.push({ name, detail: messageOf(error).split('\n')[0]!, isReported }),
+    );
+  /** Runs a step for each stream, and returns the streams that have passed it. */
+  const checkEach = async (streams: UsedStream[], fault: string, step: (stream: UsedStream) => Promise<void>) => {
+    const passes = await Promise.all(
+      streams.map((stream) => {
+        const isReported = exitCode !== 0 || operations.some((operation) => operation.stream === stream.name);
+        return check(`${describeShape(stream.shape)} ${fault}`, () => step(stream), isReported);
+      }),
+    );
+    return streams.filter((_, index) => passes[index]);
+  };
+
+  await check('The command fails', () => assert.ok(exitCode === 0, `exit code ${exitCode}`));
+  await check('An operation is unfinished', () => assertNone(operations.map(({ stream }) => stream)));
+  await check('A temporary stream remains', async () => {
+    const { streams } = await settle(() => requestApi<{ streams: string[] | null }>(nc, 'STREAM.NAMES'));
+    const expected = [...account.others, ...account.streams.map(({ name }) => name)];
+    assertNone((streams ?? []).filter((name) => !expected.includes(name)));
+  });
+  const configured = await checkEach(account.streams, 'is missing or changed', (each) => each.checkConfig());
+  await checkEach(configured, 'lacks a consumer or its replicas', (each) => each.checkConsumers());
+  const open = await checkEach(configured, 'rejects publishers', (each) => each.publish('later', 1));
+
+  const drain = (streams: UsedStream[]) => checkEach(streams, 'delivers wrongly', (each) => each.drain());
+  const movesLeaders = situation.afterward === 'new leaders' && situation.replicas > 1;
+  const volatile = open.filter(({ shape }) => !movesLeaders && isVolatile(shape));
+  await drain(volatile);
+  if (movesLeaders) await checkEach(open, 'keeps its leaders', (each) => each.moveLeaders());
+  else await (situation.afterward === 'a crash' ? site.crash() : site.restartFirstServer());
+  const lasting = open.filter((stream) => !volatile.includes(stream));
+  await drain(await checkEach(lasting, 'rejects publishers afterward', (each) => each.publish('last', 1)));
+
+  const lost = account.streams.filter(({ shape }) => !movesLeaders && isVolatile(shape));
+  const selection = lost.flatMap(({ name }) => ['--exclude', name]);
+  for (const command of [account.backup, ['status']])
+    await check(`The next ${command[0]} fails`, async () => {
+      const { code } = await site.runAsAdmin([...command, ...selection]);
+      assert.ok(code === 0, `exit code ${code}`);
+    });
+  return faults;
+}
+
+function assertNone(names: readonly string[]): void {
+  assert.ok(names.length === 0, names.join(', '));
+}

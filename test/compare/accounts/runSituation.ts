@@ -1,0 +1,233 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { setTimeout as delay } from 'node:timers/promises';
+import { RetentionPolicy, StorageType, type NatsConnection } from 'nats';
+import { messageOf } from '../../../src/engine/errors';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
+import { SeededRandom } from '../../support/mutation/seededRandom';
+import type { ComparedTool, Outcome } from '../compareCase';
+import type { Situation } from './accountCases';
+import { requestApi, settle, withPlainClient } from './accountClient';
+import { AccountSite, type Disturbance } from './accountSite';
+import { findFaults, type AccountFault } from './findFaults';
+import { buildOriginConfig, describeShape, originName } from './streamShapes';
+import { UsedStream } from './usedStream';
+
+export interface AccountOutcome extends Outcome {
+  /** Null if the command hung. */
+  exitCode: number | null;
+  faults: AccountFault[];
+}
+
+/** A memory stream that is in no backup, and that its application declares again. */
+const bystander = { name: 'BYSTANDER', subjects: ['bystander'], storage: StorageType.Memory };
+const uploadRequest = /^H?PUB \S+\.STREAM\.RESTORE\.S\d+ /m;
+const commandLines = {
+  restore: ['restore'],
+  replace: ['restore', '--existing', 'replace', '--next-sequence', 'auto'],
+  merge: ['restore', '--existing', 'merge'],
+  repair: ['repair', '--confirm', '*'],
+};
+
+/** Gives an account its history, runs the situation's command, and returns the faults that the account has afterward. */
+export async function runSituation(situation: Situation, tool: ComparedTool): Promise<AccountOutcome> {
+  return await AccountSite.with(situation, tool, (site) =>
+    withPlainClient(site.url, (nc) =>
+      new SituationRun(situation, site, nc).run().catch((error: unknown) => {
+        throw new Error([messageOf(error), ...site.transcript].join('\n'), { cause: error });
+      }),
+    ),
+  );
+}
+
+class SituationRun {
+  private readonly random: SeededRandom;
+  private readonly streams: UsedStream[];
+  private readonly hasOriginInBackup: boolean;
+
+  constructor(
+    private readonly situation: Situation,
+    private readonly site: AccountSite,
+    private readonly nc: NatsConnection,
+  ) {
+    this.random = new SeededRandom(situation.seed);
+    this.streams = situation.shapes.map((shape) => new UsedStream(nc, shape, situation.replicas));
+    this.hasOriginInBackup = situation.origin === 'the origin in the backup';
+  }
+
+  async run(): Promise<AccountOutcome> {
+    const { situation, site, streams } = this;
+    const { command, earlier } = situation;
+    const backup = [
+      'backup',
+      '--exclude',
+      bystander.name,
+      ...(this.hasOriginInBackup ? [] : ['--exclude', originName]),
+    ];
+    await this.createHistory(backup);
+
+    const victims = earlier === 'no killed run' ? [] : this.chooseVictims();
+    // A mirror or sourcing stream cannot be merged, and neither can messages that no consumer needs.
+    const selected = streams.filter(
+      ({ shape }) => command !== 'merge' || (shape.role === 'stream' && shape.consumers !== 'an ephemeral'),
+    );
+    await this.causeIncident(selected.filter((stream) => !victims.includes(stream)));
+    if (victims.length > 0) await this.killEarlierRun(victims);
+
+    const names = [
+      ...selected.map(({ name }) => name),
+      ...(this.hasOriginInBackup && command !== 'merge' ? [originName] : []),
+    ];
+    const skip = command === 'restore' && victims.length > 0 ? ['--existing', 'skip'] : [];
+    const args = [...commandLines[command], ...skip, ...select(names)];
+    const startTime = performance.now();
+    const { code } = await this.withPublishers(() => site.runInSurroundings(args, this.chooseDisturbance()));
+    const seconds = Math.round((performance.now() - startTime) / 1000);
+
+    const faults = await findFaults({
+      situation,
+      site,
+      nc: this.nc,
+      streams,
+      exitCode: code,
+      backup,
+      others: [originName, bystander.name],
+    });
+    const lines = [
+      ...situation.shapes.map(describeShape),
+      ...site.transcript,
+      ...faults.map(({ name, detail }) => `Fault: ${name}: ${detail}`),
+    ];
+    return {
+      exitCode: code,
+      faults,
+      summary: `exit ${code} after ${seconds} s, ${faults.length} faults`,
+      transcript: lines.join('\n'),
+    };
+  }
+
+  /** Creates the streams with finished work and their backlogs, and backs them up. */
+  private async createHistory(backup: string[]): Promise<void> {
+    const { nc, situation, streams } = this;
+    await settle(() => requestApi(nc, `STREAM.CREATE.${originName}`, buildOriginConfig(situation.replicas)));
+    if (/restart|recreated/.test(situation.surroundings)) await this.declareBystander();
+    const subscriptions = await inParallel(streams, 8, async (stream) => {
+      const { consumers, backlog } = stream.shape;
+      await stream.declare();
+      const subscription = consumers === 'an ephemeral' ? await stream.subscribeEphemeral() : undefined;
+      await stream.publish('done', 1);
+      await stream.awaitBacklog();
+      await stream.drain();
+      if (backlog === 'a backlog') await stream.publish('waiting', consumers === 'a hundred' ? 3 : 10);
+      await stream.awaitBacklog();
+      return subscription;
+    });
+    assert.equal((await this.site.runAsAdmin(backup)).code, 0, 'The first backup has failed.');
+    for (const subscription of subscriptions) subscription?.unsubscribe();
+  }
+
+  private async declareBystander(): Promise<void> {
+    await settle(() => requestApi(this.nc, `STREAM.CREATE.${bystander.name}`, bystander));
+  }
+
+  /** Returns the streams of the killed run: one of each retention, if the account has a suitable one. */
+  private chooseVictims(): UsedStream[] {
+    const plain = this.streams.filter(({ shape }) => shape.role === 'stream' && shape.consumers !== 'an ephemeral');
+    return Object.values(RetentionPolicy).flatMap((retention) => {
+      const candidates = plain.filter(({ shape }) => shape.retention === retention);
+      return candidates.length === 0 ? [] : this.random.pick(candidates);
+    });
+  }
+
+  /** Does the damage that the command is meant to undo. */
+  private async causeIncident(streams: UsedStream[]): Promise<void> {
+    const { command } = this.situation;
+    const isWipe = command === 'restore' || command === 'repair';
+    const afterWipe = streams.map(() => this.random.pick(['missing', 'unused', 'used']));
+    await inParallel(streams, 8, async (stream, index) => {
+      const isFollower = stream.shape.role !== 'stream';
+      if (isWipe) await stream.delete();
+      if (command === 'merge') await stream.purge();
+      const isDeclared = command === 'repair' && !isFollower && afterWipe[index] !== 'missing';
+      if (isDeclared && stream.shape.consumers !== 'an ephemeral') await stream.declare();
+      if (isFollower && !this.hasOriginInBackup) await stream.publish('new', 2);
+      else if (command === 'replace') await stream.publish('new', 2, 'removed');
+      else if (command === 'merge') await stream.publish('new', 2);
+      else if (isDeclared && stream.shape.consumers !== 'an ephemeral' && afterWipe[index] === 'used')
+        await stream.publish('new', 2);
+    });
+    if (isWipe && this.hasOriginInBackup) await requestApi(this.nc, `STREAM.DELETE.${originName}`);
+  }
+
+  /** Starts a replace or a restore of some streams, and kills it at one of their steps. */
+  private async killEarlierRun(victims: UsedStream[]): Promise<void> {
+    const { command, earlier } = this.situation;
+    const isReplace = earlier === 'a killed replace';
+    const fate = ({ merge: 'owed', replace: 'removed', restore: 'optional', repair: 'optional' } as const)[command];
+    const killAtStep = this.random.pick([killBeforeUpload, killAfterUpload]);
+    for (const stream of victims) {
+      await (isReplace ? stream.publish('new', 2, fate) : stream.delete());
+      const args = [...commandLines[isReplace ? 'replace' : 'restore'], ...select([stream.name])];
+      await this.site.runAsAdmin(args, killAtStep(stream.name));
+    }
+  }
+
+  private chooseDisturbance(): Disturbance | undefined {
+    const moment = { request: uploadRequest, skip: this.random.intBelow(3) };
+    const disturbances: Partial<Record<Situation['surroundings'], Disturbance['cause']>> = {
+      'a restart during the run': async () => {
+        await this.site.restartFirstServer();
+        await this.declareBystander();
+      },
+      'a load balancer and a recreated stream': async () => {
+        await requestApi(this.nc, `STREAM.DELETE.${bystander.name}`);
+        await this.declareBystander();
+      },
+    };
+    const cause = disturbances[this.situation.surroundings];
+    return cause && { ...moment, cause };
+  }
+
+  /** Runs `body` while the situation's publishers write to every stream that has subjects. */
+  private async withPublishers<T>(body: () => Promise<T>): Promise<T> {
+    let isRunning = this.situation.publishers === 'running publishers';
+    const publishers = this.streams
+      .filter(({ shape }) => shape.role === 'stream')
+      .map(async (stream) => {
+        while (isRunning) await Promise.all([stream.tryToPublish(), delay(250)]);
+      });
+    try {
+      return await body();
+    } finally {
+      isRunning = false;
+      await Promise.all(publishers);
+    }
+  }
+}
+
+function select(names: readonly string[]): string[] {
+  return ['--yes', ...names.flatMap((name) => ['--stream', name, '--confirm', name])];
+}
+
+function killBeforeUpload(stream: string): Disturbance {
+  return {
+    request: new RegExp(`^H?PUB \\S+\\.STREAM\\.RESTORE\\.${stream} `, 'm'),
+    // The relay closes the connection before it forwards the request.
+    cause: async (tool) => {
+      tool.kill('SIGKILL');
+      await once(tool, 'close');
+      await delay(100);
+    },
+  };
+}
+
+function killAfterUpload(stream: string): Disturbance {
+  return {
+    request: new RegExp(`^H?PUB \\S+\\.SNAPSHOT\\.RESTORE\\.${stream}\\.\\S+ \\S+ 0\\r`, 'm'),
+    // The connection stays open until the server has loaded the stream.
+    cause: (tool) => {
+      tool.kill('SIGSTOP');
+      setTimeout(() => tool.kill('SIGKILL'), 1000);
+    },
+  };
+}

@@ -1,0 +1,194 @@
+import assert from 'node:assert/strict';
+import { AckPolicy, RetentionPolicy, type NatsConnection, type StreamConfig, type Subscription } from 'nats';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
+import { assertReceived } from '../../support/application/ledger';
+import { publishOnce, readConsumerInfo, readStreamInfo, receiveWaiting, requestApi, settle } from './accountClient';
+import { buildStreamConfig, listConsumerConfigs, listSubjects, type StreamShape } from './streamShapes';
+
+interface Message {
+  subject: string;
+  payload: string;
+}
+
+/** Number of a stream's consumers that are used concurrently. */
+const concurrentConsumers = 10;
+
+/** One stream as its application uses it, with the messages that its consumers are owed. */
+export class UsedStream {
+  readonly name: string;
+  /** The acknowledged messages that no consumer has received. */
+  private owed: Message[] = [];
+  /** The payloads that may arrive, but need not: their publisher got no reply, or the user may have chosen to remove them. */
+  private readonly optional = new Set<string>();
+  private readonly consumers;
+  private readonly subjects;
+  private count = 0;
+
+  constructor(
+    private readonly nc: NatsConnection,
+    readonly shape: StreamShape,
+    private readonly replicas: number,
+  ) {
+    this.name = shape.name;
+    this.consumers = listConsumerConfigs(shape);
+    this.subjects = listSubjects(shape);
+  }
+
+  /** Creates the stream and its pull consumers. */
+  async declare(): Promise<void> {
+    const { nc, name } = this;
+    await settle(() => requestApi(nc, `STREAM.CREATE.${name}`, buildStreamConfig(this.shape, this.replicas)));
+    await inParallel(this.consumers, concurrentConsumers, (config) =>
+      settle(() => requestApi(nc, `CONSUMER.CREATE.${name}.${config.name}`, { stream_name: name, config })),
+    );
+  }
+
+  /** Creates the ephemeral consumer, which lives until shortly after the end of the returned subscription. */
+  async subscribeEphemeral(): Promise<Subscription> {
+    const { nc, name, shape } = this;
+    const subject = `deliver.${name}`;
+    const acknowledges = shape.backlog === 'no backlog';
+    const subscription = nc.subscribe(subject, { callback: (_, message) => acknowledges && message.respond('+ACK') });
+    const config = {
+      deliver_subject: subject,
+      ack_policy: AckPolicy.Explicit,
+      ack_wait: 600e9,
+      inactive_threshold: 5e9,
+    };
+    await settle(() => requestApi(nc, `CONSUMER.CREATE.${name}`, { stream_name: name, config }));
+    return subscription;
+  }
+
+  async delete(): Promise<void> {
+    await requestApi(this.nc, `STREAM.DELETE.${this.name}`);
+  }
+
+  async purge(): Promise<void> {
+    await requestApi(this.nc, `STREAM.PURGE.${this.name}`);
+  }
+
+  /** Publishes `rounds` messages to each subject. They are owed, unless `fate` says otherwise. */
+  async publish(label: string, rounds: number, fate: 'owed' | 'optional' | 'removed' = 'owed'): Promise<void> {
+    for (let round = 0; round < rounds; round += 1)
+      await inParallel(this.subjects, concurrentConsumers, async (subject) => {
+        const payload = this.createPayload(label);
+        await settle(() => publishOnce(this.nc, subject, payload), 20_000);
+        if (fate === 'owed') this.owed.push({ subject, payload });
+        if (fate === 'optional') this.optional.add(payload);
+      });
+  }
+
+  /** Publishes one message, as an application that goes on if the stream rejects it. */
+  async tryToPublish(): Promise<void> {
+    const message = { subject: this.subjects[0]!, payload: this.createPayload('meanwhile') };
+    await publishOnce(this.nc, message.subject, message.payload).then(
+      () => this.owed.push(message),
+      () => this.optional.add(message.payload),
+    );
+  }
+
+  private createPayload(label: string): string {
+    return `${this.name} ${label} ${++this.count}`;
+  }
+
+  /** Waits until the consumers have the owed messages, which takes a moment in a mirror or a sourcing stream. */
+  async awaitBacklog(): Promise<void> {
+    const { nc, name, shape } = this;
+    if (shape.consumers === 'an ephemeral' && shape.backlog === 'a backlog')
+      await settle(async () => assert.ok((await readStreamInfo(nc, name)).state.messages >= this.owed.length));
+    await inParallel(this.consumers, concurrentConsumers, (consumer) =>
+      settle(async () => {
+        const { num_pending: pending } = await readConsumerInfo(nc, name, consumer.name);
+        assert.ok(pending >= this.listOwed(consumer).length, `${consumer.name} of ${name} lacks its backlog`);
+      }),
+    );
+  }
+
+  /** Throws unless the stream has the configuration that its application declares. */
+  async checkConfig(): Promise<void> {
+    const { config } = await settle(() => readStreamInfo(this.nc, this.name), 15_000);
+    const declared = { max_msgs: -1, max_bytes: -1, ...buildStreamConfig(this.shape, this.replicas) };
+    const fields: (keyof StreamConfig)[] = [
+      'subjects',
+      'retention',
+      'storage',
+      'num_replicas',
+      'max_msgs',
+      'max_bytes',
+    ];
+    const differing = fields.filter(
+      (field) => JSON.stringify(config[field]) !== JSON.stringify((declared as StreamConfig)[field]),
+    );
+    assert.ok(
+      differing.length === 0,
+      differing.map((field) => `${field} is ${JSON.stringify(config[field])}`).join(', '),
+    );
+  }
+
+  /** Throws unless each consumer exists, with as many replicas as the server gives a new one. */
+  async checkConsumers(): Promise<void> {
+    await inParallel(this.consumers, concurrentConsumers, ({ name, durable_name: durable }) =>
+      settle(async () => {
+        const { cluster } = await readConsumerInfo(this.nc, this.name, name);
+        const replicas = 1 + (cluster?.replicas?.length ?? 0);
+        const isReplicated = durable !== undefined || this.shape.retention !== RetentionPolicy.Limits;
+        assert.ok(!isReplicated || replicas === this.replicas, `${name} has ${replicas} of ${this.replicas} replicas`);
+      }, 15_000),
+    );
+  }
+
+  /** Asks the leaders of the stream and of its first consumers to step down. */
+  async moveLeaders(): Promise<void> {
+    const groups = [
+      ['STREAM', this.name],
+      ...this.consumers.slice(0, 2).map(({ name }) => ['CONSUMER', `${this.name}.${name}`]),
+    ];
+    for (const [kind, name] of groups)
+      await settle(async () => {
+        const { cluster } = await requestApi<{ cluster?: { replicas?: object[] } }>(this.nc, `${kind}.INFO.${name}`);
+        if (cluster?.replicas !== undefined) await requestApi(this.nc, `${kind}.LEADER.STEPDOWN.${name}`);
+      });
+  }
+
+  /** Receives all messages, and throws unless each consumer gets exactly what it is owed. */
+  async drain(): Promise<void> {
+    const { nc, name, shape } = this;
+    if (shape.consumers === 'an ephemeral') return await this.checkMessageCount();
+    await inParallel(this.consumers, concurrentConsumers, async (consumer) => {
+      const payloads = this.listOwed(consumer);
+      const received = new Map<number, string>();
+      await settle(async () => {
+        await receiveWaiting(nc, name, consumer.name, received);
+        const { num_pending: pending, num_ack_pending: unacknowledged } = await readConsumerInfo(
+          nc,
+          name,
+          consumer.name,
+        );
+        assert.equal(pending + unacknowledged, 0);
+        // Messages arrive in order, so no earlier one can follow the last.
+        assert.ok(payloads.length === 0 || [...received.values()].includes(payloads.at(-1)!));
+      }).catch(() => undefined);
+      assertReceived(
+        consumer.name,
+        [...received.values()].filter((each) => !this.optional.has(each)),
+        { payloads },
+      );
+    });
+    this.owed = [];
+  }
+
+  /** Checks a stream without a lasting consumer. With interest retention, it owes nothing. */
+  private async checkMessageCount(): Promise<void> {
+    const { retention, backlog } = this.shape;
+    if (retention === RetentionPolicy.Interest || (retention === RetentionPolicy.Workqueue && backlog === 'no backlog'))
+      return;
+    await settle(async () => {
+      const { messages } = (await readStreamInfo(this.nc, this.name)).state;
+      assert.ok(messages >= this.owed.length, `it missed messages: it has ${messages} of ${this.owed.length}`);
+    }, 45_000);
+  }
+
+  private listOwed({ filter_subject: filter }: { filter_subject?: string }): string[] {
+    return this.owed.filter(({ subject }) => filter === undefined || subject === filter).map(({ payload }) => payload);
+  }
+}

@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { findAccountRegressions } from '../../compare/accounts/accountCases';
+import { compareCase, type ComparedCase } from '../../compare/compareCase';
+import { coverPairs } from '../../compare/coverPairs';
+import { intendedDifferences } from '../../compare/intendedDifferences';
+import { readPage } from '../../support/manual';
+import { SeededRandom } from '../../support/mutation/seededRandom';
+
+/** Returns the outcome of a run. A fault that ends with `!` was reported to the user. */
+function toOutcome(faults: string[], exitCode = 0) {
+  return {
+    summary: '',
+    transcript: '',
+    exitCode,
+    faults: faults.map((each) => ({ name: each.replace('!', ''), detail: '', isReported: each.endsWith('!') })),
+  };
+}
+
+describe('the comparison with a release', () => {
+  it('covers every possible pair of values with few combinations', () => {
+    const values = [1, 2, 3];
+    const dimensions = { a: values, b: values, c: values, d: values };
+    const chosen = coverPairs(dimensions, new SeededRandom(1), ({ a, b }) => a !== b);
+    const countPairs = (first: keyof typeof dimensions, second: keyof typeof dimensions) =>
+      new Set(chosen.map((each) => `${each[first]} ${each[second]}`)).size;
+    assert.deepEqual(
+      [countPairs('a', 'b'), countPairs('a', 'c'), countPairs('b', 'd'), countPairs('c', 'd')],
+      [6, 9, 9, 9],
+    );
+    assert.ok(chosen.length <= 14, `${chosen.length} combinations`);
+  });
+
+  for (const [title, current, released, expected] of [
+    ['reports a fault that the release lacks', toOutcome(['loss', 'limit']), toOutcome(['limit']), ['loss']],
+    ['reports a fault that is newly hidden', toOutcome(['loss']), toOutcome(['loss!']), ['loss, and nothing says so']],
+    ['excuses a reported fault if the release fails too', toOutcome(['a!'], 3), toOutcome(['b!'], 3), []],
+    ['reports a hidden fault even if the release fails', toOutcome(['a']), toOutcome(['b!'], 3), ['a']],
+  ] as const)
+    it(title, () => assert.deepEqual([...findAccountRegressions(current, [released]).keys()], expected));
+
+  for (const [title, current, release, expected] of [
+    ['does not run the release for a flawless case', [[]], [], []],
+    ['reports a fault that appears in two of three runs', [['loss'], [], ['loss']], [[], []], ['loss']],
+    ['passes a fault that appears only once', [['loss'], [], []], [[]], []],
+    ['excuses a race that the release shows in a repetition', [['loss'], ['loss']], [[], ['loss']], []],
+    ['does not repeat an intended difference', [['intended']], [[]], []],
+  ] as [string, string[][], string[][], string[]][])
+    it(title, async () => {
+      const each: ComparedCase<ReturnType<typeof toOutcome>> = {
+        title,
+        run: ({ version }) => Promise.resolve(toOutcome((version === 'now' ? current : release).shift()!)),
+        isFlawless: ({ faults }) => faults.length === 0,
+        findRegressions: findAccountRegressions,
+      };
+      const tools = { current: { version: 'now', file: '' }, release: { version: 'release', file: '' } };
+      const { regressions } = await compareCase(each, tools, (fault) => fault === 'intended');
+      assert.deepEqual([[...regressions.keys()], current, release], [expected, [], []]);
+    });
+
+  it('accepts only differences that the changelog announces', () => {
+    const changelog = readPage('CHANGELOG.md').replaceAll(/\s+/g, ' ');
+    assert.deepEqual(
+      intendedDifferences.filter(({ sentence }) => !changelog.includes(sentence)),
+      [],
+    );
+  });
+});
