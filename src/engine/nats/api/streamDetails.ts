@@ -117,7 +117,7 @@ export async function hasSubject(connection: ServerConnection, stream: string, s
 }
 
 /**
- * Reads the sequence and time of the first message at or above a sequence. Returns undefined if there is none.
+ * Reads the sequence and time of the first message at or above a sequence that matches a filter. Returns undefined if there is none.
  *
  * @throws BackupError as `apiRequest` and `assertCanReadMessages`
  */
@@ -125,10 +125,11 @@ export async function findFirstMessageFrom(
   api: JetStreamApi,
   info: StreamInfo,
   sequence: bigint,
+  filter = '>',
 ): Promise<{ sequence: bigint; time: string } | undefined> {
   await assertCanReadMessages(api, info);
   const stream = info.config.name;
-  const body = { seq: sequence, next_by_subj: '>' };
+  const body = { seq: sequence, next_by_subj: filter };
   const message = await requestMessage(api.connection, stream, `Reading a message of ${stream}`, body);
   return message && { sequence: bigintOf(message['seq']), time: textOf(message['time']) };
 }

@@ -14,6 +14,7 @@ import { inParallel } from '../../../util/async/inParallel';
 import { maxBigint, minBigint } from '../../../util/bigintBounds';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { countOf, formatBytes, formatDuration, groupDigits } from '../../../util/text/format';
+import { countPassedJobs } from './countPassedJobs';
 import { differsFromLive, type PlannedConfiguration } from './plan';
 import { findInterestLoss, hasLastingInterest, needsAllMessages, StreamInterest } from './streamInterest';
 
@@ -96,8 +97,8 @@ function gainsInterest({ change, live, wanted }: PlannedConfiguration): boolean 
 }
 
 /**
- * Counts the messages that a consumer update removes from an interest stream: those in which no other consumer has
- * interest.
+ * Counts the messages that a consumer update removes. In an interest stream, those are the messages in which no other consumer
+ * has interest. In a work queue, they are the jobs that a wider filter passes over.
  *
  * @param info Stream info with the configuration that the stream will have at that point.
  * @param interestCache Interest data already read, by stream. Updates evaluated with it are treated as applied.
@@ -111,10 +112,15 @@ export async function countConsumerMessagesAtRisk(
   interestCache = new Map<string, Promise<StreamInterest>>(),
 ): Promise<MessagesAtStake | undefined> {
   const { config, state } = info;
-  if (state.messages === 0 || stringField(config, 'retention') !== 'interest' || live === undefined) return undefined;
-  const loss = findInterestLoss(consumer, live, desired, config, api.rules.version);
-  if (loss === undefined) return undefined;
+  if (state.messages === 0 || live === undefined) return undefined;
   const throwIfCanceled = () => throwIfAborted(signal, `Counting messages in stream ${config.name}`);
+  const retention = stringField(config, 'retention');
+  if (retention === 'workqueue') {
+    const update = { name: consumer, live, desired };
+    return await countOrAssumeAll(state.messages, () => countPassedJobs(api, info, update, throwIfCanceled));
+  }
+  const loss = retention === 'interest' && findInterestLoss(consumer, live, desired, config, api.rules.version);
+  if (!loss) return undefined;
   return await countOrAssumeAll(state.messages, async () => {
     const interest = interestCache.get(config.name) ?? StreamInterest.read(api, info, throwIfCanceled);
     interestCache.set(config.name, interest);

@@ -1,0 +1,71 @@
+import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
+import { subjectsOverlap } from '../../../config/names/subjects';
+import { findUncoveredSubjects } from '../../../config/verdict/server/subjectChecks';
+import type { ConsumerConfig, ConsumerInfo, StreamInfo } from '../../../model';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { countMessagesBySubject, findFirstMessageFrom } from '../../../nats/api/streamDetails';
+import type { MessagesAtStake } from '../../../results/configurationResults';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
+import { inParallel } from '../../../util/async/inParallel';
+import { isServerVersionAtLeast } from '../../../util/serverVersion';
+import { joinFirstNames } from '../../../util/text/format';
+
+/** Maximum number of subjects whose messages are compared with the consumer's position. The others count as passed. */
+const maxInspectedSubjects = 500;
+
+/**
+ * Counts the jobs of a work queue that a consumer has passed, and that only its new filter matches. The server treats them as
+ * acknowledged, and deletes them when it next checks the consumer's state, for example after a restart. Servers before 2.9.16 have no such
+ * check.
+ *
+ * @param throwIfCanceled Called before each request. Throws if the run is canceled.
+ */
+export async function countPassedJobs(
+  api: JetStreamApi,
+  info: StreamInfo,
+  { name, live, desired }: { name: string; live: ConsumerConfig; desired: ConsumerConfig },
+  throwIfCanceled: () => void,
+): Promise<MessagesAtStake | undefined> {
+  if (!isServerVersionAtLeast(api.rules.version, 9, 16)) return undefined;
+  const before = effectiveFiltersOf(live);
+  const added = findUncoveredSubjects(effectiveFiltersOf(desired), before);
+  const consumer = added.length === 0 ? undefined : await api.findConsumer(info.config.name, name);
+  if (consumer === undefined) return undefined;
+  const position = findHighestPosition(consumer, info);
+  if (position < info.state.firstSeq) return undefined;
+  const matches = (filters: string[], subject: string) => filters.some((filter) => subjectsOverlap(filter, subject));
+  const totals = await countMessagesBySubject(api, info, throwIfCanceled);
+  const gained = await mapYielding(totals, ([subject, total]) =>
+    matches(added, subject) && !matches(before, subject) ? [{ subject, total }] : [],
+  );
+  const findSequenceFrom = async (sequence: bigint, subject: string) => {
+    throwIfCanceled();
+    return (await findFirstMessageFrom(api, info, sequence, subject))?.sequence;
+  };
+  const { stream: delivered } = consumer.position.delivered;
+  const inspected = await inParallel(gained.flat(), maxConcurrentApiRequests, async ({ subject, total }, index) => {
+    if (position >= info.state.lastSeq || index >= maxInspectedSubjects)
+      return [{ subject, total, exact: delivered >= info.state.lastSeq }];
+    const first = await findSequenceFrom(info.state.firstSeq, subject);
+    if (first === undefined || first > position) return [];
+    return [{ subject, total, exact: (await findSequenceFrom(position + 1n, subject)) === undefined }];
+  });
+  const passed = inspected.flat();
+  if (passed.length === 0) return undefined;
+  const subjects = joinFirstNames(passed.map(({ subject }) => subject).sort(), 3);
+  return {
+    messages: passed.reduce((sum, { total }) => sum + total, 0),
+    exact: passed.every(({ exact }) => exact),
+    reason:
+      `later, for example at its next restart, the server deletes the jobs on ${subjects} that consumer ${name} has already ` +
+      `passed; to process them, keep the filter and add a second consumer`,
+  };
+}
+
+/**
+ * Returns the highest sequence that a consumer may have passed. An idle worker's requests move it to the end of the stream, which
+ * a consumer with one replica does not report.
+ */
+function findHighestPosition({ position, isWaiting }: ConsumerInfo, { state }: StreamInfo): bigint {
+  return isWaiting && position.pending === 0 ? state.lastSeq : position.delivered.stream;
+}
