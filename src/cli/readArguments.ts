@@ -1,6 +1,6 @@
 import { isAbsolute, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { BackupError, findContextNameProblem, messageOf, parseDuration } from '../engine';
+import { BackupError, findContextNameProblem, messageOf, parseDuration, type ExtraSet } from '../engine';
 import {
   checkStreamNames,
   findPatternProblem,
@@ -27,6 +27,8 @@ export interface Invocation {
   positionals: readonly string[];
   /** The first positional argument. */
   source: string | undefined;
+  /** The sets that `copy latest` copies in addition to the source. */
+  extraSets?: readonly ExtraSet[];
   /** The second positional argument of `copy`. */
   target: string | undefined;
   /** Names and patterns. */

@@ -1,27 +1,29 @@
-import { existsSync, lstatSync } from 'node:fs';
+import { existsSync, lstatSync, type Stats } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import {
   CatalogReader,
   contextFolderName,
   findLatestSet,
+  findSetsToCopy,
   hasSet,
   isSetFolderName,
+  type ReadBackups,
   type RequiredArchive,
 } from '../engine';
 import { joinPath } from '../engine/helpers';
 import { applyAsOf } from './applyAsOf';
 import type { CommandName } from './commandTable';
 import { readBackups } from './locations';
-import { printLog } from './output';
+import { printLog, warnOfResult } from './output';
 import type { Invocation } from './readArguments';
 import { resolveBackupName } from './resolveConnection';
 
-/** The meaning of the source `latest`: the same as no source, the newest set, or the newest one with the second argument. */
-const latestMeanings: Partial<Record<CommandName, 'default' | 'set' | RequiredArchive['kind']>> = {
+/** The meaning of the source `latest`: the same as no source, the sets to copy, or the newest set with the second argument. */
+const latestMeanings: Partial<Record<CommandName, 'default' | 'sets' | RequiredArchive['kind']>> = {
   restore: 'default',
   verify: 'default',
   drill: 'default',
-  copy: 'set',
+  copy: 'sets',
   messages: 'stream',
   get: 'bucket',
 };
@@ -36,18 +38,31 @@ export async function resolveSource(invocation: Invocation, signal: AbortSignal)
   const [word, name = ''] = invocation.positionals;
   const meaning = latestMeanings[invocation.command];
   // A broken link takes precedence too, because the user means the backup that it led to.
-  if (word !== 'latest' || meaning === undefined || lstatSync(word, { throwIfNoEntry: false }) !== undefined)
+  if (word !== 'latest' || meaning === undefined || findEntry(word) !== undefined)
     return applyAsOf(await resolveSetName(invocation));
   const located = applyAsOf({ ...invocation, source: undefined });
   const named = await locateSet(located, word).catch(() => undefined);
-  if (named !== undefined && (await hasSet(named))) return { ...located, source: named };
+  if (named !== undefined && (findEntry(named)?.isSymbolicLink() || (await hasSet(named))))
+    return { ...located, source: named };
   if (meaning === 'default') return located;
-  const source = await findLatestSet(
-    (options) => readBackups(located, { ...options, signal }, new CatalogReader()),
-    meaning === 'set' ? undefined : { kind: meaning, name },
-  );
-  printLog(invocation, 'info', `The latest backup is ${source}`);
-  return { ...located, source };
+  const read: ReadBackups = (options) => readBackups(located, { ...options, signal }, new CatalogReader());
+  const {
+    newest,
+    extraSets = [],
+    warning,
+  } = meaning === 'sets' ? await findSetsToCopy(read) : { newest: await findLatestSet(read, { kind: meaning, name }) };
+  printLog(invocation, 'info', `The latest backup is ${newest}`);
+  if (warning !== undefined) warnOfResult(invocation, warning);
+  return { ...located, source: newest, extraSets };
+}
+
+/** Returns undefined if a path does not exist or cannot be inspected, as in a working directory that the user cannot enter. */
+function findEntry(path: string): Stats | undefined {
+  try {
+    return lstatSync(path);
+  } catch {
+    return undefined;
+  }
 }
 
 async function resolveSetName(invocation: Invocation): Promise<Invocation> {

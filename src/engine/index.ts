@@ -35,7 +35,9 @@ export { judgeLiveStream, toLiveAccount, type LiveAccount, type LiveReading } fr
 export type { Gap } from './catalog/logs/gapLog';
 export { findCommandNeeds, type CommandNeeds } from './catalog/queries/findCommandNeeds';
 export { findConsumerBackups, type ConsumerBackup, type KnownBackups } from './catalog/queries/findConsumerBackups';
-export { findLatestSet, type RequiredArchive } from './catalog/queries/findLatestSet';
+export { findLatestSet, findSetsToCopy, type ExtraSet, type RequiredArchive } from './catalog/queries/findLatestSet';
+export { assessCopy } from './jobs/sets/copySet/assessCopy';
+export type { ReadBackups } from './catalog/queries/selectDefaultRestorePoints';
 export { findMismatches, findStraySets } from './catalog/queries/findMismatches';
 export { fingerprintLosses } from './catalog/queries/fingerprintLosses';
 export {

@@ -1,39 +1,28 @@
 import { dirname } from 'node:path';
-import {
-  contextFolderName,
-  copySet,
-  copyStandaloneSet,
-  reportReadError,
-  type CopyBackupResult,
-  type OperationContext,
-} from '../../engine';
-import { countOf, formatBytes, joinPath } from '../../engine/helpers';
-import { type Outcome } from '../output';
+import { assessCopy, contextFolderName, copySets, reportReadError, type OperationContext } from '../../engine';
+import { joinPath } from '../../engine/helpers';
+import { warnOfResult, type Outcome } from '../output';
 import { usageError, type Invocation } from '../readArguments';
 import { resolveBackupName } from '../resolveConnection';
 
 export async function runCopy(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
-  const { source = '', target = '', flags } = invocation;
+  const { source = '', target = '', extraSets = [], flags } = invocation;
   await assertLocationFlagsApply(invocation, source);
-  const request = { source, target, removesLeftovers: true, acceptsExistingCopy: true };
-  if (flags.identity !== undefined && flags.full !== true)
-    throw usageError('The copy command uses --identity only with --full.');
+  const full = flags.full === true;
+  const request = { source, extraSets, target, full, removesLeftovers: true, acceptsExistingCopy: true };
+  if (flags.identity !== undefined && !full) throw usageError('The copy command uses --identity only with --full.');
   try {
-    return reportCopy(await (flags.full === true ? copyStandaloneSet : copySet)(request, ctx));
+    const result = await copySets(request, ctx);
+    const { status, summary, findings } = assessCopy(result);
+    const details: string[] = [];
+    for (const { severity, text } of findings) {
+      if (severity === 'warning') warnOfResult(invocation, text);
+      else details.push(text);
+    }
+    return { status, details, summary, result };
   } catch (error) {
     return reportReadError(error);
   }
-}
-
-function reportCopy(result: CopyBackupResult): Outcome {
-  const action = result.wasAlreadyCopied ? 'The copy already exists. Verified' : 'Copied and verified';
-  const summary = `${action} ${countOf(result.files, 'file')} (${formatBytes(result.bytes)}): ${result.directory}`;
-  return {
-    status: 'ok',
-    details: (result.ancestors ?? []).map((set) => `Also copied ${set}, which the increments need.`),
-    summary,
-    result,
-  };
 }
 
 /** Rejects flags that do not select the source, because the user may expect them to affect the copy's path. */

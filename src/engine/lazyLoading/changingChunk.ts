@@ -28,4 +28,5 @@ export { planSelectedStreams } from '../jobs/restore/planSelectedStreams';
 export { restore } from '../jobs/restore/restore';
 export { salvageStore } from '../jobs/recovery/salvage/salvageStore';
 export { copySet } from '../jobs/sets/copySet/copySet';
+export { copySets } from '../jobs/sets/copySet/copySets';
 export { copyStandaloneSet } from '../jobs/sets/copySet/copyStandaloneSet';

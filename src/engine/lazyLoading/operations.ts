@@ -31,6 +31,7 @@ export const applyConfiguration = lazy(loadChanging, 'applyConfiguration');
 export const awaitReplicas = lazy(loadChanging, 'awaitReplicas');
 export const cleanUpRestore = lazy(loadChanging, 'cleanUpRestore');
 export const copySet = lazy(loadChanging, 'copySet');
+export const copySets = lazy(loadChanging, 'copySets');
 export const copyStandaloneSet = lazy(loadChanging, 'copyStandaloneSet');
 export const copyStreams = lazy(loadChanging, 'copyStreams');
 export const drill = lazy(loadChanging, 'drill');

@@ -419,7 +419,17 @@ export interface CopyBackupResult {
   seconds: number;
   /** Present if the target already held an intact copy, so that nothing was written. */
   wasAlreadyCopied?: true;
+  /** The other sets that the tool's `copy latest` has selected, newest first. Absent if there are none. */
+  extraSets?: ExtraSetCopy[];
 }
+
+/** A set that is copied together with the newest one, with the result or the error of its copy. */
+export type ExtraSetCopy = {
+  /** Absolute path or address of the original. */
+  source: string;
+  /** The streams whose restore needs the set. */
+  streams: string[];
+} & ({ copy: CopyBackupResult; error?: never } | { error: PlainError; copy?: never });
 
 export interface RenameBackupResult {
   /** New absolute path of the set. */

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { commandTable, type CommandName } from '../../../src/cli/commandTable';
 import { useContainerUser } from '../../support/cli/useContainerUser';
+import { useTempDir } from '../../support/disk/tempDir';
 import { testKey } from '../../support/encryption/testKeys';
 import { useStoreSite } from '../../support/salvage/storeSite';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
@@ -16,6 +17,7 @@ const version = natsServerVersions.at(-1) ?? '';
 describe('the tool under an arbitrary user ID without HOME', () => {
   const { folder, env, run, runWithInput, serverBinary } = useContainerUser(version);
   const { writeStore } = useStoreSite(version);
+  const elsewhere = useTempDir();
   let server: NatsServer;
   beforeEach(async () => {
     server = await startNatsServer({ version });
@@ -27,6 +29,22 @@ describe('the tool under an arbitrary user ID without HOME', () => {
     });
   });
   afterEach(() => server?.stop());
+
+  it('finds the source latest from a working directory that the user cannot enter', async () => {
+    chmodSync(elsewhere(), 0o777);
+    env['TMPDIR'] = elsewhere();
+    const location = ['--name=prod', '--directory', elsewhere('backups')];
+    await run(0, 'backup', ...location);
+    for (const args of [
+      ['verify', 'latest'],
+      ['copy', 'latest', elsewhere('offsite')],
+    ]) {
+      const running = run(0, ...args, ...location);
+      // The process has entered the folder by now, as it has under `sudo -u`.
+      chmodSync(folder(), 0);
+      await running.finally(() => chmodSync(folder(), 0o777));
+    }
+  });
 
   it('runs every command, with the private key on standard input', async () => {
     const original = await readStream(server.url, 'ORDERS');

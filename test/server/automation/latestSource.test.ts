@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { renameSync, symlinkSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { useToolSite, type ToolSite } from '../../support/history/toolSite';
 import { natsServerPath } from '../../support/servers/tools';
 
@@ -24,17 +24,12 @@ describe('the source latest', () => {
     assert.deepEqual(await readLatest(), [0, empty]);
   });
 
-  it('is the newest set with the bucket for get, and the newest set for copy', async () => {
+  it('is the newest set with the bucket for get', async () => {
     await site.changeKeys('KV_A', 'put', ['key']);
     const withBucket = await site.backUp();
-    const newest = await site.backUp('--stream', 'ORDERS');
+    await site.backUp('--stream', 'ORDERS');
     for (const bucket of ['A', 'KV_A'])
       assert.ok((await site.run(0, 'get', 'latest', bucket, 'key')).includes(`The latest backup is ${withBucket}`));
-    await site.run(0, 'copy', 'latest', 'offsite', '--name', 'prod');
-    assert.deepEqual(
-      site.listSets('offsite').map((set) => basename(set)),
-      [basename(newest)],
-    );
     assert.match(await site.run(1, 'get', 'latest', 'B', 'key'), /archive of bucket B\. Choose one of A\./);
     assert.match(await site.run(1, 'messages', 'latest', 'A'), /stream A\. Choose one of KV_A and ORDERS\./);
   });
@@ -67,6 +62,13 @@ describe('the source latest', () => {
     assert.deepEqual(await readLatest(), [3, undefined]);
     renameSync(set, join(site.folder, 'moved'));
     await site.run(1, 'messages', 'latest', 'ORDERS');
+  });
+
+  it('yields to a broken link in the location', async () => {
+    const link = join(dirname(await site.backUp()), 'latest');
+    symlinkSync('pruned', link);
+    for (const args of [['verify'], ['restore', '--dry-run'], ['messages', 'ORDERS'], ['copy', 'offsite']])
+      assert.ok((await site.run(1, ...args.toSpliced(1, 0, 'latest'))).includes(link));
   });
 
   it('restores the last good backup from before a loss @quick', async () => {

@@ -69,6 +69,24 @@ describe('the command-line tool with sets in an archive storage class', () => {
         assert.deepEqual(await s3.keys(replaced), []);
       });
 
+      it('warns if copy latest cannot copy an older set that a stream needs', async () => {
+        await withClient(tool.url(), (_, jsm) => jsm.streams.add({ name: 'OTHER' }));
+        try {
+          const { set: old } = await backUp();
+          const { set: newest } = await backUp(1, '--stream', 'KV_settings');
+          await tool.succeed(location, ['list']);
+          mock.archive(objectsOf(old));
+          const target = await s3.newLocation();
+          await assertAsksToThaw(['copy', 'latest', target], 0);
+          assert.deepEqual(
+            (await tool.intactSets(target)).map((set) => basename(set)),
+            [basename(newest)],
+          );
+        } finally {
+          await deleteStream(tool.url(), 'OTHER');
+        }
+      });
+
       it('gives the same results if the index has the archived sets', async () => {
         const sets: string[] = [];
         for (let count = 0; count < 8; count++) sets.push((await backUp()).set);

@@ -2,15 +2,48 @@ import { basename } from 'node:path';
 import { formatSetFolderName } from '../../backupSet/layout/layout';
 import { BackupError } from '../../errors';
 import { bucketOf } from '../../util/bucketNames';
+import { groupBy } from '../../util/groupBy';
 import { joinFirstNames } from '../../util/text/format';
 import type { Catalog } from '../catalog';
-import type { ContextBackups } from '../readLocation';
+import { isDeleted } from '../judgement/streamHistory';
 import { isDataRestorePoint, type CatalogSet } from '../restorePoint';
+import { describeIgnoredSets } from './explainRestorePoints';
+import type { ReadBackups } from './selectDefaultRestorePoints';
 
 /** The stream or bucket of which a set must have an archive. A bucket can also have the name of its stream. */
 export interface RequiredArchive {
   kind: 'stream' | 'bucket';
   name: string;
+}
+
+/** A set that a restore of some streams needs in addition to the newest set. */
+export interface ExtraSet {
+  directory: string;
+  streams: string[];
+}
+
+/**
+ * Returns the newest set, and the regular sets with the other restore points that recover the streams: the latest good one, and
+ * the last good one before each open loss. Deleted streams are left out.
+ *
+ * @throws BackupError as {@link findLatestSet}. The choice of the extra sets never fails.
+ */
+export async function findSetsToCopy(
+  readBackups: ReadBackups,
+): Promise<{ newest: string; extraSets: ExtraSet[]; warning: string | undefined }> {
+  const backups = await readBackups({ selectsChecked: ({ regularSets }) => regularSets.slice(0, 1) });
+  const newest = await findLatestSet(() => Promise.resolve(backups));
+  const { histories, regularSets } = backups.catalog;
+  const points = [...histories.values()]
+    .filter((history) => !isDeleted(history))
+    .flatMap(({ latest, resets }) => [latest, ...resets.map(({ before }) => before)])
+    .filter((point) => point !== undefined);
+  const bySet = groupBy(points, ({ set }) => set.directory);
+  const extraSets = regularSets.flatMap(({ directory }) => {
+    const streams = bySet.get(directory)?.map(({ stream }) => stream);
+    return streams === undefined || directory === newest ? [] : { directory, streams: streams.sort() };
+  });
+  return { newest, extraSets, warning: describeIgnoredSets(backups, {}, new Map())[0] };
 }
 
 /**
@@ -19,10 +52,7 @@ export interface RequiredArchive {
  *
  * @throws BackupError `streamNotFound`; `notABackup` if there is no such set, or if a newer one cannot be read.
  */
-export async function findLatestSet(
-  readBackups: (options: { selectsChecked: (catalog: Catalog) => CatalogSet[] }) => Promise<ContextBackups>,
-  required?: RequiredArchive,
-): Promise<string> {
+export async function findLatestSet(readBackups: ReadBackups, required?: RequiredArchive): Promise<string> {
   const select = ({ regularSets }: Catalog) =>
     regularSets.find((set) => required === undefined || listArchives(set).some((each) => matches(each, required)));
   const { contextFolder, catalog, unreadableSets } = await readBackups({

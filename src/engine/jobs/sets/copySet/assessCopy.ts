@@ -1,0 +1,39 @@
+import { isDamageCode, type PlainError } from '../../../errors';
+import type { CopyBackupResult, ExtraSetCopy } from '../../../results/runResults';
+import { countOf, formatBytes, joinFirstNames } from '../../../util/text/format';
+import { createAssessment, toFindings, type Assessment, type Finding } from '../../run/assessment';
+
+/** Assesses a copy. An extra set that is archived or lacks its key is only a warning, because a later run cannot change that. */
+export function assessCopy(result: CopyBackupResult): Assessment {
+  const { extraSets = [], wasAlreadyCopied, files, bytes, directory } = result;
+  const failures = extraSets.flatMap(({ error }) => (error && !isTolerated(error) ? error : []));
+  const failure = failures.some(({ code }) => isDamageCode(code)) ? 'damaged' : 'failed';
+  const action = wasAlreadyCopied ? 'The copy already exists. Verified' : 'Copied and verified';
+  const lack = failures.length === 0 ? '' : `Could not copy ${countOf(failures.length, 'other set')}. `;
+  return createAssessment(
+    failures.length === 0 ? 'ok' : failure,
+    `${lack}${action} ${countOf(files, 'file')} (${formatBytes(bytes)}): ${directory}`,
+    [...describeAncestors(result), ...extraSets.flatMap(describeExtraSet)],
+  );
+}
+
+function isTolerated({ code }: PlainError): boolean {
+  return code === 'archived' || code === 'keyRequired';
+}
+
+function describeAncestors({ ancestors = [] }: CopyBackupResult): Finding[] {
+  return toFindings(
+    'note',
+    ancestors.map((set) => `Also copied ${set}, which the increments need.`),
+  );
+}
+
+function describeExtraSet({ source, streams, copy, error }: ExtraSetCopy): Finding[] {
+  const purpose = `which a restore of ${joinFirstNames(streams, 5)} needs`;
+  if (error !== undefined) {
+    const text = `Could not copy ${source}, ${purpose}. ${error.message}`;
+    return [{ severity: isTolerated(error) ? 'warning' : 'error', text }];
+  }
+  const text = `Also ${copy.wasAlreadyCopied ? 'verified' : 'copied'} ${copy.directory}, ${purpose}.`;
+  return [...describeAncestors(copy), { severity: 'note', text }];
+}

@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict';
+import { readdirSync, statSync, truncateSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import type { CopyBackupResult } from '../../../src/engine';
+import { testKey } from '../../support/encryption/testKeys';
+import { useToolSite, type ToolSite } from '../../support/history/toolSite';
+
+const copy = ['copy', 'latest', 'offsite'];
+
+describe('copy latest', () => {
+  let site: ToolSite;
+  useToolSite((started) => (site = started));
+  beforeEach(async () => {
+    await site.create('ORDERS', 3);
+    await site.create('EVENTS', 2);
+  });
+
+  const namesOf = (sets: string[]) => sets.map((set) => basename(set));
+  const assertCopied = (...sets: string[]) => assert.deepEqual(namesOf(site.listSets('offsite')), namesOf(sets));
+  const copyOf = (set: string) => join(site.folder, 'offsite', 'prod', basename(set));
+
+  it('copies the sets of both jobs of an account, so that a repair returns every stream @quick', async () => {
+    const orders = await site.backUp('--stream', 'ORDERS');
+    const events = await site.backUp('--stream', 'EVENTS');
+    const { directory, extraSets = [] } = await site.runForResult<CopyBackupResult>(0, ...copy);
+    assert.equal(directory, copyOf(events));
+    assert.deepEqual(
+      extraSets.map((each) => [each.source, each.streams, each.copy?.directory]),
+      [[orders, ['ORDERS'], copyOf(orders)]],
+    );
+    await site.wipe();
+    await site.run(0, 'repair', '--directory', 'offsite', '--yes');
+    assert.deepEqual(await site.countMessages(), { EVENTS: 2, ORDERS: 3 });
+  });
+
+  it('copies only the newest set if it has every stream that is not deleted', async () => {
+    await site.backUp();
+    await site.delete('EVENTS');
+    const newest = await site.backUp();
+    assert.equal((await site.runForResult<CopyBackupResult>(0, ...copy)).extraSets, undefined);
+    assertCopied(newest);
+  });
+
+  it('copies the set that a backup without data has displaced, and verifies it in the next run', async () => {
+    await site.backUp();
+    const night = await site.backUp();
+    const manual = await site.backUp('--no-data');
+    const purpose = `${copyOf(night)}, which a restore of EVENTS and ORDERS needs.`;
+    assert.ok((await site.run(0, ...copy)).includes(`Also copied ${purpose}`));
+    assertCopied(night, manual);
+    assert.ok((await site.run(0, ...copy)).includes(`Also verified ${purpose}`));
+  });
+
+  it('copies the last set before an open loss, even if a restore would refuse to choose', async () => {
+    const before = await site.backUp();
+    await site.delete('ORDERS');
+    await site.create('ORDERS', 1);
+    await site.backUp();
+    const newest = await site.backUp();
+    await site.run(2, 'restore', '--dry-run');
+    await site.run(0, ...copy);
+    assertCopied(before, newest);
+    await site.run(7, 'status', '--directory', 'offsite');
+  });
+
+  it('copies a base once if the newest set continues it', async () => {
+    await site.publish('ORDERS', 100);
+    const base = await site.backUp('--incremental');
+    await site.publish('ORDERS', 1);
+    await site.backUp('--incremental', '--stream', 'ORDERS');
+    const { ancestors, extraSets } = await site.runForResult<CopyBackupResult>(0, ...copy);
+    assert.deepEqual([ancestors, extraSets], [[copyOf(base)], undefined]);
+  });
+
+  it('copies a named set alone', async () => {
+    await site.backUp('--stream', 'ORDERS');
+    const events = await site.backUp('--stream', 'EVENTS');
+    await site.run(0, 'copy', basename(events), 'offsite');
+    assertCopied(events);
+  });
+
+  it('warns if the key of an extra set is missing for a standalone copy', async () => {
+    const encrypted = await site.backUp('--stream', 'ORDERS', '--recipient', testKey.recipient);
+    const newest = await site.backUp('--stream', 'EVENTS');
+    assert.ok((await site.run(0, ...copy, '--full', '--quiet')).includes(`Warning: Could not copy ${encrypted}`));
+    assertCopied(newest);
+  });
+
+  it('fails after it has copied the other sets if the existing copy of an extra set is damaged', async () => {
+    const events = await site.backUp('--stream', 'EVENTS');
+    const orders = await site.backUp('--stream', 'ORDERS');
+    await site.run(0, 'copy', orders, 'offsite');
+    const data = join(copyOf(orders), 'data', 'ORDERS');
+    const archive = join(data, readdirSync(data).find((name) => name.endsWith('.s2')) ?? '');
+    truncateSync(archive, statSync(archive).size - 1);
+    const newest = await site.backUp('--no-data');
+    assert.match(await site.run(1, ...copy), /is not an intact copy of the set/);
+    assertCopied(events, orders, newest);
+  });
+});
