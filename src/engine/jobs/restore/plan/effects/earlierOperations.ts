@@ -51,7 +51,9 @@ export class EarlierOperations {
 
   /** Adds the operations that a plan finishes, and the warnings about all of them. */
   addTo(plan: RestorePlan): RestorePlan {
-    const repeated = plan.streams.flatMap(
+    // A merge restores a missing stream as it is too, but the user expects it to keep the messages of the safety backup.
+    const candidates = this.request.existing === 'merge' ? [] : plan.streams;
+    const repeated = candidates.flatMap(
       (planned) => this.byStream.get(planned.name)?.filter((each) => isRepeated(each, plan, planned)) ?? [],
     );
     return { ...plan, repeated, streams: plan.streams.map((planned) => this.addWarnings(planned, repeated)) };
