@@ -24,6 +24,8 @@ export interface HubAndLeafOptions {
   leafDomain?: string;
   /** Port on which the hub accepts the leaf node. Default: a free port, which changes at a restart. */
   leafPort?: number;
+  /** Subjects that the leaf node does not forward to the hub. Default: none. */
+  deniedExports?: string[];
   /** Throttling of the leaf node connection. Default: none. */
   network?: Omit<RelayOptions, 'target'>;
 }
@@ -32,7 +34,7 @@ export interface HubAndLeafOptions {
 export async function startHubAndLeaf(
   hubVersion: string,
   leafVersion: string,
-  { hubConfig = '', leafConfig = '', leafDomain, leafPort = -1, network }: HubAndLeafOptions = {},
+  { hubConfig = '', leafConfig = '', leafDomain, leafPort = -1, deniedExports, network }: HubAndLeafOptions = {},
 ): Promise<HubAndLeaf> {
   const listen = `leafnodes { listen: "127.0.0.1:${leafPort}"${network ? ', compression: off' : ''} }\n${hubConfig}`;
   const hub = await startNatsServer({ version: hubVersion, domain: 'hub', config: listen, threads: 2 });
@@ -46,7 +48,8 @@ export async function startHubAndLeaf(
     const target = /leafnode connections on (\S+)/.exec(hub.log())?.[1] ?? '';
     relay = network && (await startRelay({ target, ...network }));
     const address = relay === undefined ? target : new URL(relay.url).host;
-    const remote = `leafnodes { remotes: [{ url: "nats-leaf://${address}" }] }`;
+    const denial = deniedExports ? `, deny_exports: ${JSON.stringify(deniedExports)}` : '';
+    const remote = `leafnodes { remotes: [{ url: "nats-leaf://${address}"${denial} }] }`;
     const leaf = await startNatsServer({
       version: leafVersion,
       config: `${remote}\n${leafConfig}`,

@@ -2,13 +2,14 @@
 import { subjectsOverlap } from '../../config/names/subjects';
 import { tierNameOf } from '../../config/verdict/server/accountRules';
 import { reservationOf } from '../../config/verdict/server/accountStreams';
-import { isBackupError } from '../../errors';
+import { isBackupError, toBackupError } from '../../errors';
 import type { AccountInfo, AccountLimits, StreamConfig, StreamListing } from '../../model';
 import { isOutOfSpace } from '../../nats/api/apiRequest';
 import { assertMayDelete, dryRunReservation, dryRunStream } from '../../nats/api/dryRun';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
 import { generateUnusedName } from '../../nats/connection/readOnly';
+import { retry } from '../../util/async/retry';
 import { fenceNameOf } from '../../util/fenceName';
 import { acceptsPublishes, buildCopiedMessageWarnings, canBlockPublishers } from './intakeWarnings';
 
@@ -62,13 +63,14 @@ export async function findFenceObstacle(
   const replies = await orDenial(
     Promise.all([
       dryRunReservation(api, { name, storage: config.storage ?? 'file', max_bytes: addedBytes + 1n }),
+      mayDeleteAnyStream(api),
       dryRunStream(api, { name }),
-      assertMayDelete(api, generateUnusedName()),
       api.findStream(generateUnusedName()),
     ]),
   );
   if (isBackupError(replies)) return denial;
-  const [reservation] = replies;
+  const [reservation, mayDelete] = replies;
+  if (!mayDelete) return denial;
   if (
     (!reservation.valid && isOutOfSpace(reservation.code)) ||
     !(await hasByteForFence(api, account, config, neighbors))
@@ -77,6 +79,24 @@ export async function findFenceObstacle(
   return countFreeStreams(account, config) <= countMissingStreams(account, config, neighbors)
     ? `the account has no room for ${fence}`
     : undefined;
+}
+
+/**
+ * Returns false if a deletion gets no reply, as behind a leaf node that does not forward it. A timeout is retried once,
+ * because a cluster does not reply during an election either.
+ */
+async function mayDeleteAnyStream(api: JetStreamApi): Promise<boolean> {
+  try {
+    await retry(() => assertMayDelete(api, generateUnusedName()), {
+      delayMs: 0,
+      shouldRetry: (error, attempts) => attempts === 1 && toBackupError(error).code === 'timeout',
+    });
+    return true;
+  } catch (error) {
+    const { code } = toBackupError(error);
+    if (code === 'jetStreamNotEnabled' || code === 'timeout') return false;
+    throw error;
+  }
 }
 
 /** Returns the number of streams that the run adds to the guarded stream's tier before it removes the fence. */
