@@ -1,11 +1,11 @@
 /** A swap deletes a stream before it uploads the successor. These functions keep readers from taking that for a loss. */
 import { hasPlaceholderSubject } from '../../config/names/pausedSubject';
 import { hostnameOf } from '../../disk/owner';
-import { BackupError, isBackupError, skipUnlessCanceled } from '../../errors';
+import { BackupError, skipUnlessCanceled } from '../../errors';
 import type { StreamConfig, StreamInfo, StreamListing } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { NextStep } from '../../nextStep';
-import { describeSafetyBackup, findFence, isKnownAbandoned, parseFence, type FoundFence } from './fenceState';
+import { describeSafetyBackup, findFence, isKnownAbandoned, tryParseFence, type FoundFence } from './fenceState';
 
 /** Returns an error for each stream that is missing or paused behind a fence, by its name. */
 export function listClosedStreams(listing: StreamListing): Map<string, BackupError> {
@@ -43,14 +43,7 @@ export async function findClosedStreamError(
 
 /** Returns the readable fences of a listing. The others do not reveal which stream they guard. */
 export function listFences({ fences }: StreamListing): FoundFence[] {
-  return [...(fences?.values() ?? [])].flatMap((config) => {
-    try {
-      return config === undefined ? [] : parseFence(config);
-    } catch (error) {
-      if (isBackupError(error)) return [];
-      throw error;
-    }
-  });
+  return [...(fences?.values() ?? [])].flatMap((config) => (config && tryParseFence(config)) ?? []);
 }
 
 /** Creates the error that names the operation behind a fence, its host, and the steps that resolve it. */

@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import { hasExited, type Owner } from '../../disk/owner';
 import { BackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
@@ -36,14 +37,20 @@ export function toFenceConfig({ config, state }: FoundFence): StreamConfig {
   return { ...config, metadata: { [stateKey]: stringifyJson(state) } };
 }
 
-/** @throws BackupError `notSupported` if another client has changed the state. */
-export function parseFence(config: StreamConfig): FoundFence {
+/** Returns undefined if another client has changed the state. */
+export function tryParseFence(config: StreamConfig): FoundFence | undefined {
   try {
     const state: unknown = parseJson(config.metadata?.[stateKey] ?? '');
-    if (isFenceState(state) && fenceNameOf(state.stream) === config.name) return { config, state };
+    return isFenceState(state) && fenceNameOf(state.stream) === config.name ? { config, state } : undefined;
   } catch {
-    // The error below also applies to invalid JSON.
+    return undefined;
   }
+}
+
+/** @throws BackupError `notSupported` if another client has changed the state. */
+export function parseFence(config: StreamConfig): FoundFence {
+  const fence = tryParseFence(config);
+  if (fence !== undefined) return fence;
   const text = `Stream ${config.name} guards an operation of JetStream Backup, but its metadata is invalid. If no operation is running, delete that stream with the NATS CLI.`;
   throw new BackupError('notSupported', text);
 }
@@ -52,6 +59,11 @@ export function parseFence(config: StreamConfig): FoundFence {
 export async function findFence(api: JetStreamApi, stream: string): Promise<FoundFence | undefined> {
   const info = await api.findStream(fenceNameOf(stream));
   return info && parseFence(info.config);
+}
+
+/** Returns whether a fence is that of the operation whose record is in `folder`. */
+export function belongsTo({ state }: FoundFence, { folder }: { folder: string }): boolean {
+  return state.operation === basename(folder);
 }
 
 /** Returns whether a fence overlaps the subjects of its stream. Its first subject is its own name. */

@@ -6,7 +6,7 @@ import { withWorkers } from '../../transfer/threads/workerPool';
 import { groupBy } from '../../util/groupBy';
 import type { OperationContext } from '../run/operationContext';
 import { recordStreamChanges } from '../safety/createSafetyBackup';
-import { omitStreamFromIdentity, type KnownServer } from '../server/knownServer';
+import { omitStreamFromIdentity, withPlainRestore, type KnownServer } from '../server/knownServer';
 import { isOutage, outageTimeoutsMs } from '../server/outages';
 import { reuseConnections } from '../server/reuseConnections';
 import { retryWhileUnavailable, withApi } from '../server/withApi';
@@ -52,7 +52,9 @@ export async function restore(
 ): Promise<RestoreResult> {
   const repairStarted = request.repairStarted ?? (plan.isRepair && new Date().toISOString());
   const { changingStreams = [] } = request;
-  const server = changingStreams.length > 0 ? omitStreamFromIdentity(plan.server, ...changingStreams) : plan.server;
+  const known = changingStreams.length > 0 ? omitStreamFromIdentity(plan.server, ...changingStreams) : plan.server;
+  const names = plan.streams.map(({ name }) => name);
+  const server = isPlainRestore(request, plan) ? withPlainRestore(known, names) : known;
   const { disk = { hasStalled: false } } = request;
   try {
     // Hold the read locks throughout, because a backup may be the only copy of a stream that this run deletes.
@@ -62,6 +64,11 @@ export async function restore(
   } finally {
     for (const backup of plan.backups) await backup.close();
   }
+}
+
+/** Returns whether a run only restores missing streams, and is no part of a repair or a resolution. */
+function isPlainRestore({ followsDeletion }: ReplaceRequest, { isRepair, streams }: RestorePlan): boolean {
+  return !isRepair && !followsDeletion && streams.every((each) => each.isClosed || !needsOwnOperation(each));
 }
 
 /** Runs `body` inside `OpenedBackup.read` of every backup. */

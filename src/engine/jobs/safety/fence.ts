@@ -14,7 +14,7 @@ import { awaitSilence, inProgressError, TakenOverError } from '../journal/takeov
 import { withoutCancellation, type OperationContext } from '../run/operationContext';
 import { assertSameServer } from '../server/knownServer';
 import { awaitStreamLeader, isUnreachable } from '../server/streamAvailability';
-import { withApi, type ServerTarget } from '../server/withApi';
+import { continueAfterOutage, withApi, type ServerTarget } from '../server/withApi';
 import { deleteLostStream } from './deleteLostStream';
 import { deleteStream, withDeleteLock } from './deleteStreamIfUnchanged';
 import {
@@ -24,6 +24,7 @@ import {
   isRaised,
   parseFence,
   toFenceConfig,
+  tryParseFence,
   type FenceState,
   type FoundFence,
 } from '../journal/fenceState';
@@ -53,7 +54,10 @@ export class Fence {
   ) {
     this.stream = stream;
     this.token = owner?.token;
-    if (current?.config.storage === 'file') target.server?.evidence?.fences.add(current.config.name);
+    target.server?.evidence?.fences.set(fenceNameOf(stream), {
+      matches: (config) => owner !== undefined && tryParseFence(config)?.state.owner?.token === owner.token,
+      isDurable: current?.config.storage === 'file',
+    });
     void this.keepBeating();
   }
 
@@ -151,8 +155,8 @@ export class Fence {
   /** Deletes the fence unless it was taken over. Ignores cancellation, and returns a warning if the fence remains. */
   async remove(): Promise<Advice | undefined> {
     const name = fenceNameOf(this.stream);
-    try {
-      await withDeleteLock(this.target, this.stream, withoutCancellation(this.ctx), (api) =>
+    const attempt = () =>
+      withDeleteLock(this.target, this.stream, withoutCancellation(this.ctx), (api) =>
         this.writes.run(async () => {
           await this.refresh(api);
           this.withdrawEvidence();
@@ -160,6 +164,8 @@ export class Fence {
           this.current = undefined;
         }),
       );
+    try {
+      await continueAfterOutage(this.target, this.ctx.emit, attempt);
       return undefined;
     } catch (error) {
       if (error instanceof TakenOverError) return undefined;

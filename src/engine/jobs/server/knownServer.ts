@@ -3,7 +3,7 @@ import type { Deployment } from '../../catalog/judgement/deployment';
 import { toLiveAccount, type LiveAccount } from '../../catalog/liveState';
 import { hasPlaceholderSubject } from '../../config/names/pausedSubject';
 import { BackupError, isBackupError } from '../../errors';
-import type { ConnectionSettings, Credentials, StreamInfo } from '../../model';
+import type { ConnectionSettings, Credentials, StreamConfig, StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
 import { listRoutes } from '../../nats/connection/listRoutes';
@@ -12,6 +12,7 @@ import { inParallel } from '../../util/async/inParallel';
 import { fenceNameOf } from '../../util/fenceName';
 import { countOf, joinFirstNames } from '../../util/text/format';
 import { assignedStreamsOf } from './findAssignedStream';
+import { findDifferenceInRun, nameOf, type RunStreams } from './reconnection';
 
 const accountPrefix = 'account ';
 
@@ -45,17 +46,26 @@ export interface KnownServer {
    * server, the same address is then sufficient unless `evidence` contradicts it: otherwise a restart would prevent the rollback.
    */
   trustsAddress?: true;
-  /** Evidence that identifies the server if `created` is empty. All copies of an identity share it, and no record stores it. */
+  /** The run's own evidence, for a server that `created` does not identify. All copies of an identity share it, and no record stores it. */
   evidence?: ServerEvidence | undefined;
   /** True if the streams were not listed, for example for lack of permission, so that `created` has only the streams that the plan names. */
   isUnlisted?: true;
 }
 
 interface ServerEvidence {
-  /** Names of the run's current fences in file storage, which survive a restart. */
-  fences: Set<string>;
+  /** The run's current fences, by their names. */
+  fences: Map<string, OwnFence>;
   /** The creation times before any stream was omitted. */
   created: ReadonlyMap<string, string>;
+  /** Present for a plain restore. It deletes no stream, so only its first connection gets the strict check. */
+  plainRestore?: RunStreams & { hasStarted: boolean };
+}
+
+interface OwnFence {
+  /** Returns whether a stream of the fence's name is this fence. The name is the same on every server. */
+  matches(config: StreamConfig): boolean;
+  /** Whether the fence has file storage, so that it survives a restart. */
+  isDurable: boolean;
 }
 
 /** The error for a context that no longer connects to the server or account that an operation was planned for. */
@@ -96,7 +106,7 @@ export function identifyServer({ connection }: JetStreamApi, streams: readonly S
     ...(account === undefined ? {} : { account }),
     ...(login === undefined ? {} : { login }),
     created,
-    evidence: { fences: new Set(), created },
+    evidence: { fences: new Map(), created },
   };
 }
 
@@ -139,6 +149,23 @@ export function omitStreamFromIdentity(server: KnownServer, ...streams: string[]
   return { ...server, created, trustsAddress: true };
 }
 
+/** Returns the identity for a run that only restores missing streams. All its stages share what it has restored. */
+export function withPlainRestore(server: KnownServer, planned: readonly string[]): KnownServer {
+  const { evidence } = server;
+  const plainRestore = { planned, restored: new Set<string>(), hasStarted: false };
+  return { ...server, evidence: evidence && { ...evidence, plainRestore } };
+}
+
+/**
+ * Returns a recorded identity without the address and the streams that have changed since. Call this only if the
+ * operation's own fence proves the server. The account, API prefix and cluster must still agree in each check.
+ */
+export async function renewIdentity(recorded: KnownServer, api: JetStreamApi): Promise<KnownServer> {
+  const { addresses, created } = identifyServer(api, (await readStreams(api, recorded, [])).streams);
+  const changed = [...recorded.created].flatMap(([stream, time]) => (created.get(stream) === time ? [] : stream));
+  return { ...omitStreamFromIdentity(recorded, ...changed), addresses };
+}
+
 /**
  * Checks that a connection leads to the planned server and account. Every operation that has a plan calls this on the
  * connection that it writes on, before its first write.
@@ -152,15 +179,29 @@ export async function assertSameServer({ server }: { server: KnownServer }, api:
   const { context } = api.connection.settings;
   const difference = findConnectionDifference(server, identifyServer(api, []));
   if (difference !== undefined) throw new ServerMismatchError(context, server, difference);
-  if (isVerified) return;
-  const fences = [...(server.evidence?.fences ?? [])];
-  const found = await readStreams(api, server, fences);
+  if (!isVerified) await assertSameStreams(server, api);
+  if (server.evidence?.plainRestore) server.evidence.plainRestore.hasStarted = true;
+}
+
+/** Identifies a server by its streams. One of the run's own fences proves it, whatever has happened to the others. */
+async function assertSameStreams(server: KnownServer, api: JetStreamApi): Promise<void> {
+  const { context } = api.connection.settings;
+  const { fences = new Map<string, OwnFence>(), plainRestore } = server.evidence ?? {};
+  const own = new Map(fences);
+  const found = await readStreams(api, server, [...own.keys()]);
+  if (found.fences.some((config) => own.get(config.name)?.matches(config))) return;
   const current = identifyServer(api, found.streams);
-  assertSameServerIdentity(context, server, current);
+  if (!plainRestore?.hasStarted) assertSameServerIdentity(context, server, current);
+  else if (findStreamDifference(server, current) !== undefined) {
+    // A load balancer sends each connection to any server of a cluster, even after all earlier streams were recreated.
+    const witnesses = api.clustered && plainRestore.restored.size > 0 ? new Map<string, string>() : server.created;
+    const difference = await findDifferenceInRun(api, nameOf(server), witnesses, plainRestore);
+    if (difference !== undefined) throw new ServerMismatchError(context, server, difference, { hasStarted: true });
+  }
   // The other swaps of a wave may have deleted their fences during the listing.
-  const expected = fences.filter((name) => server.evidence?.fences.has(name));
+  const expected = [...own.keys()].filter((name) => fences.get(name)?.isDurable);
   const closed = found.streams.flatMap(({ config }) => (hasPlaceholderSubject(config) ? fenceNameOf(config.name) : []));
-  const isProven = expected.some((name) => found.fences.has(name) || closed.includes(name));
+  const isProven = expected.some((name) => closed.includes(name));
   // A cluster loses a fence with its servers, and has already been identified by its name.
   if (server.created.size > 0 || expected.length === 0 || isProven || server.clusterName !== undefined) return;
   const change = findChange(server, current);
@@ -174,13 +215,15 @@ async function readStreams(
   api: JetStreamApi,
   { created }: KnownServer,
   fences: string[],
-): Promise<{ streams: StreamInfo[]; fences: Set<string> }> {
+): Promise<{ streams: StreamInfo[]; fences: StreamConfig[] }> {
   const listing = await orDenial(api.listStreams());
-  if (!isBackupError(listing)) return { streams: assignedStreamsOf(listing), fences: new Set(listing.fences?.keys()) };
+  if (!isBackupError(listing)) {
+    const configs = [...(listing.fences?.values() ?? [])].filter((config) => config !== undefined);
+    return { streams: assignedStreamsOf(listing), fences: configs };
+  }
   const read = async (names: string[]) =>
     (await inParallel(names, maxConcurrentApiRequests, (name) => api.findStream(name))).flatMap((info) => info ?? []);
-  const foundFences = await read(created.size > 0 ? [] : fences);
-  return { streams: await read([...created.keys()]), fences: new Set(foundFences.map(({ config }) => config.name)) };
+  return { streams: await read([...created.keys()]), fences: (await read(fences)).map(({ config }) => config) };
 }
 
 /** Describes a new name or a new stream. A restart can cause either, so this counts only against a server without the run's fences. */
@@ -211,10 +254,18 @@ export function assertSameServerIdentity(context: string, planned: KnownServer, 
   if (difference !== undefined) throw new ServerMismatchError(context, planned, difference);
 }
 
-/** Compares the server of an operation's record with another. The result is `unproven` if only their addresses agree. */
-export function compareServers(recorded: KnownServer, current: KnownServer): 'same' | 'unproven' | 'different' {
+/**
+ * Compares the server of an operation's record with another. The result is `unproven` if only their addresses agree.
+ *
+ * @param hasOwnFence Whether the other server has that operation's fence.
+ */
+export function compareServers(
+  recorded: KnownServer,
+  current: KnownServer,
+  hasOwnFence: boolean,
+): 'same' | 'unproven' | 'different' {
   if (findConnectionDifference(recorded, current) !== undefined) return 'different';
-  if (recorded.serverId === current.serverId) return 'same';
+  if (hasOwnFence || recorded.serverId === current.serverId) return 'same';
   if (findStreamDifference(omitStreamFromIdentity(recorded), current) !== undefined) return 'different';
   return recorded.created.size > 0 || recorded.clusterName !== undefined ? 'same' : 'unproven';
 }

@@ -3,7 +3,6 @@ import { ContextError, fromPlainError, isBackupError, type BackupError, type Pla
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
 import { toNatsError } from '../../nats/connection/requestErrors';
-import type { ServerFacts } from '../../nats/connection/serverConnection';
 import { raceWithAbort } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
 import { poll } from '../../util/async/retry';
@@ -15,6 +14,14 @@ const retryDelayMs = 1000;
 
 const unnamed = 'an unnamed server';
 
+/** The streams that a run adds to its server. */
+export interface RunStreams {
+  /** The streams that the run may create. */
+  planned: readonly string[];
+  /** The streams that it has created, which the server must have from now on. */
+  restored: Set<string>;
+}
+
 /**
  * Decides whether the transfers of a run may continue after an outage. Its limits apply to all streams together. The
  * connection must belong to a `ServerWatch`, which closes it if the server stays away.
@@ -24,21 +31,17 @@ export class Reconnection {
   mismatch: BackupError | undefined;
   /** The check of the server that the connection reached last. */
   private check: { serverId: string; done: Promise<void> };
-  private readonly createdStreams = new Set<string>();
   /** Time since which no worker could connect, although the run's connection may have moved to an advertised server. */
   private refusedSince: number | undefined;
   private refusal: BackupError | undefined;
 
-  /**
-   * @param witnesses The creation time of each stream that identifies the server.
-   * @param plannedStreams The streams that the run may create.
-   */
+  /** @param witnesses The creation time of each stream that identifies the server. */
   constructor(
     private readonly api: JetStreamApi,
     private readonly witnesses: ReadonlyMap<string, string>,
     private readonly signal: AbortSignal,
     readonly timeoutMs: number = outageTimeoutsMs.connection,
-    private readonly plannedStreams: readonly string[] = [],
+    private readonly streams: RunStreams = { planned: [], restored: new Set() },
   ) {
     this.check = { serverId: api.server.serverId, done: Promise.resolve() };
   }
@@ -57,7 +60,7 @@ export class Reconnection {
   /** @param createdStream The stream that the transfer has created, which the server must have from now on. */
   recordSuccess(createdStream?: string): void {
     this.refusedSince = undefined;
-    if (createdStream !== undefined) this.createdStreams.add(createdStream);
+    if (createdStream !== undefined) this.streams.restored.add(createdStream);
   }
 
   /**
@@ -104,34 +107,53 @@ export class Reconnection {
 
   private async closeIfDifferent(what: string): Promise<void> {
     const { connection } = this.api;
-    const difference = await retryRequest(connection, what, this.signal, () => this.findDifference(), Infinity);
+    const compare = () => findDifferenceInRun(this.api, nameOf(this.api.server), this.witnesses, this.streams);
+    const difference = await retryRequest(connection, what, this.signal, compare, Infinity);
     if (difference === undefined) return;
     const reason = `after an outage, the connection leads to another server, or to one that has lost its data: ${difference}. Check the server.`;
     this.mismatch = new ContextError('changedMeanwhile', connection.settings.context, reason);
     connection.closeWithError(this.mismatch);
   }
+}
 
-  /** Unlike `assertSameServer`, tolerates the streams that applications recreate during a long run. */
-  private async findDifference(): Promise<string | undefined> {
-    const { api, witnesses } = this;
-    const name = nameOf(api.connection.info);
-    if (api.isHandledLocally && name !== nameOf(api.server)) return `it is ${name} instead of ${nameOf(api.server)}`;
-    const created = [...this.createdStreams];
-    const live = await readCreationTimes(api, [...witnesses.keys(), ...created]);
-    const lost = created.find((stream) => !live.has(stream));
-    if (lost !== undefined) return `stream ${lost}, which this run has restored, does not exist`;
-    if (witnesses.size === 0) {
-      const isIdentified = created.length > 0 || name !== unnamed;
-      const other = isIdentified ? undefined : [...live.keys()].find((stream) => !this.plannedStreams.includes(stream));
-      return other && `it has stream ${other}, and the earlier server had none`;
-    }
-    const hasWitness = [...witnesses].some(([stream, time]) => live.has(stream) && (live.get(stream) ?? time) === time);
-    return hasWitness ? undefined : 'none of the earlier streams exists';
+/**
+ * Describes how the connected server differs from that of a run, if it does. Unlike the check of a plan, tolerates the streams
+ * that applications recreate during a long run.
+ *
+ * @param expectedName The result of {@link nameOf} at the start of the run.
+ * @param witnesses The creation time of each stream that identifies the server.
+ */
+export async function findDifferenceInRun(
+  api: JetStreamApi,
+  expectedName: string,
+  witnesses: ReadonlyMap<string, string>,
+  { planned, restored }: RunStreams,
+): Promise<string | undefined> {
+  const name = nameOf(api.connection.info);
+  if (api.isHandledLocally && name !== expectedName) return `it is ${name} instead of ${expectedName}`;
+  const created = [...restored];
+  const live = await readCreationTimes(api, [...witnesses.keys(), ...created]);
+  const lost = created.find((stream) => !live.has(stream));
+  if (lost !== undefined) return `stream ${lost}, which this run has restored, does not exist`;
+  if (witnesses.size === 0) {
+    const isIdentified = created.length > 0 || name !== unnamed;
+    const other = isIdentified ? undefined : [...live.keys()].find((stream) => !planned.includes(stream));
+    return other && `it has stream ${other}, and the earlier server had none`;
   }
+  const hasWitness = [...witnesses].some(([stream, time]) => live.has(stream) && (live.get(stream) ?? time) === time);
+  return hasWitness ? undefined : 'none of the earlier streams exists';
 }
 
 /** Returns the name that a server or cluster keeps when it restarts. */
-export function nameOf({ clusterName, serverName, serverId }: ServerFacts): string {
+export function nameOf({
+  clusterName,
+  serverId,
+  serverName = serverId,
+}: {
+  clusterName?: string | undefined;
+  serverId: string;
+  serverName?: string;
+}): string {
   if (clusterName !== undefined) return `cluster ${clusterName}`;
   return serverName === serverId ? unnamed : `server ${serverName}`;
 }

@@ -38,6 +38,13 @@ export async function withApi<T>(
 
 const retryDelayMs = 500;
 
+/** Runs a step of a swap. A plain restore that has started repeats it after a short outage, as it repeats its open uploads. */
+export function continueAfterOutage<T>(target: ServerTarget, emit: Emit, work: () => Promise<T>): Promise<T> {
+  const { server, serverAwayMs = outageTimeoutsMs.nextStream } = target;
+  if (!server?.evidence?.plainRestore?.hasStarted) return work();
+  return retryWhileUnavailable({ serverAwayMs }, 'The restore will continue', emit, work);
+}
+
 /**
  * Runs an essential operation, and retries it while the server is temporarily unavailable.
  *

@@ -10,6 +10,7 @@ import { planResolution } from '../../../../src/engine/jobs/recovery/interrupted
 import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import { resolveOperation } from '../../../../src/engine/jobs/recovery/interrupted/resolveOperation';
 import { autoNextSequence } from '../../../../src/engine/jobs/restore/rewrite/nextSequence';
+import { createSafetyMergeStep } from '../../../../src/engine/nextStep';
 import { fenceNameOf } from '../../../../src/engine/util/fenceName';
 import { deleteSet } from '../../../../src/engine/jobs/sets/prune/assessSetDeletion';
 import { planPruning } from '../../../../src/engine/jobs/sets/prune/planPruning';
@@ -35,6 +36,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
   const temp = useTempDir();
   let relay: Relay;
   let source: string;
+  let hold: ((text: string) => Promise<unknown> | undefined) | undefined;
   const publish = (body: string) => withClient(server().url, (nc) => nc.jetstream().publish('orders', body));
   const readOrderPayloads = () => readPayloads(server().url, 'ORDERS');
   const listStreamNames = () => withClient(server().url, (_, jsm) => jsm.streams.names().next());
@@ -42,7 +44,9 @@ eachServerTiered('an operation that is killed', (server, version) => {
   const plan = (extra = {}) => planReplace(relay.url, 'ORDERS', { source, safetyFolder: temp('safe') }, extra);
 
   beforeEach(async () => {
-    relay = await startRelay({ target: new URL(server().url).host, bytesPerSecond: 4_000_000 });
+    hold = undefined;
+    const target = new URL(server().url).host;
+    relay = await startRelay({ target, bytesPerSecond: 4_000_000, hold: (bytes) => hold?.(bytes.toString('latin1')) });
     await deleteFence(server().url, 'ORDERS');
     await withClient(server().url, async (_, jsm) => {
       await jsm.streams.delete('ORDERS').catch(() => undefined);
@@ -150,6 +154,13 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.equal((await listOperations()).length, 1);
   });
 
+  it('keeps its record, and has its safety backup offered, if the same backup is merged', async () => {
+    await killReplace('DELETE');
+    const { steps } = await runReplace(await plan({ existing: 'merge' }));
+    const [operation] = await listOperations();
+    assert.deepEqual(steps, [createSafetyMergeStep('ORDERS', operation?.original?.savedIn ?? '')]);
+  });
+
   it('keeps its record if the same replace runs on another server at the same address', async () => {
     await killReplace('DELETE');
     await withNatsServer({ version }, async ({ url }) => {
@@ -185,8 +196,12 @@ eachServerTiered('an operation that is killed', (server, version) => {
     await killReplace('DELETE');
     source = later;
     const planned = await plan();
-    const drop = relay.dropRepliesAfter(markerOf('DELETE', fenceNameOf('ORDERS'))).then(() => relay.dropFor(1000));
-    const [result] = await Promise.all([runReplace(planned), drop]);
+    // A fence whose state is invalid cannot be removed.
+    hold = (text) =>
+      /STREAM\.UPDATE\.ORDERS [^]*"subjects":\["orders"\]/.test(text)
+        ? withClient(server().url, (_, jsm) => jsm.streams.update(fenceNameOf('ORDERS'), { metadata: {} }))
+        : undefined;
+    const result = await runReplace(planned);
     assert.match(JSON.stringify(result), /Could not remove stream/);
     assert.deepEqual([result.outcome, result.steps?.filter(({ kind }) => kind === 'resolve') ?? []], ['restored', []]);
   });

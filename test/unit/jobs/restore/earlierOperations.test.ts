@@ -28,7 +28,8 @@ describe('the plan for a stream that a killed replace has deleted', () => {
     const upload = { source: { archivePath: `${source}/data/ORDERS/archive` } };
     const streams = [{ name: 'ORDERS', action: 'restore', warnings: [], upload }];
     const plan = { source, server, backups: [], streams } as unknown as RestorePlan;
-    const { repeated = [] } = (await EarlierOperations.read(request, server, ['ORDERS'])).addTo(plan);
+    const listing = { streams: [], missing: [], offline: [] };
+    const { repeated = [] } = (await EarlierOperations.read(request, server, listing, ['ORDERS'])).addTo(plan);
     return repeated.length > 0;
   }
 

@@ -23,7 +23,7 @@ describe('the check of a server that lacks the fence of a deleted stream', () =>
         listStreams: () => Promise.resolve({ streams: [createStream('A', 'later')], missing: [], offline: [] }),
       }) as unknown as JetStreamApi;
     const planned = identifyServer(connect('n1'), [createStream('A', 'first'), createStream('B', 'first')]);
-    planned.evidence?.fences.add(fenceNameOf('B'));
+    planned.evidence?.fences.set(fenceNameOf('B'), { matches: () => true, isDurable: true });
     const server = { ...omitStreamFromIdentity(planned, 'A', 'B'), trustsAddress: true as const };
     return assertSameServer({ server }, connect('n2'));
   }

@@ -1,4 +1,3 @@
-import { basename } from 'node:path';
 import { BackupError, isBackupError } from '../../../errors';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
@@ -9,6 +8,7 @@ import { awaitSilence, inProgressError } from '../../journal/takeover';
 import type { OperationContext } from '../../run/operationContext';
 import { Fence } from '../../safety/fence';
 import {
+  belongsTo,
   describeFence,
   heartbeatOf,
   isKnownAbandoned,
@@ -74,10 +74,6 @@ export async function findAvailableFence(
 ): Promise<FoundFence | undefined> {
   const found = await orDenial(awaitStreamLeader(api, fenceNameOf(stream), signal));
   return !isBackupError(found) && found.kind === 'available' ? parseFence(found.info.config) : undefined;
-}
-
-export function belongsTo({ state }: FoundFence, { folder }: UnfinishedOperation): boolean {
-  return state.operation === basename(folder);
 }
 
 async function readActivity(

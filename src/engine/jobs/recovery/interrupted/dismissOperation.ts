@@ -8,10 +8,10 @@ import { fenceNameOf } from '../../../util/fenceName';
 import { closeOperation, listPausedStreams, readUnfinishedOperation } from '../../journal/findOperations';
 import { inProgressError } from '../../journal/takeover';
 import type { OperationContext } from '../../run/operationContext';
-import { guardsUpload } from '../../journal/fenceState';
+import { belongsTo, guardsUpload } from '../../journal/fenceState';
 import { isUnreachable, readAvailability } from '../../server/streamAvailability';
 import { withApi } from '../../server/withApi';
-import { awaitAbandonedOperation, belongsTo, findAvailableFence, takeOverOperation } from './abandonedOperation';
+import { awaitAbandonedOperation, findAvailableFence, takeOverOperation } from './abandonedOperation';
 
 interface DismissRequest {
   /** Absolute path of the operation's folder. */

@@ -22,7 +22,13 @@ import type { SafetyBackupRequest } from '../../safety/createSafetyBackup';
 import { guardsUpload, type FoundFence } from '../../journal/fenceState';
 import { findStreamWithLeader, hasVerifiedState } from '../../safety/intakePause';
 import { planIntakeWarnings } from '../../safety/intakeWarnings';
-import { assertSameServer, identifyServer, omitStreamFromIdentity, type KnownServer } from '../../server/knownServer';
+import {
+  assertSameServer,
+  identifyServer,
+  omitStreamFromIdentity,
+  renewIdentity,
+  type KnownServer,
+} from '../../server/knownServer';
 import { awaitStreamLeader, isUnreachable, readAvailability } from '../../server/streamAvailability';
 import { withApi } from '../../server/withApi';
 import { openBackup } from '../../source/openBackup';
@@ -74,11 +80,14 @@ interface UploadState extends Pick<ResolutionPlan, 'isVacant'> {
  * rejected.
  */
 export async function planResolution(request: ResolutionRequest, ctx: OperationContext): Promise<ResolutionPlan> {
-  const operation = await readUnfinishedOperation(request.folder);
-  const { heartbeat, verified, ...state } = await withApi(request, ctx.signal, async (api) => {
-    const { fence, ...activity } = await awaitAbandonedOperation(api, operation, ctx);
-    return { ...activity, ...(await inspectUpload(api, operation, fence, request.resolution, ctx.signal)) };
+  const recorded = await readUnfinishedOperation(request.folder);
+  const { server, heartbeat, verified, ...state } = await withApi(request, ctx.signal, async (api) => {
+    const { fence, heartbeat } = await awaitAbandonedOperation(api, recorded, ctx);
+    // The resolution can remove the fence before its last check of the server.
+    const server = fence === undefined ? recorded.server : await renewIdentity(recorded.server, api);
+    return { server, heartbeat, ...(await inspectUpload(api, recorded, fence, request.resolution, ctx.signal)) };
   });
+  const operation = { ...recorded, server };
   if (verified) return { operation, heartbeat, verified, isVacant: false, deletesStream: false, warnings: [] };
   const steps = await planSteps(request, operation, state, ctx);
   const warnings = [...(state.hasUpload ? [discardedUploadWarning] : []), ...steps.warnings];

@@ -12,14 +12,20 @@ import { deleteClosedUpload } from '../../restore/replace/deleteClosedUpload';
 import type { OperationContext } from '../../run/operationContext';
 import type { SafetyBackupRequest } from '../../safety/createSafetyBackup';
 import { Fence } from '../../safety/fence';
-import { describeFence, guardsUpload, isRaised, parseFence, type FoundFence } from '../../journal/fenceState';
+import {
+  belongsTo,
+  describeFence,
+  guardsUpload,
+  isRaised,
+  parseFence,
+  type FoundFence,
+} from '../../journal/fenceState';
 import { hasVerifiedState, restoreOriginalSubjects } from '../../safety/intakePause';
 import { describeCrashRisk, protectUpdatedStream } from '../../server/crashProtection';
 import { unavailableStreamError } from '../../server/findAssignedStream';
 import { describeKnownServer, identifyServer } from '../../server/knownServer';
 import { awaitStreamLeader, isUnreachable } from '../../server/streamAvailability';
 import { withApi } from '../../server/withApi';
-import { belongsTo } from './abandonedOperation';
 
 interface ReopenRequest extends StreamSelection, Pick<SafetyBackupRequest, 'settings' | 'safetyFolder'> {
   /** Whether to free a name even if that lets a follower skip messages. Default: false. */

@@ -53,7 +53,7 @@ export async function resolveOperation(
   ctx: OperationContext,
 ): Promise<ResolutionResult> {
   // Fails if another window has resolved the operation since it was planned.
-  const operation = await readUnfinishedOperation(plan.operation.folder);
+  const operation = { ...(await readUnfinishedOperation(plan.operation.folder)), server: plan.operation.server };
   const { stream, server, folder } = operation;
   if (plan.deletesStream && !request.confirmed.includes(stream)) {
     const text = `Resolving this operation deletes stream ${stream}. Confirm the deletion by specifying the stream's name.`;

@@ -165,7 +165,7 @@ async function createPlan(
       await assertOwnAccount(connection);
     const declared = await Declarations.readAll(api, isEmptyOnly && request.isRepair ? going : []);
     const known = identifyServer(api, listing.streams);
-    const earlier = await EarlierOperations.read(request, known, restored);
+    const earlier = await EarlierOperations.read(request, known, listing, restored);
     // A stream that exists and stays is skipped or rejected, so a copy of its archive would not be used.
     const findChanges: FindChanges = (source, summary) => {
       const name = restoredNameOf(source);

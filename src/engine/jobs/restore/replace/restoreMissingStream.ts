@@ -10,7 +10,8 @@ import { recordStreamChanges } from '../../safety/createSafetyBackup';
 import { describeFence, guardsPlainRestore, type FoundFence } from '../../journal/fenceState';
 import { SwapGuard } from '../../safety/swapGuard';
 import { findAssignedStream } from '../../server/findAssignedStream';
-import { withApi } from '../../server/withApi';
+import { isOutage } from '../../server/outages';
+import { continueAfterOutage, withApi } from '../../server/withApi';
 import { checkEarlierUpload } from '../plan/partialStreams';
 import { dependsOnInterest } from '../plan/planClosedSwap';
 import { createFailedResult, type PlannedStream, type RestorePlan } from '../plan/restorePlan';
@@ -34,13 +35,25 @@ export async function restoreMissingStream(
   assertWritable(request.settings);
   const { name, upload, isRepair } = planned;
   const { server } = plan;
+  const target = { ...request, server };
   // The guard accepts any server at the same address, as after a deletion.
-  await withApi({ ...request, server }, ctx.signal, () => Promise.resolve());
-  const guard = new SwapGuard({ ...request, server }, name, ctx);
+  await continueAfterOutage(target, ctx.emit, () => withApi(target, ctx.signal, () => Promise.resolve()));
+  const guard = new SwapGuard(target, name, ctx);
   const time = Date.now();
   const observe = (uploaded: StreamRestoreResult) => buildRestoreObservations([planned], [uploaded], time);
   /** The earlier operation whose safety backup has messages that this restore may lack. */
   let stranded: FoundFence | undefined;
+  const attempt = async () => {
+    if (guard.fence === undefined) await guard.acquireFence(upload?.config ?? { name }, 'missing');
+    if (request.followsDeletion === true) await deleteClosedUpload(guard, ctx);
+    else if (guard.isFenceInherited && guard.fence?.current?.state.safetyBackup) stranded = guard.fence.current;
+    else if (planned.discardsUpload) await discardEarlierUpload(guard, planned, ctx);
+    if (stranded && isRepair) throw new BackupError('notSupported', `${describeFence(stranded)} Resolve it first.`);
+    const uploaded = await uploadClosed({ request, plan, planned, guard, observe }, ctx);
+    const { error, actual, leftBehind } = uploaded;
+    if (error && isOutage(error) && actual === undefined && leftBehind === 'nothing') throw fromPlainError(error);
+    return uploaded;
+  };
   let result: StreamRestoreResult;
   try {
     if (isRepair) {
@@ -49,16 +62,12 @@ export async function restoreMissingStream(
       await guard.beginRecord({ kind: 'replace', server, replacement, isRepair }).catch(() => undefined);
       await guard.markDeleted();
     }
-    await guard.acquireFence(upload?.config ?? { name }, 'missing');
-    if (request.followsDeletion === true) await deleteClosedUpload(guard, ctx);
-    else if (guard.isFenceInherited && guard.fence?.current?.state.safetyBackup) stranded = guard.fence.current;
-    else if (planned.discardsUpload) await discardEarlierUpload(guard, planned, ctx);
-    if (stranded && isRepair) throw new BackupError('notSupported', `${describeFence(stranded)} Resolve it first.`);
-    result = await uploadClosed({ request, plan, planned, guard, observe }, ctx);
+    result = await continueAfterOutage(target, ctx.emit, attempt);
   } catch (thrown) {
     result = createFailedResult(planned, thrown);
   }
   if (result.actual === undefined) return await endFailedRestore(guard, planned, result, ctx);
+  server.evidence?.plainRestore?.restored.add(name);
   await recordStreamChanges(request, plan, observe(result));
   // Without a fence and a record, the upload was open. The plan cannot predict every obstacle to the fence.
   if (guard.fence === undefined && !guard.hasRecord && upload && dependsOnInterest(upload))

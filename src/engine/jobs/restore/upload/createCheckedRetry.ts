@@ -6,7 +6,7 @@ import { retryRequest } from '../../server/retryRequest';
 /**
  * Returns a `retryRequest` that checks the server's identity around each attempt, and closes a connection to another server.
  *
- * @param reconnection Undefined for a swap, which gets no additional wait, and the same check as on its other connections.
+ * @param reconnection Undefined for the swap of a repair or a replace, which gets no additional wait, and the same check as on its other connections.
  */
 export function createCheckedRetry(
   api: JetStreamApi,

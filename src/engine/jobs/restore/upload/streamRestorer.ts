@@ -110,11 +110,13 @@ export class StreamRestorer {
     this.cleanupSignal = createDelayedSignal(ctx.signal, cleanupGraceMs);
     this.disk = request.disk ?? { hasStalled: false };
     const names = plan.streams.map(({ name }) => name);
+    const { plainRestore } = request.server.evidence ?? {};
+    const streams = plainRestore ?? { planned: names, restored: new Set<string>() };
     if (!request.followsDeletion)
-      this.reconnection = new Reconnection(api, request.server.created, ctx.signal, request.serverAwayMs, names);
+      this.reconnection = new Reconnection(api, request.server.created, ctx.signal, request.serverAwayMs, streams);
     const { assertOwner } = request;
     const server = omitStreamFromIdentity(request.server, ...names);
-    const retry = createCheckedRetry(api, server, assertOwner ? undefined : this.reconnection);
+    const retry = createCheckedRetry(api, server, assertOwner && !plainRestore ? undefined : this.reconnection);
     this.checkedRetry = retry;
     this.finisher = new RestoreFinisher(api, pool, ctx, this.querySignal, this.cleanupSignal, assertOwner, retry);
   }
@@ -202,7 +204,8 @@ export class StreamRestorer {
       this.ctx.emit({ kind: 'message', level: 'warning', text });
       return await this.attempt(planned, attempts, permits);
     }
-    if (result.outcome === 'restored') this.reconnection?.recordSuccess(name);
+    // A closed upload can still be deleted.
+    if (result.outcome === 'restored') this.reconnection?.recordSuccess(upload.openConfig ? undefined : name);
     const advice = attempts.describeChanges(planned).map((text) => ({ text }));
     return advice.length === 0 ? result : { ...result, advice };
   }

@@ -1,9 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { StreamListing } from '../../../../model';
 import { stepsFieldOf, type Advice } from '../../../../nextStep';
 import type { StreamRestoreResult } from '../../../../results/runResults';
 import { maxBigint } from '../../../../util/bigintBounds';
 import { groupBy } from '../../../../util/groupBy';
 import { isInsideFolder } from '../../../../util/paths';
+import { listFences } from '../../../journal/closedStreams';
+import { belongsTo } from '../../../journal/fenceState';
 import { closeOperation, findOperations, type UnfinishedOperation } from '../../../journal/findOperations';
 import { adviseOn, describeOperation } from '../../../journal/operationWarnings';
 import { isFinishedByRepair } from '../../../journal/resolutionsOf';
@@ -19,16 +22,27 @@ export class EarlierOperations {
     private readonly request: RestoreRequest,
     private readonly byStream: ReadonlyMap<string, UnfinishedOperation[]>,
     private readonly deleted: ReadonlyMap<string, DeletedSequence>,
+    private readonly onSameServer: ReadonlySet<UnfinishedOperation>,
   ) {}
 
   /** Reads the records, and the last sequences in the safety backups that may be from `server`. Never throws. */
-  static async read(request: RestoreRequest, server: KnownServer, restored: string[]): Promise<EarlierOperations> {
+  static async read(
+    request: RestoreRequest,
+    server: KnownServer,
+    listing: StreamListing,
+    restored: string[],
+  ): Promise<EarlierOperations> {
     const { safetyFolder, settings } = request;
     const all = safetyFolder === undefined ? [] : (await findOperations(safetyFolder)).operations;
     const own = all.filter(({ context }) => context === settings.context);
     const deleted = new Map<string, DeletedSequence>();
+    const onSameServer = new Set<UnfinishedOperation>();
+    const fences = listFences(listing);
     for (const operation of own) {
-      if (!restored.includes(operation.stream) || compareServers(operation.server, server) === 'different') continue;
+      const hasOwnFence = fences.some((fence) => belongsTo(fence, operation));
+      const comparison = compareServers(operation.server, server, hasOwnFence);
+      if (!restored.includes(operation.stream) || comparison === 'different') continue;
+      if (comparison === 'same') onSameServer.add(operation);
       const { lastSeq = 0n, warnings = [] } = deleted.get(operation.stream) ?? {};
       const found = await readDeletedLastSequence(operation);
       deleted.set(operation.stream, {
@@ -40,6 +54,7 @@ export class EarlierOperations {
       request,
       groupBy(own, ({ stream }) => stream),
       deleted,
+      onSameServer,
     );
   }
 
@@ -54,7 +69,10 @@ export class EarlierOperations {
     // A merge restores a missing stream as it is too, but the user expects it to keep the messages of the safety backup.
     const candidates = this.request.existing === 'merge' ? [] : plan.streams;
     const repeated = candidates.flatMap(
-      (planned) => this.byStream.get(planned.name)?.filter((each) => isRepeated(each, plan, planned)) ?? [],
+      (planned) =>
+        this.byStream
+          .get(planned.name)
+          ?.filter((each) => this.onSameServer.has(each) && isRepeated(each, plan, planned)) ?? [],
     );
     return { ...plan, repeated, streams: plan.streams.map((planned) => this.addWarnings(planned, repeated)) };
   }
@@ -119,7 +137,6 @@ function isRepeated(operation: UnfinishedOperation, plan: RestorePlan, planned: 
   const end = until && ('seq' in until ? String(until.seq) : until.time);
   return (
     (source === findBackupPath(plan, upload) || isInsideFolder(source, upload.source.archivePath)) &&
-    isDeepStrictEqual([replacement.until, replacement.subjects], [end, subjects]) &&
-    compareServers(operation.server, plan.server) === 'same'
+    isDeepStrictEqual([replacement.until, replacement.subjects], [end, subjects])
   );
 }
