@@ -96,6 +96,18 @@ describe('access to S3', () => {
     assert.match(proxy().requests[0]?.headers.authorization ?? '', /\/eu-north-1\/s3\//);
   });
 
+  for (const [reader, config] of Object.entries({
+    'the engine': '',
+    "a profile's role": '[default]\nrole_arn = arn:aws:iam::1:role/backup\ncredential_source = Environment\n',
+  })) {
+    it(`ignores a line break after the variables that ${reader} reads @quick`, async () => {
+      writeFileSync(home('config'), config);
+      const keys = { AWS_ACCESS_KEY_ID: `${accessKeyId}\n`, AWS_SECRET_ACCESS_KEY: `${secretAccessKey}\r\n` };
+      configure({}, { ...keys, AWS_SESSION_TOKEN: '\n', AWS_REGION: 'eu-north-1\n' });
+      await list();
+    });
+  }
+
   it("prefers a named profile's keys to the variables, and uses its endpoint", async () => {
     writeFileSync(home('credentials'), `[offsite]\n${keyLines}`);
     writeFileSync(

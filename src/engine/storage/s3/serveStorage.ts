@@ -24,6 +24,9 @@ export function serveStorage(port: MessagePort): void {
   // The SDK version is pinned, so its notice about future versions does not concern the user. The variable is local to
   // this thread.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true';
+  // A secret of Kubernetes or Docker often ends with a line break. The SDK reads some of these variables itself.
+  for (const [name, value = ''] of Object.entries(process.env))
+    if (name.startsWith('AWS_')) process.env[name] = value.trim();
   const post = (message: FromStorageThread) => port.postMessage(message);
   const buckets = new Map<string, S3Bucket>();
   const aborts = new Map<number, AbortController>();
