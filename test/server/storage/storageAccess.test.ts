@@ -108,6 +108,18 @@ describe('access to S3', () => {
     });
   }
 
+  it('omits the query parameter x-id @quick', async () => {
+    configure({ credentials: s3.credentials });
+    const file = `${await s3.newLocation()}/file`;
+    await storageOf(file).write(file, 'content');
+    await storageOf(file).read(file, 100);
+    await storageOf(file).remove(file);
+    assert.deepEqual(
+      proxy().requests.map(({ method, query }) => [method, ...query.keys()]),
+      [['PUT'], ['GET'], ['DELETE']],
+    );
+  });
+
   it("prefers a named profile's keys to the variables, and uses its endpoint", async () => {
     writeFileSync(home('credentials'), `[offsite]\n${keyLines}`);
     writeFileSync(

@@ -16,6 +16,18 @@ export function withHeaders<Command extends { middlewareStack: unknown }>(
   return command;
 }
 
+/** Omits the query parameter `x-id`, with which the SDK names the operation. No service needs it, and some reject it. */
+export function omitOperationId(client: S3Client): void {
+  client.middlewareStack.add(
+    (next) => (args) => {
+      delete (args.request as { query: Record<string, unknown> }).query['x-id'];
+      return next(args);
+    },
+    // Before the request is signed.
+    { step: 'build' },
+  );
+}
+
 /** Returns a function that gives the headers of the reply, after the command has been sent. */
 export function captureHeaders(command: { middlewareStack: unknown }): () => Record<string, string | undefined> {
   let headers: Record<string, string | undefined> = {};

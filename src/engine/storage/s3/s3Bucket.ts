@@ -11,6 +11,7 @@ import { Semaphore } from '../../util/async/semaphore';
 import { createClientTlsContext } from '../../util/createClientTlsContext';
 import type { S3Settings } from '../s3Settings';
 import { isStorageFailure, type StoredFile } from '../storage';
+import { omitOperationId } from './commandHeaders';
 import { diagnoseFailure, toStorageError, type S3Action } from './diagnoseFailure';
 import { HttpTransport, StallError } from './httpTransport';
 import { readEnvironment, resolveCredentials, withProfiles } from './resolveCredentials';
@@ -194,6 +195,7 @@ export async function createClient(
     // Sets are named and retained by this computer's clock, so a wrong clock must be reported instead of compensated.
     disableClockSkewCorrection: true,
   });
+  omitOperationId(client);
   return { client, region, service };
 }
 
