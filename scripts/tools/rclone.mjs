@@ -6,7 +6,7 @@ import { condaForgeSources } from './sources/condaForge.mjs';
 import { downloadProgram } from './sources/download.mjs';
 
 /**
- * Returns the path of rclone, which the benchmark compares uploads with. Sources, in order: the RCLONE variable, PATH,
+ * Returns the path of rclone, for the benchmark and the tests over SFTP. Sources, in order: the RCLONE variable, PATH,
  * the cache, conda-forge and the official release. Throws `UnavailableError`.
  * @returns {Promise<string>}
  */

@@ -21,7 +21,7 @@ export const helpTopics: ReadonlyMap<string, HelpTopic> = new Map([
     'storage',
     {
       description:
-        'Backups are stored in <directory>/<name>/<UTC time>. The directory is a folder, by default jetstream-backups, or an address in S3-compatible storage. Its credentials come from the standard AWS variables and profiles. SFTP and rclone locations are not supported; mount them, or copy the folder.',
+        'Backups are stored in <directory>/<name>/<UTC time>. The directory is a folder, by default jetstream-backups, or an address in S3-compatible storage. Its credentials come from the standard AWS variables and profiles. For SFTP, Azure or Google Cloud Storage, see "Other storage services" in the manual.',
       flags: ['directory', 'name', 'allow-programs', ...namesOf(storageFlags)],
     },
   ],

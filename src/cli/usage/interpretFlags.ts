@@ -8,7 +8,7 @@ import type { Invocation } from '../readArguments';
 
 /** Matches the start of a location of scp or restic, such as `user@host:`, `host:/` or `sftp:`, but not a drive letter. */
 export const remotePrefixPattern =
-  /^(?:(?:[^/\\:@]+@)?\[[\da-f:]+\]:|[^/\\:@]+@[\w.-]+:|(?:sftp|rclone|rest|b2):|(?!s3:)\w[\w.-]+:(?=[/~]))/i;
+  /^(?:(?:[^/\\:@]+@)?\[[\da-f:]+\]:|[^/\\:@]+@[\w.-]+:|(?:sftp|rclone|rest|b2|gs|azure|swift):|(?!s3:)\w[\w.-]+:(?=[/~]))/i;
 
 /** Matches `name:`, which can be a remote of rclone or part of a local name, but not a time as in `nightly-02:30`. */
 const doubtfulPrefixPattern = /^\w[\w.-]+(?!(?<=\d):\d\d):/;
@@ -55,7 +55,8 @@ function checkLocations(invocation: Invocation): void {
     const problem = `${label} starts with "${prefix}" like a remote location, but is a local folder in ${resolve()}.`;
     const advice =
       'To keep backups on another machine, use an s3://bucket/prefix address or a mounted file system, or copy a local ' +
-      'folder with rsync or rclone. If you mean a local folder, start its path with "./".';
+      'folder with rsync or rclone. For SFTP, Azure or Google Cloud Storage, see "Other storage services" in the ' +
+      'manual. If you mean a local folder, start its path with "./".';
     if (location.mayCreate && remotePrefixPattern.test(path) && !existsSync(path.split(/[/\\]/)[0] ?? ''))
       throw new BackupError('invalidOption', `${problem} It was not created. ${advice}`);
     warnOfResult(invocation, `${problem} ${advice}`);

@@ -40,8 +40,8 @@ interface Situation {
 /** Whether to write the real output into the pages, instead of comparing it. */
 const isUpdating = process.env['JETSTREAM_TEST_UPDATE_MANUAL'] === '1';
 
-/** Matches the examples that need npm or a bucket. installation.test.ts and the tests in server/storage cover those. */
-const needsOtherServices = /^npm install|s3:\/\//m;
+/** Matches the examples that need npm, rclone or a bucket. installation.test.ts and the tests in server/storage cover those. */
+const needsOtherServices = /^npm install|^rclone |s3:\/\//m;
 
 /** Returns the examples of a page by the heading of their section. */
 function readSections(page: string): { heading: string; examples: Example[] }[] {

@@ -121,15 +121,19 @@ describe('the command-line tool with the habits of the NATS CLI and restic', () 
       'user@host:/srv/backups',
       'sftp:user@host:/srv',
       'rclone:remote:nats',
+      'gs:bucket:/path',
+      'azure:container:/path',
+      'swift:container:/path',
       'nas:/srv',
       '[::1]:/x',
     ])
-      assert.match((await run(2, 'backup', '--directory', location)).log, /not created.*s3:\/\/.*rsync/);
+      assert.match((await run(2, 'backup', '--directory', location)).log, /not created.*s3:\/\/.*rsync.*manual/);
     assert.match((await run(2, 'copy', 'set', 'user@host:/srv')).log, /not created/);
     assert.deepEqual(readdirSync(folder()), before);
     for (const location of ['./nas:/srv', 'nightly-02:30'])
       assert.doesNotMatch((await run(0, 'backup', '--directory', location)).out, /Warning/);
-    for (const location of ['nas:/srv', 'prod:nightly', 'box:2026/nats'])
+    mkdirSync(folder('gs:bucket:'));
+    for (const location of ['nas:/srv', 'gs:bucket:/path', 'prod:nightly', 'box:2026/nats'])
       assert.match((await run(0, 'backup', '-q', '--directory', location)).out, /Warning: .* is a local folder/);
   });
 
