@@ -153,6 +153,16 @@ describe(`a plain restore with an interest stream on nats-server ${newestV1Versi
       assert.equal(code, 0, output);
     });
 
+  it('does not succeed if the server returns without the stream of an earlier upload', async () => {
+    const args = [...restore, '--exclude', 'USERS'];
+    const { code, output } = await site.run(args, swapSteps['before the fence is raised'], async () => {
+      await deleteStream(server.url, 'AUDIT');
+      await site.link.restart(server);
+    });
+    assert.equal(code, 3, output);
+    assert.match(output, /stream AUDIT, which this run has restored, does not exist/);
+  });
+
   it('does not continue on another server between its uploads', async () => {
     const other = await site.link.startServer();
     const { code, output } = await site.run(restore, swapSteps['before the fence is deleted'], () =>

@@ -152,7 +152,8 @@ export function omitStreamFromIdentity(server: KnownServer, ...streams: string[]
 /** Returns the identity for a run that only restores missing streams. All its stages share what it has restored. */
 export function withPlainRestore(server: KnownServer, planned: readonly string[]): KnownServer {
   const { evidence } = server;
-  const plainRestore = { planned, restored: new Set<string>(), hasStarted: false };
+  const serverId = server.clusterName === undefined ? server.serverId : undefined;
+  const plainRestore = { planned, restored: new Set<string>(), serverId, hasStarted: false };
   return { ...server, evidence: evidence && { ...evidence, plainRestore } };
 }
 

@@ -20,6 +20,8 @@ export interface RunStreams {
   planned: readonly string[];
   /** The streams that it has created, which the server must have from now on. */
   restored: Set<string>;
+  /** The ID of a standalone server at the start of the run. Each later stage checks that a restart has kept `restored`. */
+  serverId?: string | undefined;
 }
 
 /**
@@ -43,7 +45,7 @@ export class Reconnection {
     readonly timeoutMs: number = outageTimeoutsMs.connection,
     private readonly streams: RunStreams = { planned: [], restored: new Set() },
   ) {
-    this.check = { serverId: api.server.serverId, done: Promise.resolve() };
+    this.check = { serverId: streams.serverId ?? api.server.serverId, done: Promise.resolve() };
   }
 
   /** A value that changes with each reconnection. Undefined during an outage. */

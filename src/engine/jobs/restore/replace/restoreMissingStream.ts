@@ -51,6 +51,7 @@ export async function restoreMissingStream(
     if (stranded && isRepair) throw new BackupError('notSupported', `${describeFence(stranded)} Resolve it first.`);
     const uploaded = await uploadClosed({ request, plan, planned, guard, observe }, ctx);
     const { error, actual, leftBehind } = uploaded;
+    // An upload that has left nothing can be repeated.
     if (error && isOutage(error) && actual === undefined && leftBehind === 'nothing') throw fromPlainError(error);
     return uploaded;
   };
