@@ -21,6 +21,8 @@ export interface StreamSample extends MessageRange {
   config: JsonObject;
   /** The messages that were read from the server to compare this state with earlier ones. They are never stored. */
   messageTimes?: MessageTimes | undefined;
+  /** Whether an unchecked rewind is too unlikely to report, so that the earlier backup is only kept. It is never stored. */
+  needsPrecaution?: boolean | undefined;
   /** The message that a later state must still have. Default: the one at the last sequence. It is never stored. */
   lastMessage?: KnownMessage | undefined;
 }

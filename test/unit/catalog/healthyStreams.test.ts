@@ -114,7 +114,7 @@ describe('a busy queue next to a stream that was emptied', () => {
       OTHER: { ...saved.OTHER, first: 0, last: 0, messages: 0 },
     };
     const states = Object.entries(live).map(([name, each]) => [name, toLiveSample(buildLiveInfo(name, each))] as const);
-    return listUncheckedStreams(await readCatalog(temp(), 'test'), new Map(states));
+    return listUncheckedStreams(await readCatalog(temp(), 'test'), new Map(states)).map(({ name }) => name);
   }
 
   it('is in doubt if that stream is on disk', async () => assert.deepEqual(await listUnchecked('file'), ['JOBS']));

@@ -96,7 +96,7 @@ export class Evidence {
       const known = this.findings.get(finding.stream) ?? new Map<string, StreamFinding>();
       this.findings.set(finding.stream, known);
       // One state can show partial losses of several restore points.
-      const key = `${finding.kind} ${finding.seenAt} ${finding.kind === 'partialLoss' ? finding.lastSeen : ''}`;
+      const key = `${finding.kind} ${finding.seenAt} ${finding.kind === 'partialLoss' ? finding.lastSeen : ''} ${finding.isPrecaution}`;
       known.set(key, { ...known.get(key), ...finding });
     }
   }

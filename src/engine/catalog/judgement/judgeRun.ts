@@ -36,7 +36,7 @@ export interface RunVerdicts {
   verdict: SetVerdict;
   /** The verdict for each restore point of the run, by stream name. */
   streams: Map<string, StreamVerdict>;
-  /** The findings that this run is the first to make. */
+  /** The findings that this run is the first to make, except for precautions. */
   revealed: StreamFinding[];
   /** The resets that this run revealed and accepted, because they were expected. */
   expected: StreamFinding[];
@@ -83,7 +83,7 @@ export async function judgeRun(catalog: KnownHistory, evidence: RunEvidence): Pr
   return {
     verdict,
     streams,
-    revealed: findings.filter(isRevealed),
+    revealed: findings.filter((finding) => isRevealed(finding) && !finding.isPrecaution),
     expected: [...expected].map(({ findings: [finding] }) => finding).filter(isRevealed),
   };
 }

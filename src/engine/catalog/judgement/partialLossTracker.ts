@@ -56,7 +56,7 @@ export class PartialLossTracker {
   }
 
   /**
-   * Adds a loss if the content has halved or gaps can hide a removal, unless another finding already protects the previous
+   * Adds a loss if the content has halved or gaps can hide a removal, unless a reported finding already protects the previous
    * backup.
    *
    * @param point The restore point of the state, if its set has been written.
@@ -66,7 +66,7 @@ export class PartialLossTracker {
     if (baseline === undefined) return;
     const lastSeen = baseline.point.time;
     const isKnown = this.findings.some(
-      (each) => each.lastSeen === lastSeen && each.seenAt > baseline.time && !each.restoredAt,
+      (each) => each.lastSeen === lastSeen && each.seenAt > baseline.time && !each.restoredAt && !each.isPrecaution,
     );
     if (isKnown) return;
     const loss = findContentLoss(stream, baseline, state);

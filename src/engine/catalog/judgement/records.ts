@@ -26,6 +26,8 @@ export type StreamFinding = {
   content?: number;
   /** Present if only an estimate shows the loss. */
   isEstimate?: true;
+  /** Present if a partial loss only protects a restore point, and is not reported. */
+  isPrecaution?: true;
   /** Time at which the stream had the lost messages again. */
   restoredAt?: number;
   isAccepted?: true;
@@ -127,6 +129,7 @@ export function decodeFindings(json: JsonObject): StreamFinding[] {
       reason: textOf(reason),
       ...(content !== undefined && { content: numberOf(content) }),
       ...(isEstimate === true && { isEstimate }),
+      ...(entry['isPrecaution'] === true && { isPrecaution: true as const }),
       ...(restoredAt !== undefined && { restoredAt: numberOf(restoredAt) }),
       ...(isAccepted === true && { isAccepted }),
       ...(deployment !== undefined && { deployment: decodeDeployment(deployment) }),

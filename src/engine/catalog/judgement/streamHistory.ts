@@ -41,6 +41,8 @@ export interface StreamHistory {
   partialLosses: PartialLoss[];
   /** The repaired partial losses whose messages no later backup has saved again. */
   unsavedRepairs: PartialLoss[];
+  /** The losses of the last 30 days that are too unlikely to report, but protect a restore point. */
+  precautions: PartialLoss[];
   /** Time at which a backup first missed the stream, in milliseconds since 1970. Undefined if it has existed since. */
   missingSince: number | undefined;
   /** Whether the last change of the stream was a deletion that the user confirmed. */
@@ -78,7 +80,9 @@ export function buildHistory(replay: StreamReplay, input: HistoryInput): StreamH
     (resets.length > 0 ? undefined : selectLatestPoint(listRegularPoints()));
   const hasCopy = latest !== undefined || resets.some(({ before }) => before !== undefined);
   const salvaged = points.filter(isSalvaged).filter(isUsable);
-  const partialLosses = listPartialLosses(replay.partialLosses, salvaged, listRegularPoints, latest, input.now);
+  const reported = replay.partialLosses.filter(({ isPrecaution }) => !isPrecaution);
+  const unreported = replay.partialLosses.filter(({ isPrecaution }) => isPrecaution);
+  const partialLosses = listPartialLosses(reported, salvaged, listRegularPoints, latest, input.now);
   const isSavedSince = (time: number) =>
     (latest?.time ?? 0) > time && ![...resets, ...partialLosses].some(({ seenAt }) => seenAt > time);
   const findSafetyBackup = () =>
@@ -93,6 +97,7 @@ export function buildHistory(replay: StreamReplay, input: HistoryInput): StreamH
     repairedResets: endings.filter((each) => each.restoredAt !== undefined).map((each) => toReset(each, replay)),
     partialLosses: partialLosses.filter(({ restoredAt }) => restoredAt === undefined),
     unsavedRepairs: partialLosses.filter(({ restoredAt }) => restoredAt !== undefined && !isSavedSince(restoredAt)),
+    precautions: listPartialLosses(unreported, [], listRegularPoints, latest, input.now),
     missingSince: replay.missingSince,
     isDeletionConfirmed: replay.isDeletionConfirmed,
     deployment: replay.deployment,

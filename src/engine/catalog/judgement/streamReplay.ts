@@ -392,8 +392,9 @@ export class StreamReplay {
         this.tracker.add({ lastSeen: point?.time ?? tip.time, seenAt: time, reason });
       else if (this.current.hadMessages || tip.sample.messages > 0)
         this.end(this.createFinding('reset', tip.time, time, reason), run);
-    } else if (point !== undefined && hasUnreadMessage(sample)) {
-      this.tracker.add({ lastSeen: point.time, seenAt: time, reason: unreadReason, isEstimate: true });
+    } else if (point !== undefined && (hasUnreadMessage(sample) || sample.needsPrecaution)) {
+      const doubt = { lastSeen: point.time, seenAt: time, reason: unreadReason, isEstimate: true } as const;
+      this.tracker.add(hasUnreadMessage(sample) ? doubt : { ...doubt, isPrecaution: true });
     }
     if (restored !== undefined) this.resume(restored, time);
   }

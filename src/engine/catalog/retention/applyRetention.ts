@@ -20,6 +20,7 @@ export type KeepReason =
   | 'afterReset'
   | 'beforeKeyChange'
   | 'beforePartialLoss'
+  | 'precaution'
   | 'stray'
   | 'deleted'
   | 'unverified'
@@ -44,6 +45,7 @@ const explanations: Readonly<Record<KeepReason, (streams: string, rule: Retentio
   lastReady: (streams) => `The newest backup of ${streams} that can be restored without a thaw.`,
   stray: (streams) => `A backup of ${streams} that seems to be from another server. It is kept for 30 days.`,
   beforePartialLoss: (streams) => `The last good backup of ${streams} before a loss of messages in the last 30 days.`,
+  precaution: (streams) => `The last good backup of ${streams} before another stream lost data in the last 30 days.`,
   deleted: (streams) => `The last backup of ${streams} before a deletion.`,
   afterReset: (streams) => `The backup of ${streams} that revealed a data loss that is still open.`,
   recentSafety: (streams) => `A safety backup of ${streams} that is less than 30 days old.`,
@@ -163,6 +165,7 @@ function retainStream(
   for (const { before } of history.resets) keep(before, 'beforeReset');
   for (const { before, isStray } of [...history.partialLosses, ...history.unsavedRepairs])
     keepToo(before, isStray ? 'stray' : 'beforePartialLoss');
+  for (const { before } of history.precautions) keepToo(before, 'precaution');
   for (const point of findPointsBeforeKeyChange(catalog, history)) keepToo(point, 'beforeKeyChange');
 }
 

@@ -166,14 +166,17 @@ async function readSightings(
       : [];
   });
   const states = verified.flat();
-  const times = await readMessageTimes(api, catalog, states, signal, (send) =>
+  const { times, precautions } = await readMessageTimes(api, catalog, states, signal, (send) =>
     server.requestWithRetry(async () => {
       // The message of another server would look like a rewind.
       await reconnection.awaitCheckedConnection('The comparison', signal);
       return await send();
     }),
   );
-  for (const { info, sample } of states) sample.messageTimes = times.get(info.config.name);
+  for (const { info, sample } of states) {
+    sample.messageTimes = times.get(info.config.name);
+    sample.needsPrecaution = precautions.has(info.config.name);
+  }
   return sightings;
 }
 

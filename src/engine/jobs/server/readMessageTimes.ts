@@ -25,8 +25,15 @@ const maxBytesInFlight = 512 * 1024;
 /** Maximum size of a block. The server loads an entire block from its disk to read one message. */
 const maxBlockBytes = 8 * 1024 * 1024;
 
+interface RewindEvidence {
+  /** The times of the messages, by stream name. */
+  times: Map<string, MessageTimes>;
+  /** The streams that could not be checked, but are unlikely to have been rewound. */
+  precautions: Set<string>;
+}
+
 /**
- * Reads from the leaders the times of the messages that show whether streams were rewound, by stream name. Omits a message
+ * Reads from the leaders the times of the messages that show whether streams were rewound. Omits a message
  * that was removed or may not be read, because that is no evidence.
  *
  * @param streams `replacing` is a message that an increment has already read.
@@ -39,7 +46,7 @@ export async function readMessageTimes(
   streams: readonly (TimedState & { info: StreamInfo; replacing?: KnownMessage | undefined })[],
   signal: AbortSignal,
   repeat: <T>(send: () => Promise<T>) => Promise<T> = (send) => send(),
-): Promise<Map<string, MessageTimes>> {
+): Promise<RewindEvidence> {
   const inFlight = new Semaphore(maxBytesInFlight);
   const readTime = async (stream: string, seq: string) => {
     throwIfAborted(signal, 'The comparison');
@@ -75,11 +82,13 @@ export async function readMessageTimes(
   const states = new Map(
     streams.map(({ info: { config }, sample }) => [config.name, { ...sample, messageTimes: found.get(config.name) }]),
   );
-  for (const name of listUncheckedStreams(catalog, states)) {
+  const precautions = new Set<string>();
+  for (const { name, isPrecaution } of listUncheckedStreams(catalog, states)) {
     const seq = catalog.histories.get(name)?.latest?.sample.lastSeq ?? '0';
-    found.set(name, new Map([[seq, undefined], ...(found.get(name) ?? [])]));
+    if (isPrecaution) precautions.add(name);
+    else found.set(name, new Map([[seq, undefined], ...(found.get(name) ?? [])]));
   }
-  return found;
+  return { times: found, precautions };
 }
 
 /** Adds the result of {@link readMessageTimes} for the selected streams to the state of an account. */
@@ -95,5 +104,6 @@ export async function addMessageTimes(
       ? { info, sample: toLiveSample(info), time: live.time }
       : [],
   );
-  return { ...live, messageTimes: await readMessageTimes(api, catalog, states.flat(), signal) };
+  const { times } = await readMessageTimes(api, catalog, states.flat(), signal);
+  return { ...live, messageTimes: times };
 }
