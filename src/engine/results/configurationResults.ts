@@ -114,7 +114,7 @@ export interface AppliedChange {
   steps?: NextStep[];
   /** Changed fields that an undo cannot set back. Absent if there are none. */
   irreversible?: string[];
-  /** The failure that the stream or consumer no longer survives, if it now has fewer replicas. */
+  /** The failure that the stream or consumer no longer survives, if it now has fewer replicas, or the risk of its new replicas. */
   warning?: string;
 }
 

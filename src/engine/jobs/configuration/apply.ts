@@ -25,7 +25,7 @@ import { applyRecreations, type RunRecreation } from './applyRecreations';
 import { toDryRunResult } from './assessConfiguration';
 import { buildUndoFields } from './describeUndo';
 import { assertStillAsPlanned, findStaleItems, formatItemLabel } from './plan/assertStillAsPlanned';
-import { describeFewerReplicas } from './plan/consequences';
+import { describeReplicaChange } from './plan/consequences';
 import { withNeededStarts } from './plan/obsoleteStarts';
 import {
   isSent,
@@ -249,7 +249,7 @@ async function applyConfigurationItem(
 ): Promise<AppliedChange> {
   const { change, live, server } = item;
   const { kind, stream, consumer, action } = change;
-  const warning = describeFewerReplicas(item);
+  const warning = describeReplicaChange(item, isRecreation);
   const toApply = dropFieldsUnknownToCluster(kind, item.wanted, server);
   let returned: JsonObject;
   if (kind === 'stream') {

@@ -105,6 +105,8 @@ export interface ServerRules {
    * deliver policy, and keeps a later one when it becomes the leader (`applyState` in `consumer.go`).
    */
   scaleUpKeepsPositions: boolean;
+  /** Whether the new replicas of an interest stream that had only one can drop the messages that arrive meanwhile (2.15+). */
+  scaleUpDropsInterestMessages: boolean;
   /** Whether a consumer request can specify create or update (2.10+). Older servers do whichever applies. */
   supportsConsumerActions: boolean;
   /** Whether a consumer can be moved to a sequence without changing its configuration (2.14+). */
@@ -232,6 +234,7 @@ function buildRules(version: string): ServerRules {
     scalesDeclaredConsumers: isVersionAtLeast(12, 15),
     followerDetectsRewoundConsumer: isVersionAtLeast(15, 3),
     scaleUpKeepsPositions: isVersionAtLeast(11),
+    scaleUpDropsInterestMessages: isVersionAtLeast(15),
     supportsClosedUpload: isVersionAtLeast(10),
     supportsConsumerActions: isVersionAtLeast(10),
     supportsConsumerReset: isVersionAtLeast(14),

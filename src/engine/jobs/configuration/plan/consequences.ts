@@ -18,6 +18,7 @@ import type { JsonObject, StreamInfo } from '../../../model';
 import { serverRules } from '../../../nats/api/serverRules';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { countOf, formatDuration } from '../../../util/text/format';
+import { describeInterestScaleUp } from '../../server/interestAdvice';
 import type { PlannedConfiguration } from './plan';
 
 /**
@@ -49,20 +50,24 @@ export function describeConsequences(
   ];
 }
 
-/** Returns the failure that a stream or consumer no longer survives, if its update removes replicas. */
-export function describeFewerReplicas({
-  change,
-  live,
-  liveStream,
-  wanted,
-  server,
-}: PlannedConfiguration): string | undefined {
+/**
+ * Returns the failure that a stream or consumer no longer survives if its update removes replicas, or the risk of adding them.
+ *
+ * @param isRecreation Whether the stream is recreated, which pauses its publishers.
+ */
+export function describeReplicaChange(
+  { change, live, liveStream, wanted, server }: PlannedConfiguration,
+  isRecreation: boolean,
+): string | undefined {
   if (live === undefined || !server.clustered) return undefined;
   // A consumer without a replica count has that of its stream.
   const countReplicas = (config: JsonObject) =>
     Number(integerField(config, 'num_replicas')) || (liveStream?.num_replicas ?? 1);
   const before = countReplicas(live);
   const after = countReplicas(wanted);
+  const hasInterestRetention = [live, wanted].some((config) => config['retention'] === 'interest');
+  if (before === 1 && after > 1 && hasInterestRetention && !isRecreation)
+    return describeInterestScaleUp(change.stream, server.version);
   if (after >= before) return undefined;
   const opening = `With ${countOf(after, 'replica')} instead of ${before}, ${change.kind} ${change.consumer ?? change.stream} no longer`;
   const contents = change.kind === 'stream' ? 'its messages' : 'its position';

@@ -16,7 +16,7 @@ import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { findLiveConfig } from '../read/liveAccount';
 import { publishedCommandError } from './commandChecks';
-import { describeConsequences, describeFewerReplicas } from './consequences';
+import { describeConsequences, describeReplicaChange } from './consequences';
 import { describeStartRemoval } from './obsoleteStarts';
 import type { PlannedConfiguration } from './plan';
 import type { PlanAccount } from './readPlanAccount';
@@ -148,13 +148,20 @@ export class Planner {
     if (update.change.action !== 'refused' || recreation === undefined) return this.withConsequences(update, server);
     const lifted = compareWithServer(source.kind, live, source.config, { ...server, recreates: true });
     const recreated = this.createItemUnlessRejected(source, createItem, action, lifted.changes, server);
-    const item = recreation === 'planned' ? this.withConsequences(recreated, server) : update;
+    const item = recreation === 'planned' ? this.withConsequences(recreated, server, true) : update;
     return recreated.change.action === 'refused' ? item : { ...item, change: { ...item.change, recreation } };
   }
 
-  private withConsequences(planned: PlannedConfiguration, server: RuleContext): PlannedConfiguration {
+  private withConsequences(
+    planned: PlannedConfiguration,
+    server: RuleContext,
+    isRecreation = false,
+  ): PlannedConfiguration {
     if (planned.change.action === 'refused') return planned;
-    const warnings = [describeFewerReplicas(planned) ?? [], describeConsequences(planned, server, this.live.streams)];
+    const warnings = [
+      describeReplicaChange(planned, isRecreation) ?? [],
+      describeConsequences(planned, server, this.live.streams),
+    ];
     return warnings.flat().reduce(withWarning, planned);
   }
 

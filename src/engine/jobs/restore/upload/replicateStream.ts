@@ -9,6 +9,7 @@ import { neverAborted } from '../../../util/async/abort';
 import { poll, retry } from '../../../util/async/retry';
 import { withFinalPeriod } from '../../../util/text/format';
 import { isMetaLeaderMissing } from '../../server/findAssignedStream';
+import { describeInterestScaleUp } from '../../server/interestAdvice';
 import { retryRequest } from '../../server/retryRequest';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { storageReportDelayMs } from '../plan/space/spaceProbe';
@@ -61,7 +62,11 @@ export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, 
     const { code, serverCode, message } = toBackupError(error);
     if (serverCode === undefined || code === 'streamNotFound') throw error;
     const advice = `Stream ${name} has only one replica. ${withFinalPeriod(message)} Remove that cause, then set num_replicas to ${replicas}.`;
-    return { differences: diffValues('configuration', 'num_replicas', replicas, 1), nextSteps: [advice] };
+    const caution = upload.config.retention === 'interest' && describeInterestScaleUp(name, api.rules.version);
+    return {
+      differences: diffValues('configuration', 'num_replicas', replicas, 1),
+      nextSteps: [caution ? `${advice} ${caution}` : advice],
+    };
   }
   let lagging = await awaitReplicas(api, upload, replicas);
   const shortfall: Shortfall = { differences: [], nextSteps: [] };
