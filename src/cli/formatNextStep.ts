@@ -27,6 +27,8 @@ interface Command {
   words: string[];
   /** True if it is a command of the NATS CLI, because the tool has none for the step. */
   isNatsCli?: true;
+  /** True if that command needs a user of the system account. */
+  needsSystemContext?: true;
   /** Arguments for the NATS CLI that follow all flags, because they can start with a hyphen. */
   operands?: string[];
   /** True if the command needs no server. */
@@ -272,6 +274,26 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
         words: ['stream', 'cluster', 'peer-remove', step.stream, step.server],
         isNatsCli: true,
       };
+    case 'removeServer':
+      return {
+        goal: `remove ${step.server} from the cluster`,
+        words: ['server', 'cluster', 'peer-remove', step.server],
+        isNatsCli: true,
+        needsSystemContext: true,
+      };
+    case 'stepDown': {
+      const { stream, consumer, preferred } = step;
+      const group = consumer === undefined ? [stream] : [stream, consumer];
+      return {
+        goal: 'move the leaders',
+        words: [
+          consumer === undefined ? 'stream' : 'consumer',
+          ...['cluster', 'step-down', ...group],
+          ...(preferred === undefined ? [] : ['--preferred', preferred]),
+        ],
+        isNatsCli: true,
+      };
+    }
     case 'deleteKey':
       return {
         goal: `delete the keys of ${step.bucket} that are deleted in its backup`,
@@ -367,9 +389,11 @@ async function formatToolCommand(command: Command, scope: Scope): Promise<string
 }
 
 /** Formats a command of the NATS CLI, which combines connection flags with a context in a different way. */
-function formatNatsCommand({ words, operands }: Command, { invocation: { flags }, context }: Scope): string {
-  const named = flags.server === undefined ? context : undefined;
-  const isComplete = named !== undefined && !hasConnectionFlags(flags);
+function formatNatsCommand(command: Command, { invocation: { flags }, context }: Scope): string {
+  const { words, operands, needsSystemContext } = command;
+  const ownContext = flags.server === undefined ? context : undefined;
+  const named = needsSystemContext ? (flags['system-context'] ?? '<SYSTEM-CONTEXT>') : ownContext;
+  const isComplete = needsSystemContext ?? (named !== undefined && !hasConnectionFlags(flags));
   return [
     'nats',
     ...[...words, ...formatFlag('context', named)].map(quote),

@@ -32,6 +32,10 @@ type StepAction =
   /** Replaces the lost origin `stream` with its mirror. */
   | { kind: 'promoteMirror'; stream: string; mirror: string }
   | { kind: 'removePeer'; stream: string; server: string }
+  /** Removes a server from the cluster, and so from the streams of all accounts. */
+  | { kind: 'removeServer'; server: string }
+  /** Makes the leader of a stream or of its consumer step down. `preferred` names the next leader. */
+  | { kind: 'stepDown'; stream: string; consumer?: string; preferred?: string }
   /** Turns a store directory into a backup set. Without `source`, the user specifies the directory. */
   | { kind: 'salvage'; source?: string }
   /** Without `streams`, saves all streams. Without `directory`, the user specifies the folder. `added` limits the new files. */

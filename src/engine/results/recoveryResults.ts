@@ -33,6 +33,8 @@ export type RecoveryVerdict =
    * application recreated it, or it started empty on another server after its own was removed.
    */
   | 'behindBackup'
+  /** A replica of an interest stream counts as current, but lacks messages that a consumer still awaits. */
+  | 'shortReplica'
   /** The replicas are healthy, but a consumer is ahead of the stream and skips new messages. */
   | 'consumerAhead'
   /** The replicas are healthy, but a running or interrupted replace or delete makes the stream reject publishers. */
@@ -55,6 +57,15 @@ export interface RecoveryPeer {
   offlineSince?: string;
   /** Messages held by this replica. Requires a system account. */
   holds?: HeldMessages;
+}
+
+/** A replica of an interest stream that has dropped messages. A consumer that it leads skips them. */
+export interface ShortReplica {
+  server: string;
+  /** Minimum number of messages that only other replicas have. */
+  missingMessages: number;
+  /** Names of the replicated consumers whose leader is on that server. */
+  ledConsumers: string[];
 }
 
 /** Start and end of a restore that may have left something on the server, by this machine's clock (RFC 3339). */
@@ -443,6 +454,8 @@ export interface SeenStream {
   lastMessageAt?: string;
   /** Present if the stream keeps its messages in memory instead of files. */
   inMemory?: true;
+  /** Present if the stream has interest retention. */
+  hasInterestRetention?: true;
   /** The stream's `max_bytes`, which a server must be able to reserve. Absent if there is no limit. */
   maxBytes?: number;
   /** Placement constraints. Only servers in this cluster that have all of these tags can host a replica. */
@@ -458,6 +471,8 @@ export interface SeenStream {
    * depend on which replica is the leader. Requires a system account. Absent if there are none.
    */
   differing?: string[];
+  /** Replicas that lack messages which a consumer still awaits. Requires a system account. Absent if there are none. */
+  shortReplicas?: ShortReplica[];
   /** Durable consumers whose position is beyond the stream's last sequence. Absent if there are none. */
   consumersAhead?: ConsumerAhead[];
   /** Present if a replace or delete has swapped the stream's subjects for a placeholder. */

@@ -131,6 +131,10 @@ function toCommand(step: Exclude<NextStep, { kind: 'deleteKey' }>, context: stri
       return { id: 'promoteMirror', targets: [{ stream: step.stream }] };
     case 'removePeer':
       return { id: 'removePeer', targets: [{ stream: step.stream, server: step.server }] };
+    case 'removeServer':
+      return { id: 'removePeer', targets: [{ server: step.server }] };
+    case 'stepDown':
+      return { id: 'stepDown', targets: [{ stream: step.stream, consumer: step.consumer, server: step.preferred }] };
     case 'salvage':
       return { id: 'salvageStore', targets: [{ source: step.source }] };
     case 'assess':
@@ -193,6 +197,10 @@ function formatTitle({ id, targets }: StepCommand): string {
       return streams.length === 0
         ? t('Remove {0} from the Cluster…', server)
         : t('Remove {0} from {1}…', server, streamsLabel);
+    case 'stepDown':
+      return consumer === ''
+        ? t('Step Down Leader of {0}…', streamsLabel)
+        : t('Step Down Leader of Consumer {0} of {1}…', consumer, streamsLabel);
     case 'acceptReset':
       return t('Accept Data Loss of {0}…', streamsLabel);
     case 'addContext':

@@ -94,7 +94,7 @@ describe(`runbook for a nats-server ${version} cluster`, () => {
     await runBackup(backupRequest(plainSettings(cluster.url), folder('backups'), { streams }));
     await waitForSteps('backUp UNSAVED');
     cluster.servers[2]?.signal('SIGTERM');
-    const pendingSteps = ['-replaceServer n3', '-compare SAVED'];
+    const pendingSteps = ['-replaceServer n3', '-removeServer n3', '-compare SAVED'];
     const lost = await waitForSteps('startServers n3', 'restore SAVED', 'keepDisks UNSAVED', ...pendingSteps);
 
     const [, restore, keepDisks] = lost.steps;
@@ -104,10 +104,10 @@ describe(`runbook for a nats-server ${version} cluster`, () => {
     await runRestore(restoreRequest(plainSettings(cluster.url), source, { streams: ['SAVED'] }));
     await runCliCommand(keepDisks?.typed?.[0]);
     const completedSteps = ['+restore SAVED', '+keepDisks UNSAVED'];
-    await waitForSteps('startServers n3', ...completedSteps, 'replaceServer n3', 'compare SAVED');
+    await waitForSteps('startServers n3', ...completedSteps, 'replaceServer n3', '-removeServer n3', 'compare SAVED');
 
     await sendSystemRequest('$JS.API.SERVER.REMOVE', { peer: 'n3' });
-    await waitForSteps(...completedSteps, 'addServer THREE', 'compare SAVED');
+    await waitForSteps(...completedSteps, 'addServer THREE', '+removeServer n3', 'compare SAVED');
   });
 
   if (serverRules(version).supportsMetaRescue) {

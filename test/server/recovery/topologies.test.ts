@@ -70,6 +70,7 @@ for (const [index, [topology, options]] of Object.entries(topologies).entries())
           'keepDisks UNSAVED',
           'replaceServer n3',
           'goOnWithRest PAIR',
+          'removeServer n3',
         ];
         const assessLoss = (hasSystemContext: boolean) =>
           eventually(async () => {

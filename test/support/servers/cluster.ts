@@ -16,6 +16,8 @@ export interface Cluster {
   readonly servers: readonly NatsServer[];
   /** URL of the first server. */
   readonly url: string;
+  /** Starts a further server with an empty disk, and appends it to `servers`. */
+  addServer(server: string): Promise<NatsServer>;
   /** Stops all servers regardless of their state. Safe to call twice. */
   stop(): Promise<void>;
 }
@@ -55,13 +57,18 @@ export interface ClusterOptions {
 /** Starts a cluster and resolves when every server can host a stream replica. */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const name = options.name ?? `test-${crypto.randomUUID()}`;
-  const servers = await startServers(name, options);
+  const { servers, routes } = await startServers(name, options);
+  const addServer = async (server: string) => {
+    const added = await startMember({ cluster: name, server, port: pickStablePort(), routes }, options);
+    servers.push(added);
+    return added;
+  };
   const stop = async () => {
     await Promise.all(servers.map((server) => server.stop()));
   };
   try {
     await eventually(() => checkClusterReady(servers, options));
-    return { name, version: options.version, servers, url: servers[0]?.url ?? '', stop };
+    return { name, version: options.version, servers, url: servers[0]?.url ?? '', addServer, stop };
   } catch (error) {
     // The failure report includes only the logs of running servers.
     const logs = servers.map((server, index) => `Log of n${index + 1}:\n${server.log()}`);
@@ -70,36 +77,43 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   }
 }
 
-async function startServers(name: string, options: ClusterOptions): Promise<NatsServer[]> {
+async function startServers(name: string, options: ClusterOptions): Promise<{ servers: NatsServer[]; routes: string }> {
   for (let attempt = 1; ; attempt += 1) {
     const ports = Array.from({ length: options.size ?? defaultClusterSize }, pickStablePort);
     const { routeVia = (address) => Promise.resolve(address) } = options;
     const addresses = await Promise.all(ports.map((port) => routeVia(`127.0.0.1:${port}`)));
     const routes = addresses.map((address) => `nats-route://${address}`).join(', ');
-    const starts = ports.map((port, index) => {
-      const server = `n${index + 1}`;
-      const extraConfig = typeof options.config === 'function' ? options.config(server) : (options.config ?? '');
-      return startNatsServer({
-        version: options.version,
-        flushDelayMs: options.flushDelayMs,
-        maxCatchUpBytes: options.maxCatchUpBytes,
-        maxHaAssets: options.maxHaAssets,
-        ...(index === 0 && options.port !== undefined && { port: options.port }),
-        ...(options.domain === undefined ? {} : { domain: options.domain }),
-        ...(options.small?.includes(server) === true ? { maxFileStore: 16 * 1024 * 1024 } : {}),
-        config:
-          `server_name: ${server}\n` +
-          `cluster { name: "${name}", listen: "127.0.0.1:${port}", routes: [${routes}] }\n${extraConfig}`,
-      });
-    });
+    const starts = ports.map((port, index) =>
+      startMember({ cluster: name, server: `n${index + 1}`, port, routes }, options),
+    );
     const started = await Promise.allSettled(starts);
     const servers = started.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
     const failures = started.flatMap((each) => (each.status === 'rejected' ? [each.reason as Error] : []));
-    if (failures.length === 0) return servers;
+    if (failures.length === 0) return { servers, routes };
     await Promise.all(servers.map((server) => server.stop()));
     const isPortConflict = failures.every(({ message }) => isAddressInUse(message));
     if (!isPortConflict || attempt === maxStartAttempts) throw new AggregateError(failures, failures[0]?.message);
   }
+}
+
+/** `port` is the port for routes. */
+function startMember(
+  { cluster, server, port, routes }: { cluster: string; server: string; port: number; routes: string },
+  options: ClusterOptions,
+): Promise<NatsServer> {
+  const extraConfig = typeof options.config === 'function' ? options.config(server) : (options.config ?? '');
+  return startNatsServer({
+    version: options.version,
+    flushDelayMs: options.flushDelayMs,
+    maxCatchUpBytes: options.maxCatchUpBytes,
+    maxHaAssets: options.maxHaAssets,
+    ...(server === 'n1' && options.port !== undefined && { port: options.port }),
+    ...(options.domain === undefined ? {} : { domain: options.domain }),
+    ...(options.small?.includes(server) === true ? { maxFileStore: 16 * 1024 * 1024 } : {}),
+    config:
+      `server_name: ${server}\n` +
+      `cluster { name: "${cluster}", listen: "127.0.0.1:${port}", routes: [${routes}] }\n${extraConfig}`,
+  });
 }
 
 /**

@@ -43,6 +43,13 @@ describe('the command line of a next step', () => {
     }
   });
 
+  it('removes a server through the system context, or a placeholder for it', async () => {
+    const step: NextStep = { kind: 'removeServer', server: 'n3' };
+    const command = 'nats server cluster peer-remove n3 --context';
+    assert.equal(await format(step, 'assess', '--context', 'prod', '--system-context', 'sys'), `${command} sys`);
+    assert.equal(await format(step, 'assess', '--context', 'prod'), `${command} '<SYSTEM-CONTEXT>'`);
+  });
+
   it('has a placeholder for each secret', async () => {
     for (const [flags, expected] of [
       ['--user two --password hunter2', "--user two --password '<PASSWORD>'"],

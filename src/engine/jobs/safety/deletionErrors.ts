@@ -54,7 +54,7 @@ export function keptOfflineError(stream: string, reason: string): BackupError {
 export function notKnownLostError(stream: string, found: UnreachableStream): BackupError {
   const advice =
     found.kind === 'noQuorum'
-      ? 'To keep them, start its other servers, or replacements under the same names. To discard them'
+      ? 'To keep them, start its other servers, or replace them as the recovery assessment advises. To discard them'
       : 'Start its servers and try again. If their data is lost';
   const text =
     `Stream ${stream} was not deleted, because it may still hold messages and cannot be backed up. ` +

@@ -43,7 +43,7 @@ export class PeerRemovalPrompts {
     const selected = selection.contexts[0]?.streams;
     const report = await this.assess(context, selection.server);
     if (report === undefined) return;
-    const peer = selection.server ?? (await choosePeer(report, selected));
+    const peer = selection.server ?? findShortPeer(report, selected) ?? (await choosePeer(report, selected));
     if (peer === undefined) return;
     const streams = selected ?? (await chooseRemovalScope(report, peer));
     if (streams === undefined) return;
@@ -136,6 +136,12 @@ export class PeerRemovalPrompts {
     const wasRemoved = outcomes.length === 0 || outcomes.some(({ outcome }) => outcome !== 'failed');
     reportReplicaOutcomes(this.services.notifier, context, outcomes, wasRemoved ? t('{0} was removed.', peer) : '');
   }
+}
+
+/** Returns the server whose short replica the assessment advises removing from the first of the selected streams. */
+function findShortPeer(report: RecoveryReport, streams: readonly string[] = []): string | undefined {
+  const { verdict, command } = report.streams.find(({ name }) => name === streams[0]) ?? {};
+  return verdict === 'shortReplica' && command?.id === 'removePeer' ? command.options.peer : undefined;
 }
 
 /** Prompts for one of the offline servers, or returns it directly if there is only one. */

@@ -162,7 +162,7 @@ export function createStepDownCommand(
       const [stream, ...others] = selection.contexts[0]?.streams ?? [];
       if (others.length > 0)
         throw new BackupError('invalidOption', t('Select a single stream. Each stream has its own leader.'));
-      const { consumer } = selection;
+      const { consumer, server: preferred } = selection;
       const targetContext = stream === undefined ? await ui.systems.find(context) : context;
       if (targetContext === undefined) return;
       ui.writes.assertWritable(targetContext);
@@ -175,7 +175,7 @@ export function createStepDownCommand(
       const permit = await ui.writes.requestPermit(targetContext, t('Step down the leader of {0}', groupName));
       if (permit === undefined) return;
       const request = { ...(stream === undefined ? {} : { stream }), ...(consumer === undefined ? {} : { consumer }) };
-      const result = await peers.stepDown(permit, { context, ...request });
+      const result = await peers.stepDown(permit, { context, ...request, ...(preferred && { preferred }) });
       const summary = summarizeJudgement(assessStepDown(result), describeStepDown(result, groupLabel));
       const showMap = createCommandAction(t('Show Recovery Map'), 'showRecoveryMap', { context });
       ui.notifier.report(summary, ...(summary.needsAttention ? [showMap] : []));

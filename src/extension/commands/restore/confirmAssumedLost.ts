@@ -16,7 +16,7 @@ export async function confirmAssumedLost(context: string, streams: readonly stri
     escapeInvisible(formatStreamNameOrCount(streams)),
   );
   const detail = t(
-    'The messages may still exist on a server that is running, restarting or cut off from the network. No backup will be taken, and the deletion cannot be undone. To keep a running replica, start the other servers of the stream, or replacements under the same names. Continue only if you know that the data is lost.',
+    'The messages may still exist on a server that is running, restarting or cut off from the network. No backup will be taken, and the deletion cannot be undone. To keep a running replica, start the other servers of the stream, or replace them as the runbook advises. Continue only if you know that the data is lost.',
   );
   return (await showModal('warning', text, detail, button)) === button;
 }

@@ -11,6 +11,7 @@ export const recoveryStatusLabels: Readonly<Record<RecoveryVerdict, string>> = {
   restoreFromBackup: t('restore from backup'),
   restoreFromMirror: t('restore from a mirror'),
   noLeader: t('no leader'),
+  shortReplica: t('short replica'),
   paused: t('rejects publishers'),
   consumerAhead: t('consumer skips messages'),
   noFreeServer: t('no spare server'),

@@ -20,6 +20,7 @@ export const recoveryStatusIcons: Readonly<Record<RecoveryVerdict, ThemeIcon>> =
   restoreFromBackup: new ThemeIcon('history', errorColor),
   restoreFromMirror: new ThemeIcon('history', errorColor),
   noLeader: new ThemeIcon('error', errorColor),
+  shortReplica: new ThemeIcon('warning', warningColor),
   paused: new ThemeIcon('warning', warningColor),
   consumerAhead: new ThemeIcon('warning', warningColor),
   noFreeServer: new ThemeIcon('warning', warningColor),

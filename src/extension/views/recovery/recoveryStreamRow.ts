@@ -8,7 +8,7 @@ import {
   type StreamRecovery,
 } from '../../../engine';
 import { createCommandTarget } from '../../ui/commandTarget';
-import { countOf } from '../../ui/format';
+import { countOf, joinWithDots } from '../../ui/format';
 import { formatBackupAge } from '../../ui/texts/formatBackupAge';
 import { t } from '../../ui/l10n';
 import { formatRecoveryStatus } from '../../ui/texts/recoveryStatusLabels';
@@ -72,7 +72,9 @@ export class RecoveryStreamRow extends Row {
       item.description = t('rejects publishers');
       item.iconPath = new ThemeIcon('warning', new ThemeColor('list.warningForeground'));
     }
-    const remedy = hasLostData(this.recovery) && command !== undefined ? 'restoreLostStreams' : command?.id;
+    // A short replica needs several steps in the right order.
+    const advised = verdict === 'shortReplica' ? 'openRunbook' : command?.id;
+    const remedy = hasLostData(this.recovery) && command !== undefined ? 'restoreLostStreams' : advised;
     const repairs = [remedy, lastVerifiedBackup?.reset && 'reset', verdict === 'leftByRestore' && 'left'];
     item.contextValue = ['recovery stream', ...(this.isSimulated ? [] : repairs)].filter(Boolean).join(' ');
     return item;
@@ -101,7 +103,7 @@ export class RecoveryStreamRow extends Row {
   }
 
   protected override load(): Promise<readonly Row[]> {
-    const { why, conditions, peers, consumersAhead = [] } = this.recovery;
+    const { why, conditions, peers, consumersAhead = [], shortReplicas = [] } = this.recovery;
     const opens = createCommandTarget({ context: this.context, stream: this.stream });
     const rows = [
       new DetailRow(this, { label: t('Show in Recovery Map'), icon: new ThemeIcon('table'), sentences: [why], opens }),
@@ -115,7 +117,14 @@ export class RecoveryStreamRow extends Row {
         const description = conditionStateLabels[state];
         return new DetailRow(this, { label, description, icon: createStateIcon(state), sentences: [seen] });
       }),
-      ...peers.map((peer) => new PeerRow(this, peer)),
+      ...peers.map(
+        (peer) =>
+          new PeerRow(
+            this,
+            peer,
+            shortReplicas.some(({ server }) => server === peer.server),
+          ),
+      ),
     ]);
   }
 }
@@ -157,6 +166,7 @@ class PeerRow extends Row {
   constructor(
     override readonly parent: RecoveryStreamRow,
     private readonly peer: RecoveryPeer,
+    private readonly isShort: boolean,
   ) {
     super(parent);
     this.context = parent.context;
@@ -167,8 +177,9 @@ class PeerRow extends Row {
   override item(): TreeItem {
     const { server, state } = this.peer;
     const item = new TreeItem(server);
-    item.description = { current: t('current'), lagging: t('lagging'), offline: t('offline') }[state];
-    item.iconPath = createStateIcon(state === 'current' ? 'met' : 'notMet', 'server');
+    const current = this.isShort ? t('lacks messages') : t('current');
+    item.description = { current, lagging: t('lagging'), offline: t('offline') }[state];
+    item.iconPath = createStateIcon(state === 'current' && !this.isShort ? 'met' : 'notMet', 'server');
     item.contextValue = state === 'offline' && !this.parent.isSimulated ? 'peer offline' : 'peer';
     return item;
   }
@@ -176,7 +187,7 @@ class PeerRow extends Row {
   override tooltip(): MarkdownString {
     const { server, holds } = this.peer;
     return buildTooltip(server, [
-      [t('State'), describePeerState(this.peer)],
+      [t('State'), joinWithDots(describePeerState(this.peer), this.isShort ? t('lacks messages') : '')],
       [t('Contents'), holds && countOf(holds.messages, 'message')],
     ]);
   }

@@ -48,6 +48,13 @@ describe('planStreamRemoval', () => {
     assert.match(await plan(gone, oldServerView, { force: true }), /^Stream S loses this replica if no other server/);
   });
 
+  it('allows removing a short replica without force, but no peer while a short replica is the leader', async () => {
+    const shortReplicas = [{ server: 'n3', missingMessages: 1, ledConsumers: [] }];
+    const topology = createTopology('n1 n2 n3 n4');
+    assert.equal(await plan(createStream('n1 n2 n3', { shortReplicas }), topology), 'yes');
+    assert.match(await plan(createStream('n3 n1 n2', { shortReplicas }), topology), /its leader n3 lacks messages/);
+  });
+
   it('rejects removing an online peer while no other replica is current, even with force', async () => {
     const catchingUpStream = { ...createStream('n3 n1? n2?'), leader: 'n3' };
     assert.match(

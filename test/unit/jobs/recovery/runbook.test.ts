@@ -1,33 +1,20 @@
 import assert from 'node:assert/strict';
 import { buildOfflineSteps } from '../../../../src/engine/jobs/recovery/runbook/offlineSteps';
 import { buildRunbook, type Runbook } from '../../../../src/engine/jobs/recovery/runbook/runbook';
-import { assessStream } from '../../../../src/engine/jobs/recovery/risks/assessStreams';
 import type { RunbookStepKind } from '../../../../src/engine/jobs/recovery/runbook/step';
+import { toNextSteps } from '../../../../src/engine/jobs/recovery/runbook/toNextSteps';
 import type {
   LeftByRestore,
   RecoveryPicture,
-  RecoveryReport,
   RecoveryVerdict,
   SeenStream,
 } from '../../../../src/engine/results/recoveryResults';
 import { assertNonBlocking } from '../../../support/vscode/threadLoad';
 import { sampleBackup, sampleStreamState, createTopology, createRepair, createStream } from './pictures';
+import { buildReport, commandsOf, summarizeSteps } from './runbooks';
 
 const withBackup = { lastVerifiedBackup: sampleBackup };
 const withReset = { lastVerifiedBackup: { ...sampleBackup, reset: { reason: 'it was emptied', count: 1 } } };
-const buildReport = (topology: RecoveryPicture, ...streams: SeenStream[]): RecoveryReport => {
-  const all = new Map(streams.map((each) => [each.name, each]));
-  return { ...topology, streams: streams.map((each) => assessStream(each, topology, all)) };
-};
-
-/** Formats each step as one line, such as `2 restore SAVED` or `3 removeServer n3 (waits for 2)`. */
-const summarizeSteps = ({ steps }: Pick<Runbook, 'steps'>) =>
-  steps.map(({ kind, state, open, underWay, done, after }, index) => {
-    const names = [...open, ...underWay.map((name) => `~${name}`), ...done.map((name) => `+${name}`)].join(' ');
-    return `${index + 1} ${kind} ${names}${state === 'waits' ? ` (waits for ${after.join(', ')})` : ''}`;
-  });
-const commandsOf = ({ steps }: Pick<Runbook, 'steps'>) =>
-  Object.fromEntries(steps.flatMap(({ kind, commands }) => (commands === undefined ? [] : [[kind, commands]])));
 
 describe('buildRunbook', () => {
   const streamsAfterLoss = [
@@ -51,17 +38,78 @@ describe('buildRunbook', () => {
       '5 keepDisks UNSAVED',
       '6 replaceServer n3 (waits for 3, 4, 5)',
       '7 goOnWithRest PAIR',
-      '8 compare SAVED COPIED (waits for 3, 4)',
+      '8 removeServer n3 (waits for 3, 4, 5, 6, 7)',
+      '9 compare SAVED COPIED (waits for 3, 4)',
     ]);
     assert.deepEqual(commandsOf(runbook), {
       saveFirst: [{ id: 'backupStream', targets: [{ stream: 'THREE' }] }],
       restore: [{ id: 'restoreStream', targets: [{ stream: 'SAVED', source: '/backups/set' }] }],
       fromMirror: [{ id: 'promoteMirror', targets: [{ stream: 'COPIED' }] }],
       goOnWithRest: [{ id: 'removePeer', targets: [{ stream: 'PAIR', server: 'n3' }] }],
+      removeServer: [{ id: 'removePeer', targets: [{ server: 'n3' }] }],
       compare: [{ id: 'compareWithLive', targets: [{}] }],
     });
     assert.deepEqual(runbook.steps[4]?.typed, ['nats stream rm UNSAVED --context test']);
-    assert.match(runbook.steps[5]?.why ?? '', /starts again empty .* applies to SAVED, COPIED and UNSAVED/);
+    assert.match(runbook.steps[5]?.text ?? '', /replacement for n3 under a new server name/);
+  });
+
+  it('keeps the old name, and the server in the cluster, if a stream has neither a quorum nor a spare server', async () => {
+    const pinned = createStream('n1 n3-', { name: 'PAIR', placement: { tags: ['ssd'] }, ...withBackup });
+    const runbook = await buildRunbook(
+      buildReport(cluster(), pinned, createStream('n3-', { name: 'SAVED', ...withBackup })),
+    );
+    assert.deepEqual(summarizeSteps(runbook).slice(2), [
+      '3 replaceServer n3 (waits for 2)',
+      '4 compare SAVED (waits for 2)',
+    ]);
+    const { text = '', why = '' } = runbook.steps[2] ?? {};
+    assert.match(`${text} ${why}`, /under the same server name.*starts again empty .* applies to SAVED/);
+  });
+
+  it('advises protecting the interest streams of all accounts wherever it mentions the old name', async () => {
+    const pinned = createStream('n1 n3-', { placement: { tags: ['ssd'] } });
+    const reports = [
+      buildReport(cluster(), createStream('n1 n2 n3-')),
+      buildReport(cluster(), pinned),
+      buildReport(cluster('n1 n2- n3-', { quorumOfMeta: { held: false } }), createStream('n1 n2- n3-')),
+    ];
+    const texts: string[] = [];
+    for (const report of reports) {
+      const { steps } = await buildRunbook(report);
+      texts.push(...steps.map(({ text, why }) => `${text} ${why}`), ...report.streams.map(({ why }) => why));
+    }
+    const reusing = texts.filter((text) => /(same|old) (server )?name/.test(text));
+    assert.equal(reusing.length, 5);
+    for (const text of reusing) assert.match(text, /all accounts first.*system context: see "Reuse a server name"/);
+  });
+
+  it('gives the removal of a server a command after a rescue, with a warning about other accounts', async () => {
+    const topology = cluster('n1 n2- n3-');
+    const rescued = { ...topology, quorumOfMeta: { ...topology.quorumOfMeta, held: true, isRescued: true as const } };
+    const report = buildReport(rescued, createStream('n3-', withBackup));
+    const { steps } = await buildRunbook(report);
+    const nextSteps = steps.flatMap(({ commands = [] }) => commands.flatMap((each) => toNextSteps(each, report)));
+    assert.deepEqual(
+      nextSteps.map(({ kind }) => kind),
+      ['restore', 'removeServer', 'removeServer'],
+    );
+    assert.match(steps.find(({ kind }) => kind === 'removeServer')?.why ?? '', /other accounts .* would restart empty/);
+  });
+
+  it('says to stop the publishers only before an interest stream with one replica gains others on 2.15', async () => {
+    const countWarnings = async (peers: string, serverVersion: string, fields: Partial<SeenStream>) => {
+      const report = buildReport(
+        cluster('n1 n2 n3', { serverVersion }),
+        createStream(peers, { replicas: 3, ...fields }),
+      );
+      const explained = [...report.streams, ...(await buildRunbook(report)).steps];
+      return explained.filter(({ why }) => why?.includes('Stop the publishers of S')).length;
+    };
+    const interest = { hasInterestRetention: true } as const;
+    assert.equal(await countWarnings('n1', '2.15.4', interest), 2);
+    assert.equal(await countWarnings('n1 n2', '2.15.4', interest), 0);
+    assert.equal(await countWarnings('n1', '2.14.11', interest), 0);
+    assert.equal(await countWarnings('n1', '2.15.4', {}), 0);
   });
 
   it('removes a lost server last if a spare server can take over', async () => {
@@ -105,8 +153,10 @@ describe('buildRunbook', () => {
       '1 restore SAVED',
       '2 fromMirror COPIED',
       '3 keepDisks +UNSAVED',
-      '4 goOnWithRest +PAIR',
-      '5 compare SAVED COPIED (waits for 1, 2)',
+      '4 replaceServer +n3',
+      '5 goOnWithRest +PAIR',
+      '6 removeServer +n3',
+      '7 compare SAVED COPIED (waits for 1, 2)',
     ]);
     const restoredStreams = [
       createStream('n1', { name: 'SAVED', ...withBackup }),
@@ -114,8 +164,8 @@ describe('buildRunbook', () => {
     ];
     const last = await buildRunbook(buildReport(removed, ...recoveredStreams, ...restoredStreams), later);
     assert.deepEqual(summarizeSteps(last).slice(0, 2), ['1 restore +SAVED', '2 fromMirror +COPIED']);
-    assert.deepEqual(summarizeSteps(last).slice(4), ['5 compare SAVED COPIED']);
-    assert.ok(last.steps.slice(0, 4).every(({ state }) => state === 'done'));
+    assert.deepEqual(summarizeSteps(last).slice(6), ['7 compare SAVED COPIED']);
+    assert.ok(last.steps.slice(0, 6).every(({ state }) => state === 'done'));
   });
 
   it('marks the steps as done and adds none if the lost server comes back', async () => {
@@ -134,9 +184,13 @@ describe('buildRunbook', () => {
     assert.deepEqual(await getRemovalCommands(cluster('n1 n2 n3- n4')), [{ id: 'removePeer', targets }]);
   });
 
-  it('recommends a replacement instead of a removal if no spare server is known', async () => {
+  it('recommends a replacement before the removal if no spare server is known', async () => {
     const seen = buildReport(cluster('n1 n2 n3-', { allServers: false }), createStream('n1 n2 n3-', withBackup));
-    assert.deepEqual(summarizeSteps(await buildRunbook(seen)), ['1 startServers n3', '2 replaceServer n3']);
+    assert.deepEqual(summarizeSteps(await buildRunbook(seen)), [
+      '1 startServers n3',
+      '2 replaceServer n3',
+      '3 removeServer n3 (waits for 2)',
+    ]);
   });
 
   it('warns that a removal can drop the replica if the placement rules are unknown', async () => {
@@ -242,6 +296,10 @@ describe('buildRunbook', () => {
     leftByRestore: ['redoRestore', createStream('', { leftByRestore: { kind: 'name' } })],
     unknown: [undefined, createStream('', { wasNotQueried: true, ...withBackup })],
     noLeader: ['regainLeader', createStream('n1 n2?', { isElectionOverdue: true, ...withBackup })],
+    shortReplica: [
+      'removeShortPeer',
+      createStream('n1 n2', { shortReplicas: [{ server: 'n2', missingMessages: 1, ledConsumers: [] }] }),
+    ],
     paused: [undefined, createStream('n1', { isPaused: true, ...withBackup })],
     consumerAhead: [
       'moveConsumers',

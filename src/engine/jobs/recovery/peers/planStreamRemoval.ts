@@ -2,7 +2,7 @@ import { BackupError } from '../../../errors';
 import { serverRules } from '../../../nats/api/serverRules';
 import type { RecoveryReport, StreamRecovery } from '../../../results/recoveryResults';
 import { optionName } from '../../../util/userTerms';
-import { isOffline, formatServerNames } from '../risks/peerStates';
+import { isOffline, isShortReplica, formatServerNames } from '../risks/peerStates';
 
 /** The planned removal of a peer from one stream, or the error that prevents it. */
 export interface StreamRemoval {
@@ -19,7 +19,7 @@ export interface StreamRemoval {
 /**
  * Determines for each stream whether a peer can be removed without data loss. Sends no requests.
  *
- * @param force Allows the removal even if the peer is online, or if it is unknown whether another server can replace
+ * @param force Allows the removal even if the peer is online and its replica is not short, or if it is unknown whether another server can replace
  * the peer.
  */
 export function planStreamRemoval(
@@ -46,11 +46,12 @@ export function planStreamRemoval(
 }
 
 function findRemovalError(
-  { name, peers, conditions }: StreamRecovery,
+  stream: StreamRecovery,
   peer: string,
   { serverVersion }: RecoveryReport,
   force: boolean,
 ): BackupError | undefined {
+  const { name, leader, peers, conditions } = stream;
   const createRejection = (text: string, option = 'peer') =>
     new BackupError('notSupported', `Cannot remove ${peer} from stream ${name}: ${text}`, { option });
   const removed = peers.find(({ server }) => server === peer);
@@ -68,7 +69,11 @@ function findRemovalError(
       `no other online server has the stream's messages, so a replacement replica would start empty.${restoreAdvice}`,
     );
   }
-  if (!isOffline(removed) && !force)
+  if (isShortReplica(stream, leader) && !force)
+    return createRejection(
+      `its leader ${leader} lacks messages, so the new replica would too. Step down that leader first.`,
+    );
+  if (!isOffline(removed) && !isShortReplica(stream, peer) && !force)
     return createRejection(`the peer is online. Use the option ${optionName('force')} to remove it anyway.`, 'force');
   if (!isOffline(removed) && remainingPeers.every(({ state }) => state !== 'current')) {
     const lagText = `${formatServerNames(remainingPeers)} ${remainingPeers.length === 1 ? 'does' : 'do'} not have all of the stream's messages yet.`;
@@ -77,7 +82,7 @@ function findRemovalError(
   const { freeServer } = conditions;
   if (freeServer.candidate !== undefined) return undefined;
   const alternative = isOffline(removed)
-    ? `Start a replacement server under the name ${peer}, or add a server to the cluster.`
+    ? 'Add a server to the cluster, under a new name.'
     : `Add a server to the cluster, or reduce the stream's replica count.`;
   if (freeServer.state === 'notMet')
     return createRejection(`no other server can replace it. ${freeServer.seen} ${alternative}`);

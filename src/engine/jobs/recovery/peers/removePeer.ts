@@ -51,7 +51,7 @@ export async function removePeer(request: RemovePeerRequest, ctx: OperationConte
         await removeStreamPeer(watch.connection, name, peer);
         ctx.emit({ kind: 'message', level: 'info', text: `${peer} was removed from stream ${name}.` });
       } catch (thrown) {
-        const plainError = withReplacementAdvice(toPlainError(thrown), peer, api);
+        const plainError = withReplacementAdvice(toPlainError(thrown), api);
         ctx.emit({ kind: 'message', level: 'error', text: plainError.message });
         if (hasLostReplica(plainError, api)) {
           shrunk.push(name);
@@ -103,11 +103,11 @@ async function assertRemovalMatchesPlan(api: JetStreamApi, planned: StreamRemova
 }
 
 /** Adds the cause and the next step to the server's "peer remap failed". Returns other errors unchanged. */
-function withReplacementAdvice(error: PlainError, peer: string, api: JetStreamApi): PlainError {
+function withReplacementAdvice(error: PlainError, api: JetStreamApi): PlainError {
   if (error.serverCode !== serverCodes.peerRemapFailed) return error;
   const advice = hasLostReplica(error, api)
     ? 'The stream has one replica fewer until you add a server to the cluster.'
-    : `Start a replacement server under the name ${peer}, or add a server to the cluster.`;
+    : 'Add a server to the cluster, under a new name.';
   return { ...error, message: `${error.message} No other server can host the replica. ${advice}` };
 }
 

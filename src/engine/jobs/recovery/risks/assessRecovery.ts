@@ -29,6 +29,7 @@ import { buildObservedStreams, selectCurrentStates } from './buildObservedStream
 import { checkConsumers } from './checkConsumers';
 import { discoverStreams, listStreamsIfMetaLeader, type ListedStreams } from './discoverStreams';
 import { findDifferingReplicas } from './findDifferingReplicas';
+import { findSuspectReplicas, type SuspectReplica } from './findShortReplicas';
 import { evaluateMetaQuorum, findUnmatchedServers, selectOwnAccount } from './metaGroup';
 import type { RecoveryRequest } from './recoveryRequest';
 import { findRestoreLeftovers, type AccountObservation } from './restoreLeftovers';
@@ -53,6 +54,7 @@ interface AccountReports {
   latestReports: ServerReport[];
   unmatched: ServerReport[];
   differing: ReadonlyMap<string, string[]>;
+  suspects: ReadonlyMap<string, SuspectReplica[]>;
   isAccountUnknown: boolean;
   areComplete: boolean;
 }
@@ -120,12 +122,11 @@ async function readAccountReports({ system, listing, backedUp }: AssessmentRun):
   const isAccountUnknown =
     own.length > 0 && own.every(({ accounts }) => accounts.length === 0) && account === undefined;
   let latestReports = own;
-  const differing = await findDifferingReplicas(
-    own,
-    async () => (latestReports = selectOwnAccount(await system.rereadReports(), account, names)),
-  );
+  const reread = async () => (latestReports = selectOwnAccount(await system.rereadReports(), account, names));
+  const differing = await findDifferingReplicas(own, reread);
+  const suspects = await findSuspectReplicas(own, latestReports, reread);
   const areComplete = own.length > 0 && !isAccountUnknown && unmatched.length === 0 && hasAllReports(own);
-  return { own, latestReports, unmatched, differing, isAccountUnknown, areComplete };
+  return { own, latestReports, unmatched, differing, suspects, isAccountUnknown, areComplete };
 }
 
 /** Finds the account's streams, and the state of the servers that host them. */
@@ -231,7 +232,7 @@ async function buildReport(
     backups,
   };
   const observedStreams = await mapYielding(buildObservedStreams(found, servers, standaloneServer), withRepair);
-  const checked = await checkConsumers(api, observedStreams, listing?.streams ?? [], signal);
+  const checked = await checkConsumers(api, observedStreams, listing?.streams ?? [], reports.suspects, signal);
   clusterState.notKnown.push(...checked.notKnown);
   return { ...clusterState, streams: await assessStreams(checked.streams, clusterState) };
 }

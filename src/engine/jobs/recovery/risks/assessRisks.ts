@@ -19,6 +19,7 @@ const severityByVerdict: Readonly<Record<RecoveryVerdict, Severity | undefined>>
   restoreFromBackup: 'error',
   restoreFromMirror: 'error',
   noLeader: 'error',
+  shortReplica: 'warning',
   paused: 'warning',
   consumerAhead: 'warning',
   noFreeServer: 'warning',

@@ -13,11 +13,12 @@ import type {
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { countOf } from '../../../util/text/format';
 import { describeConsumersAhead } from '../../server/consumersAhead';
+import { describeInterestScaleUp, reusedNameAdvice } from '../../server/interestAdvice';
 import { assessRestartedOrigin, assessUnreachable, describeMirrorAhead } from './assessUnreachable';
 import { describeDamage, describeReset } from './describeResetBackups';
 import { describeSalvage } from './describeSalvage';
 import { evaluateSpareServer } from './evaluateSpareServer';
-import { formatServerNames, isOffline, quorumOf, type StreamVerdict } from './peerStates';
+import { formatServerNames, isOffline, listShortReplicas, quorumOf, type StreamVerdict } from './peerStates';
 import { describeRestoreLeftover } from './restoreLeftovers';
 
 /** Determines the recovery status of every stream of an account. The result depends only on the arguments. */
@@ -40,13 +41,34 @@ export function assessStream(
   streamsByName: ReadonlyMap<string, SeenStream>,
 ): StreamRecovery {
   const conditions = evaluateRecoveryConditions(stream, clusterState);
+  const status = withShortReplicas(stream, conditions, classifyStream(stream, conditions, clusterState, streamsByName));
   return {
     ...stream,
     quorumNeeded: quorumOf(stream.replicas),
     current: stream.peers.filter(({ state }) => state === 'current').length,
-    ...withConsumersAhead(stream, withPause(stream, classifyStream(stream, conditions, clusterState, streamsByName))),
+    ...withConsumersAhead(stream, withPause(stream, status)),
     conditions,
   };
+}
+
+/** Adds the replicas that lack awaited messages to a status. They determine it if the stream needs no other action. */
+function withShortReplicas(
+  stream: SeenStream,
+  { freeServer }: RecoveryConditions,
+  status: StreamVerdict,
+): StreamVerdict {
+  const short = listShortReplicas(stream);
+  const [first] = short;
+  if (first === undefined) return status;
+  const problems = short.map(
+    ({ server, missingMessages }) =>
+      `Replica ${server} counts as current, but lacks at least ${countOf(missingMessages, 'message')}.`,
+  );
+  const why = `${problems.join(' ')} A consumer whose leader is on ${short.length === 1 ? first.server : 'such a server'} skips the missing messages, which are then lost.`;
+  if (needsAction(status)) return { ...status, why: `${status.why} ${why}` };
+  if (short.length > 1 || freeServer.candidate === undefined) return { verdict: 'shortReplica', why };
+  const command: RecoveryCommand = { id: 'removePeer', options: { stream: stream.name, peer: first.server } };
+  return { verdict: 'shortReplica', why, command };
 }
 
 /** Adds a pause to a status. It determines the status if the stream needs no other action. */
@@ -140,7 +162,7 @@ function assessReset(stream: SeenStream, streamsByName: ReadonlyMap<string, Seen
 
 function assessWithQuorum(
   stream: SeenStream,
-  { freeServer }: RecoveryConditions,
+  conditions: RecoveryConditions,
   clusterState: RecoveryPicture,
 ): StreamVerdict {
   const { peers, replicas } = stream;
@@ -153,19 +175,20 @@ function assessWithQuorum(
   }
   if (offline.length === 0)
     return peers.length < replicas
-      ? assessUnderReplicated(stream, freeServer, clusterState)
+      ? assessUnderReplicated(stream, conditions.freeServer, clusterState)
       : assessReachable(stream, clusterState);
   const startAdvice = `Start ${formatServerNames(offline)} to make the stream fully replicated again.`;
-  return adviseOnLostPeers(stream, freeServer, clusterState, startAdvice);
+  return adviseOnLostPeers(stream, conditions, clusterState, startAdvice);
 }
 
 /**
- * Returns the status of a stream that has running and offline replicas. A replacement server under the same name always
- * works. A peer removal needs a spare server and a meta leader.
+ * Returns the status of a stream that has running and offline replicas. A peer removal needs a spare server and a meta
+ * leader. A replacement under the same name needs neither, but is advised only without a quorum, because its replicas can
+ * be short.
  */
 function adviseOnLostPeers(
   { name, peers }: SeenStream,
-  { state, seen, candidate }: RecoveryConditions['freeServer'],
+  { quorum, freeServer: { state, seen, candidate } }: RecoveryConditions,
   { quorumOfMeta }: RecoveryPicture,
   startAdvice: string,
 ): StreamVerdict {
@@ -176,11 +199,17 @@ function adviseOnLostPeers(
   if (quorumOfMeta?.held === false) {
     return {
       verdict: 'noFreeServer',
-      why: `${replaceAdvice}. Peers cannot be removed while the meta group has no quorum.`,
+      why: `${replaceAdvice}. Peers cannot be removed while the meta group has no quorum. ${reusedNameAdvice}`,
     };
   }
-  if (candidate === undefined) return { verdict: 'noFreeServer', why: `${replaceAdvice}. ${seen}` };
-  const why = `${replaceAdvice}, or remove each lost peer so that another server takes its place.`;
+  if (candidate === undefined) {
+    const why =
+      quorum.state === 'notMet'
+        ? `${replaceAdvice}. ${seen} ${reusedNameAdvice}`
+        : `${startAdvice} If the data is lost, add a server under a new name, and remove each lost peer. ${seen}`;
+    return { verdict: 'noFreeServer', why };
+  }
+  const why = `${startAdvice} If the data is lost, remove each lost peer so that another server takes its place.`;
   return {
     verdict: 'waitsForPeerRemoval',
     why: state === 'met' ? why : `${why} ${seen}`,
@@ -236,7 +265,7 @@ function assessReachable(
  * new server joins, so a spare server that is already a member does not make the stream recover.
  */
 function assessUnderReplicated(
-  { peers, replicas, change }: SeenStream,
+  { name, peers, replicas, change, hasInterestRetention }: SeenStream,
   { state, seen, candidate }: RecoveryConditions['freeServer'],
   { serverVersion }: RecoveryPicture,
 ): StreamVerdict {
@@ -249,22 +278,21 @@ function assessUnderReplicated(
     : ' A server that was removed from the cluster can rejoin only under a different name.';
   const addAdvice = `${replicaCountText}. Add a server to the cluster`;
   const scaleAdvice = `, or scale the stream to ${countOf(peers.length, 'replica')} and back to ${replicas}`;
-  return {
-    verdict: 'noFreeServer',
-    why: `${addAdvice}${candidate === undefined ? '' : scaleAdvice}. ${seen}${rejoinNote}`,
-  };
+  const why = `${addAdvice}${candidate === undefined ? '' : scaleAdvice}. ${seen}${rejoinNote}`;
+  const caution = hasInterestRetention && peers.length === 1 && describeInterestScaleUp(name, serverVersion);
+  return { verdict: 'noFreeServer', why: caution ? `${why} ${caution}` : why };
 }
 
 /** Returns the status of a stream that has some reachable replicas but no quorum. */
 function assessWithoutQuorum(
   stream: SeenStream,
-  { freeServer }: RecoveryConditions,
+  conditions: RecoveryConditions,
   clusterState: RecoveryPicture,
 ): StreamVerdict {
   const offline = formatServerNames(stream.peers.filter(isOffline));
   const running = formatServerNames(stream.peers.filter((peer) => !isOffline(peer)));
   const startAdvice = `The stream has lost its quorum. Start ${offline} to make it available again.`;
-  const assessment = adviseOnLostPeers(stream, freeServer, clusterState, startAdvice);
+  const assessment = adviseOnLostPeers(stream, conditions, clusterState, startAdvice);
   const dataNote = `The stream then resumes with the data on ${running}, which may be missing the latest messages.`;
   return { ...assessment, why: `${assessment.why} ${dataNote}` };
 }

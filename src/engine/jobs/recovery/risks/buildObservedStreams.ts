@@ -69,6 +69,7 @@ export function* buildObservedStreams(
       ...(info === undefined ? {} : { created: info.created, ...placementOf(info) }),
       ...(dependentsByOrigin.get(name) ?? { mirrors: [], sourcedBy: [] }),
       ...mirrorOf(info),
+      ...(info?.config.retention === 'interest' && { hasInterestRetention: true as const }),
       ...(info !== undefined && hasPlaceholderSubject(info.config) && { isPaused: true as const }),
       ...(differing === undefined ? {} : { differing }),
       ...(leftover === undefined ? {} : { leftByRestore: leftover }),

@@ -9,7 +9,7 @@ const noPlacementTag = '!jetstream';
 
 /**
  * Evaluates whether another server could replace a replica of the stream, by the rules of the server's peer selection.
- * It must replace an offline replica, or fill a missing one. If the stream has neither, each replica needs a substitute.
+ * It must replace an offline or short replica, or fill a missing one. If the stream has neither, each replica needs a substitute.
  */
 export function evaluateSpareServer(stream: SeenStream, clusterState: RecoveryPicture): SpareServerCondition {
   if (!clusterState.clustered) return { state: 'notMet', seen: 'The server is not in a cluster.' };
@@ -19,7 +19,7 @@ export function evaluateSpareServer(stream: SeenStream, clusterState: RecoveryPi
   );
   if (others.length === 0 || peers.length < Math.max(replicas, 1))
     return evaluateCandidates(stream, others, undefined, clusterState);
-  const lost = peers.find(isOffline);
+  const lost = peers.find(isOffline) ?? stream.shortReplicas?.[0];
   const conditions = (lost === undefined ? peers : [lost]).map(({ server }) =>
     evaluateCandidates(stream, others, server, clusterState),
   );

@@ -79,7 +79,7 @@ function explainStream(
   stream: StreamRecovery,
   streamsByName: ReadonlyMap<string, StreamRecovery>,
 ): RiskGroups['notes'] {
-  const { name, verdict, why, repair, isPaused, consumersAhead } = stream;
+  const { name, verdict, why, repair, isPaused, consumersAhead, shortReplicas } = stream;
   const isPlainLoss = verdict === 'behindBackup' && !hasUnusualLoss(stream) && !findMirrorAhead(stream, streamsByName);
   const isGrouped = verdict === 'healthy' || isPlainLoss || stream.isOffline || lacksServer(stream);
   const kind = [
@@ -87,13 +87,13 @@ function explainStream(
     repair?.reason,
     isPaused && 'paused',
     consumersAhead && 'consumerAhead',
-    stream.differing?.length && 'differing',
+    shortReplicas ? 'shortReplica' : stream.differing?.length && 'differing',
     stream.peers.some(({ silent }) => silent) && 'silent',
   ]
     .filter(Boolean)
     .join(' ');
   return [
-    ...(isGrouped && !isPaused && !consumersAhead ? [] : [createNote(kind, name, why)]),
+    ...(isGrouped && !isPaused && !consumersAhead && !shortReplicas ? [] : [createNote(kind, name, why)]),
     ...(hasQuietLoss(repair) ? [createNote(repair.reason, name, repair.why)] : []),
   ];
 }

@@ -1,4 +1,4 @@
-import type { RecoveryPeer, StreamRecovery } from '../../../results/recoveryResults';
+import type { RecoveryPeer, SeenStream, ShortReplica, StreamRecovery } from '../../../results/recoveryResults';
 import { joinNames } from '../../../util/text/format';
 
 /** The status of a stream, with its reason and the recommended command. */
@@ -11,6 +11,15 @@ export function quorumOf(replicas: number): number {
 
 export function isOffline({ state }: RecoveryPeer): boolean {
   return state === 'offline';
+}
+
+/** Returns the short replicas of a stream, except for those whose loss is being simulated. */
+export function listShortReplicas({ shortReplicas = [], peers }: SeenStream): ShortReplica[] {
+  return shortReplicas.filter(({ server }) => peers.some((peer) => peer.server === server && !isOffline(peer)));
+}
+
+export function isShortReplica(stream: SeenStream, server: string | undefined): boolean {
+  return listShortReplicas(stream).some((each) => each.server === server);
 }
 
 /** Formats server names as `n1`, `n1 and n2` or `n1, n2 and n3`. */

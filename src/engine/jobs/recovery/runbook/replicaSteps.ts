@@ -1,5 +1,6 @@
 import type { StreamRecovery } from '../../../results/recoveryResults';
 import { groupBy } from '../../../util/groupBy';
+import { describeInterestScaleUp } from '../../server/interestAdvice';
 import { isOffline } from '../risks/peerStates';
 import {
   describeAvailable,
@@ -99,6 +100,8 @@ export const removePeerRule: StepRule = {
     };
   },
   describeDone: describeReplicated,
+  // The new peer copies the leader.
+  after: () => ['moveLeaders'],
 };
 
 export const addServerRule: StepRule = {
@@ -109,11 +112,11 @@ export const addServerRule: StepRule = {
     return hasMetaQuorum ? namesOf(streamsWithVerdict('noFreeServer').filter((each) => !hasDeadPeer(each))) : [];
   },
   getSettledState: (name, { streams }) => (streams.has(name) ? 'done' : undefined),
-  describe: (names) => ({
+  describe: (names, runbookState) => ({
     text: 'Add a server to the cluster, under a new name.',
     why:
       `${formatNamesOrCount(names)} ${singularOrPlural(names, 'has', 'have')} fewer replicas than configured. ` +
-      'The cluster assigns a missing replica when a server joins.',
+      `The cluster assigns a missing replica when a server joins.${describeScaleUpRisk(names, runbookState)}`,
   }),
   describeDone: (names) => `The replicas of ${formatNamesOrCount(names)} can be placed again.`,
 };
@@ -132,6 +135,13 @@ export const backUpHealthyStreamsRule: StepRule = {
   describeDone: describeBackedUp,
 };
 
+/** Returns a warning about the interest streams that have only one replica left, or an empty string. */
+function describeScaleUpRisk(names: readonly string[], { streams, report }: RunbookState): string {
+  const atRisk = lookUpStreams(names, streams).filter((each) => each.hasInterestRetention && each.peers.length === 1);
+  const warning = describeInterestScaleUp(formatNamesOrCount(namesOf(atRisk)), report.serverVersion);
+  return atRisk.length === 0 || warning === undefined ? '' : ` ${warning}`;
+}
+
 /** Returns a warning if the placement rules for a spare server could not be checked, or an empty string. */
 function describeUncheckedPlacement(names: readonly string[], { streams, rules }: RunbookState): string {
   const uncertain = lookUpStreams(names, streams).find(({ conditions }) => conditions.freeServer.state !== 'met');
@@ -139,11 +149,11 @@ function describeUncheckedPlacement(names: readonly string[], { streams, rules }
   const consequence = rules.refusedRemovalKeepsPeer
     ? 'the removal is rejected'
     : 'the stream loses the replica until you add a server';
-  return ` ${uncertain.conditions.freeServer.seen} If no server can host the replica, ${consequence}. A replacement server under the lost server's name avoids that risk.`;
+  return ` ${uncertain.conditions.freeServer.seen} If no server can host the replica, ${consequence}.`;
 }
 
 /** Returns one command for each peer to remove. */
-function buildPeerRemovalCommands(names: readonly string[], { streams }: RunbookState): RunbookCommand[] {
+export function buildPeerRemovalCommands(names: readonly string[], { streams }: RunbookState): RunbookCommand[] {
   const removals = lookUpStreams(names, streams).flatMap(({ name, command }) =>
     command?.id === 'removePeer' ? { stream: name, server: command.options.peer } : [],
   );

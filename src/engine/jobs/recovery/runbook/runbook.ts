@@ -32,6 +32,7 @@ import {
   unknownServersPlaceholder,
   updateServerRule,
 } from './serverSteps';
+import { healReplicaRule, moveLeadersRule, removeShortPeerRule } from './shortReplicaSteps';
 import {
   formatNamesOrCount,
   lookUpStreams,
@@ -95,7 +96,10 @@ interface RunbookMemory {
  */
 const rules: readonly StepRule[] = [
   ...[
+    moveLeadersRule,
     startServersRule,
+    removeShortPeerRule,
+    healReplicaRule,
     regainLeaderRule,
     backUpDegradedStreamsRule,
     replaceResetStreamsRule,
@@ -123,7 +127,7 @@ const rules: readonly StepRule[] = [
 /** Steps that require a meta leader. */
 const stepsRequiringQuorum: readonly RunbookStepKind[] = [
   ...(['replaceEmptied', 'redoRestore', 'restore', 'fromMirror', 'keepDisks'] as const),
-  ...(['goOnWithRest', 'addServer', 'removePeer'] as const),
+  ...(['goOnWithRest', 'addServer', 'removePeer', 'removeShortPeer', 'healReplica'] as const),
 ];
 
 /**
@@ -198,6 +202,7 @@ function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): Runbo
     deadServers,
     // A rescue lasts only a few minutes, in which the dead servers must be removed.
     serversToReplace: hasMetaQuorum && !meta?.isRescued ? deadServers.filter(hasStrandedReplica) : [],
+    needsOldNames: stranded.some(({ conditions }) => conditions.quorum.state === 'notMet'),
     hasMetaQuorum,
     restoredStreams: findRestoredStreams(streamsWithVerdict(...recoverableStatuses), servers, memory),
     rules: serverRules(report.serverVersion),

@@ -1,9 +1,10 @@
 import { restorableBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { RecoveryReport } from '../../../results/recoveryResults';
+import { reusedNameAdvice } from '../../server/interestAdvice';
 import { isOffline } from '../risks/peerStates';
 import { buildShellCommand } from './buildShellCommand';
 import { findStreamsAwaitingServerRemoval } from './replicaSteps';
-import { formatNamesOrCount, singularOrPlural, type RunbookState, type StepRule } from './step';
+import { formatNamesOrCount, singularOrPlural, type RunbookState, type RunbookText, type StepRule } from './step';
 
 /** Placeholder for offline servers whose names are unknown. A lost quorum implies that some are offline. */
 export const unknownServersPlaceholder = 'each unresponsive server';
@@ -84,6 +85,7 @@ export const regainQuorumRule: StepRule = {
     const why = [
       'The cluster then resumes with the data of the running servers. From nats-server 2.12, it waits until every lost server is replaced.',
       describeEmptyRestart(runbookState, 'Stop the publishers first, and recover the streams afterward.'),
+      reusedNameAdvice,
     ].join(' ');
     if (rules.supportsMetaRescue) {
       const online = report.servers.filter((server) => server.online);
@@ -118,19 +120,38 @@ export const replaceServerRule: StepRule = {
   kind: 'replaceServer',
   phase: 'ifGone',
   findAffected: ({ serversToReplace }) => [...serversToReplace],
-  getSettledState: (name, runbookState) => (isOnline(name, runbookState) ? 'done' : undefined),
-  describe: (names, runbookState) => ({
+  getSettledState: (name, runbookState) => {
+    const { hasMetaQuorum, streamsWithVerdict } = runbookState;
+    const canPlaceReplicas = hasMetaQuorum && streamsWithVerdict('noFreeServer').length === 0;
+    return canPlaceReplicas || isOnline(name, runbookState) ? 'done' : undefined;
+  },
+  describe: (names, runbookState) =>
+    runbookState.needsOldNames ? describeOldNameStep(names, runbookState) : describeNewNameStep(names),
+  describeDone: (names, runbookState) =>
+    names.every((name) => isOnline(name, runbookState))
+      ? `${formatNamesOrCount(names, 'servers')} ${singularOrPlural(names, 'is', 'are')} in the cluster again.`
+      : `The replicas of ${formatNamesOrCount(names, 'servers')} can be placed on other servers.`,
+  after: () => ['restore', 'fromMirror', 'keepDisks'],
+};
+
+function describeNewNameStep(names: readonly string[]): RunbookText {
+  return {
+    text: `Start a replacement for ${formatNamesOrCount(names, 'servers')} under a new server name, with the same tags and an empty disk.`,
+    why: `It gets the replicas once the lost server is removed. Reuse the old name only if it cannot change. ${reusedNameAdvice}`,
+  };
+}
+
+function describeOldNameStep(names: readonly string[], runbookState: RunbookState): RunbookText {
+  return {
     text: describeReplacement(names),
     why: [
       describeEmptyRestart(runbookState, 'Recover or delete them first.'),
       'Streams with a replica on another server are copied to the replacement, and then need no peer removal.',
+      reusedNameAdvice,
       'Alternatively, add a spare server under a new name. This runbook then lists the peers to remove.',
     ].join(' '),
-  }),
-  describeDone: (names) =>
-    `${formatNamesOrCount(names, 'servers')} ${singularOrPlural(names, 'is', 'are')} in the cluster again.`,
-  after: () => ['restore', 'fromMirror', 'keepDisks'],
-};
+  };
+}
 
 /**
  * Returns the instruction to replace servers. Two empty servers that start together can elect one of themselves and
@@ -155,8 +176,10 @@ function describeEmptyRestart({ streamsWithVerdict }: RunbookState, advice: stri
 export const removeServerRule: StepRule = {
   kind: 'removeServer',
   phase: 'ifGone',
-  findAffected: ({ deadServers, serversToReplace, hasMetaQuorum, report }) =>
-    report.clustered && hasMetaQuorum ? deadServers.filter((name) => !serversToReplace.includes(name)) : [],
+  findAffected: ({ deadServers, serversToReplace, needsOldNames, hasMetaQuorum, report }) => {
+    const isReused = (name: string) => needsOldNames && serversToReplace.includes(name);
+    return report.clustered && hasMetaQuorum ? deadServers.filter((name) => !isReused(name)) : [];
+  },
   getSettledState: (name, runbookState) =>
     runbookState.deadServers.includes(name) || isOnline(name, runbookState) ? undefined : 'done',
   describe: (names, runbookState) => {
@@ -167,7 +190,8 @@ export const removeServerRule: StepRule = {
     return {
       text: `Remove ${formatNamesOrCount(names, 'servers')} from the cluster.`,
       why: [
-        `Until then, ${singularOrPlural(names, 'it still counts', 'they still count')} toward the quorum size.`,
+        `The single-replica streams that other accounts have on ${singularOrPlural(names, 'it', 'them')} would restart empty, so restore those first.`,
+        `Until the removal, ${singularOrPlural(names, 'it still counts', 'they still count')} toward the quorum size.`,
         ...(waiting.length === 0 ? [] : [continueText]),
         runbookState.rules.removedServersRejoin
           ? 'Data that exists only on the disk of a removed server is not reused.'
@@ -178,5 +202,8 @@ export const removeServerRule: StepRule = {
   },
   describeDone: (names) =>
     `${formatNamesOrCount(names, 'servers')} ${singularOrPlural(names, 'was', 'were')} removed from the cluster.`,
-  after: () => ['restore', 'fromMirror', 'keepDisks', 'goOnWithRest', 'removePeer'],
+  after: ({ needsOldNames }) => [
+    ...(['moveLeaders', 'restore', 'fromMirror', 'keepDisks', 'goOnWithRest', 'removePeer'] as const),
+    ...(needsOldNames ? [] : ['replaceServer' as const]),
+  ],
 };

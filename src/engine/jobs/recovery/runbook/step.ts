@@ -13,6 +13,9 @@ import { describeSalvage } from '../risks/describeSalvage';
 /** Kind of action that a step performs. */
 export type RunbookStepKind =
   | 'startServers'
+  | 'moveLeaders'
+  | 'removeShortPeer'
+  | 'healReplica'
   | 'regainLeader'
   | 'saveFirst'
   | 'replaceEmptied'
@@ -47,6 +50,7 @@ interface RunbookTarget {
   consumer?: string;
   /** Absolute path of a backup. */
   source?: string;
+  /** The peer to remove, or the preferred next leader. */
   server?: string;
 }
 
@@ -64,7 +68,8 @@ export interface RunbookCommand {
     | 'promoteMirror'
     | 'removePeer'
     | 'restoreConsumers'
-    | 'restoreStream';
+    | 'restoreStream'
+    | 'stepDown';
   /** Targets, all handled by a single invocation. */
   targets: RunbookTarget[];
   /** True if the command prompts for another context instead of using the runbook's context. */
@@ -109,8 +114,10 @@ export interface RunbookState {
   streamsWithVerdict: (...verdicts: RecoveryVerdict[]) => StreamRecovery[];
   /** Servers that are cluster members but do not respond. */
   deadServers: readonly string[];
-  /** Dead servers that need a replacement under the same name, because no other server can take over their replicas. */
+  /** Dead servers that need a replacement, because no other server can take over their replicas. */
   serversToReplace: readonly string[];
+  /** Whether the replacements need the old names, because a stream on the dead servers has no quorum. */
+  needsOldNames: boolean;
   /** Whether the meta group has a quorum. */
   hasMetaQuorum: boolean;
   /** Streams that are lost or have lost messages, and those that have since been restored. */

@@ -47,9 +47,17 @@ export function toNextSteps({ id, targets, elsewhere, isRepair }: RunbookCommand
         return candidates.map((mirror) => ({ kind: 'promoteMirror', stream, mirror }));
       });
     case 'removePeer':
-      return first.flatMap(({ stream, server = '' }) =>
-        stream === undefined ? [] : { kind: 'removePeer', stream, server },
+      // All streams are listed, because a later step relies on every one of them.
+      return targets.map(({ stream, server = '' }) =>
+        stream === undefined ? { kind: 'removeServer', server } : { kind: 'removePeer', stream, server },
       );
+    case 'stepDown':
+      return first.map(({ stream = '', consumer, server }) => ({
+        kind: 'stepDown',
+        stream,
+        ...(consumer !== undefined && { consumer }),
+        ...(server !== undefined && { preferred: server }),
+      }));
     default:
       return [];
   }

@@ -64,10 +64,12 @@ export function describeStream(entry: MapEntry, status: Mark, source: MapSource,
   };
 }
 
-function markReplica({ leader, differing }: StreamRecovery, peer: RecoveryPeer, supposed: readonly string[]): Mark {
+function markReplica(stream: StreamRecovery, peer: RecoveryPeer, supposed: readonly string[]): Mark {
+  const { leader, differing, shortReplicas = [] } = stream;
   const { server, state } = peer;
   if (supposed.includes(server)) return replicaMarks.simulated;
   if (state !== 'current') return replicaMarks[state];
+  if (shortReplicas.some((each) => each.server === server)) return { shape: 'lagging', text: t('lacks messages') };
   if (server === leader) return replicaMarks.leader;
   return differing?.includes(server) ? { shape: 'lagging', text: t('differs') } : replicaMarks.current;
 }

@@ -1,0 +1,229 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import type { BackupResult, RecoveryReport, RunbookStep } from '../../../src/engine';
+import { serverRules } from '../../../src/engine/nats/api/serverRules';
+import { InterestCluster } from '../../support/application/interestCluster';
+import { useTool } from '../../support/engine/useTool';
+import { eventually } from '../../support/eventually';
+import { messagesPerStream } from '../../support/servers/accountCluster';
+import { natsCliPath, natsServerVersions } from '../../support/servers/tools';
+import { writeContextFiles } from '../../support/vscode/contextFiles';
+
+/** Dropping messages is a race, which two runs with 16 streams did not show. */
+const streamCount = 24;
+
+type Assessed = RecoveryReport & { steps: RunbookStep[] };
+
+for (const version of natsServerVersions.slice(-2)) {
+  describe(`the interest streams of a replaced server on nats-server ${version} @versions`, () => {
+    const { folder, env, run, start, runWithJson } = useTool();
+    const prod = ['--context', 'prod'];
+    const assessArguments = ['assess', ...prod, '--system-context', 'system'];
+    let cluster: InterestCluster;
+    beforeEach(async () => {
+      cluster = await InterestCluster.start(version);
+      writeContextFiles(folder(), cluster.contexts);
+    });
+    afterEach(() => cluster.stop());
+
+    const listShort = ({ streams }: RecoveryReport) =>
+      streams.flatMap(({ name, verdict }) => (verdict === 'shortReplica' ? name : []));
+    const listOpenSteps = ({ steps }: Assessed) =>
+      steps.flatMap(({ kind, state }) => (state === 'open' && kind !== 'backUp' ? kind : []));
+
+    /** Returns the report, and the command lines for the NATS CLI that start with `prefix`. */
+    async function assess(exitCode: number, prefix = 'nats ') {
+      const { result, steps = [] } = await runWithJson<Assessed>(exitCode, ...assessArguments);
+      const lines = steps.map((step) => (step as { command?: string }).command ?? '');
+      return { report: result, commands: lines.filter((line) => line.startsWith(prefix)) };
+    }
+
+    const paste = (line: string) =>
+      promisify(execFile)(natsCliPath(), line.split(' ').slice(1), { env, timeout: 60_000 });
+
+    async function assertNothingLostIfLedBy(server: string): Promise<void> {
+      await cluster.awaitReplicas(3);
+      await eventually(() => assess(0));
+      await cluster.moveLeadersTo(server);
+      assert.deepEqual(await cluster.countLostMessages(), {});
+    }
+
+    async function startWithShortReplicas(): Promise<string[]> {
+      await cluster.createStreams(streamCount);
+      await cluster.startPublishers();
+      return await cluster.makeReplicasShort();
+    }
+
+    it('keep every message if the runbook is followed with a new name', async () => {
+      await cluster.createStreams(streamCount);
+      await cluster.accounts.createStream('SINGLE', ['n3']);
+      await cluster.startPublishers();
+      await run(0, 'backup', ...prod);
+      await cluster.server('n3').end();
+
+      const out = await eventually(async () => {
+        const printed = (await run(8, ...assessArguments, '--verbose')).out;
+        assert.match(
+          printed,
+          /Restore SINGLE[^]*replacement for n3 under a new server name[^]*Remove n3 from the cluster/,
+        );
+        return printed;
+      });
+      assert.match(
+        out,
+        /other accounts .* would restart empty.*\n +nats server cluster peer-remove n3 --context system\n/,
+      );
+      const restore = /^ +jetstream-backup (restore .*)/m.exec(out)?.[1] ?? assert.fail(out);
+      await run(0, ...restore.split(' '), '--confirm', 'SINGLE', '--yes');
+      await cluster.accounts.cluster.addServer('n4');
+      const { commands } = await eventually(async () => {
+        const assessed = await assess(8);
+        assert.equal(assessed.commands.length, streamCount + 1);
+        return assessed;
+      });
+      for (const line of commands) await paste(`${line} --force`);
+
+      await assertNothingLostIfLedBy('n4');
+      assert.equal(await cluster.accounts.readMessageCount('SINGLE'), messagesPerStream);
+    });
+
+    it('keep every message under the old name if they have two replicas while the empty server starts', async () => {
+      await cluster.createStreams(streamCount);
+      await cluster.startPublishers();
+      await cluster.server('n3').end();
+      await cluster.scale(cluster.streams, 2);
+      await cluster.restart('n3', 'empty');
+      await cluster.scale(cluster.streams, 3);
+      await assertNothingLostIfLedBy('n3');
+    });
+
+    it('are reported under publishers if their replicas are short, and keep every message after the healing', async () => {
+      const short = await startWithShortReplicas();
+      const { report } = await assess(8);
+      assert.deepEqual(listShort(report), short);
+
+      const led = short.slice(0, 4);
+      await cluster.moveLeadersTo('n3', led);
+      const leading = await assess(8);
+      assert.deepEqual([listShort(leading.report), listOpenSteps(leading.report)], [short, ['moveLeaders']]);
+      for (const line of leading.commands) await paste(line);
+      const moved = await assess(8);
+      assert.deepEqual([listOpenSteps(moved.report), moved.commands], [['healReplica'], []]);
+
+      await cluster.server('n3').end();
+      await cluster.scale(short, 2);
+      await cluster.restart('n3');
+      await cluster.scale(short, 3);
+      await assertNothingLostIfLedBy('n3');
+    });
+
+    it('keep every message if their short replicas are moved to a spare server', async () => {
+      const short = await startWithShortReplicas();
+      await cluster.accounts.cluster.addServer('n4');
+      const { commands } = await eventually(async () => {
+        const assessed = await assess(8);
+        assert.deepEqual(listOpenSteps(assessed.report), ['removeShortPeer']);
+        return assessed;
+      });
+      assert.deepEqual(
+        commands,
+        short.map((name) => `nats stream cluster peer-remove ${name} n3 --context prod`),
+      );
+      for (const line of commands) await paste(line);
+      await eventually(async () => {
+        const remaining = await cluster.readReplicas('n3');
+        assert.ok(short.every((name) => !remaining.has(name)));
+      });
+      await cluster.awaitReplicas(3);
+      await eventually(() => assess(0));
+      await cluster.moveLeadersTo('n4', short);
+      assert.deepEqual(await cluster.countLostMessages(), {});
+    });
+
+    it('lose messages if a short replica leads their consumers', async () => {
+      const short = await startWithShortReplicas();
+      await cluster.moveLeadersTo('n3');
+      assert.deepEqual(Object.keys(await cluster.countLostMessages()), short);
+    });
+
+    it('raise no alarm under publishers and filtered workers, or while they are scaled up', async () => {
+      await cluster.createStreams(streamCount, 2);
+      await cluster.startPublishers();
+      cluster.startWorkers();
+      let isScaled = false;
+      const scaling = cluster.scale(cluster.streams, 3).finally(() => (isScaled = true));
+      for (let runsAfterward = 0; runsAfterward < 3; runsAfterward += Number(isScaled))
+        assert.doesNotMatch((await start(...assessArguments, '--json').ended).out, /shortReplica/);
+      await scaling;
+      await assess(0);
+    });
+
+    it('raise no alarm if a stuck replica keeps messages that were acknowledged', async () => {
+      await cluster.createStreams(2);
+      await cluster.startPublishers();
+      await cluster.stopClients();
+      await cluster.moveLeadersTo('n1');
+      await cluster.freeze('n3');
+      for (const [stream, consumer] of Object.entries({ Q01: 'all', Q02: 'left' }))
+        for await (const message of cluster.client.jetstream().fetch(stream, consumer, { batch: 5, expires: 30_000 }))
+          await message.ackAck();
+
+      const { streams } = await eventually(async () => {
+        const { report } = await assess(0);
+        const counts = report.streams.map(({ peers }) =>
+          peers.map(({ holds }) => Number(holds?.lastSeq) - (holds?.messages ?? 0)),
+        );
+        assert.deepEqual(counts, [
+          [5, 5, 0],
+          [5, 5, 0],
+        ]);
+        return report;
+      });
+      assert.deepEqual(
+        streams.map(({ verdict }) => verdict),
+        ['healsByItself', 'healsByItself'],
+      );
+    });
+
+    it('are not said to have lost messages because a single-replica stream came back empty', async () => {
+      await cluster.createStreams(2);
+      await cluster.accounts.createStream('SINGLE', ['n3']);
+      await cluster.startPublishers();
+      const { result: first } = await runWithJson<BackupResult>(0, 'backup', ...prod);
+      await cluster.server('n3').end();
+      await cluster.scale(cluster.streams, 2);
+      await cluster.restart('n3', 'empty');
+      await cluster.scale(cluster.streams, 3);
+      assert.deepEqual(await cluster.countLostMessages(), {});
+      await eventually(async () => assert.equal(await cluster.accounts.readMessageCount('SINGLE'), 0));
+      await eventually(() => cluster.client.jetstream().publish('SINGLE', 'new', { msgID: 'new' }));
+
+      const outputs = [
+        await run(0, 'repair', ...prod, '--yes', '--confirm', '*'),
+        await run(0, 'backup', ...prod),
+        await run(0, 'status', ...prod),
+        await run(0, ...assessArguments),
+      ];
+      for (const { out, log } of outputs) assert.doesNotMatch(out + log, /may have lost|rewind|--stream Q0/);
+      await run(0, 'backup', ...prod);
+      await run(0, 'prune', ...prod, '--keep-last', '1', '--yes');
+      await run(0, 'verify', first.directory ?? '');
+    });
+
+    if (serverRules(version).scaleUpDropsInterestMessages)
+      it('get short replicas if they are scaled up from one under publishers, as the plan warns', async () => {
+        await cluster.createStreams(streamCount, 1);
+        await cluster.startPublishers();
+        await run(0, 'export', 'nats', ...prod);
+        const { out } = await run(0, 'apply', 'nats', ...prod, '--replicas', '3', '--update-streams', '--yes');
+        assert.match(out, /Stop the publishers of Q01 until the new replicas are current/);
+        await cluster.awaitReplicas(3);
+        const short = new Set<string>();
+        for (const server of ['n1', 'n2', 'n3'])
+          for (const name of await cluster.listShortStreams(server)) short.add(name);
+        assert.ok(short.size > 0);
+        assert.deepEqual(listShort((await assess(8)).report), [...short].sort());
+      });
+  });
+}
