@@ -40,8 +40,8 @@ export async function countConsumedMessages(
   const isWorkQueue = config.retention === 'workqueue';
   const readers = listReaders(upload, consumers, isWorkQueue);
   const archive = { archivePath: archivePathOf(upload), stream: source.name, anyStream: true };
-  // An interest stream without consumers needs no message, but its messages are the reason for the restore.
-  if (readers.length === 0) return undefined;
+  // An interest stream that never had consumers needs no message, but its messages are the reason for the restore.
+  if (readers.length + summary.consumers.length + source.missingConsumers.length === 0) return undefined;
   const { finished, unneeded, failed, unusedDeliveries } = await runTask({
     kind: 'queueRemovals',
     ...archive,
@@ -49,7 +49,6 @@ export async function countConsumedMessages(
     readers,
     present,
   });
-  const isUsed = readers.some(({ deliveries }) => deliveries > 0);
   const newerMissingCount =
     Math.max(0, Number(state.lastSeq - summary.lastSeq)) -
     countSequences(clipRanges(present, Number(summary.lastSeq) + 1));
@@ -57,8 +56,14 @@ export async function countConsumedMessages(
     unneeded,
     failed,
     maxRemoved: finished + Math.min(unusedDeliveries, newerMissingCount),
-    cause: isUsed ? 'messages have been consumed since the restore' : 'no consumer needs the removed messages',
+    cause: describeCause(readers),
   };
+}
+
+function describeCause(readers: readonly QueueReader[]): string {
+  if (readers.length === 0) return 'its consumers have expired, so none needs the removed messages';
+  const isUsed = readers.some(({ deliveries }) => deliveries > 0);
+  return isUsed ? 'messages have been consumed since the restore' : 'no consumer needs the removed messages';
 }
 
 function listReaders(
