@@ -50,7 +50,12 @@ export const backlog = numbered('lost', 10);
 export const mergeCommand = ['restore', '--existing', 'merge'];
 
 /** Gives each test its own servers with the stream ORDERS, and the tool behind a relay. Call this inside a `describe`. */
-export function useSwapSite(version: string, replicas: number, serverConfig: ClusterOptions['config'] = '') {
+export function useSwapSite(
+  version: string,
+  replicas: number,
+  serverConfig: ClusterOptions['config'] = '',
+  maxHaAssets?: number,
+) {
   useServerVersion(version);
   const tool = useTool();
   let servers: NatsServer | Cluster;
@@ -62,7 +67,7 @@ export function useSwapSite(version: string, replicas: number, serverConfig: Clu
   beforeEach(async () => {
     const config = typeof serverConfig === 'string' ? () => serverConfig : serverConfig;
     servers = await (replicas > 1
-      ? startCluster({ version, config })
+      ? startCluster({ version, config, maxHaAssets })
       : startNatsServer({ version, config: config('n1') }));
     relay = await startRelay({ target: new URL(servers.url).host, hold: (bytes) => hold?.(bytes) });
   });

@@ -295,7 +295,12 @@ async function createFenceStream(api: JetStreamApi, requested: StreamConfig): Pr
     return api.createStream({ ...requested, max_bytes: 1 });
   });
   // A client that finds its stream by subject could otherwise bind to the fence. The fence also works without this consumer.
-  await api.createConsumer(config.name, { durable_name: 'fence', ack_policy: 'explicit' }).catch(() => undefined);
+  const addConsumer = (num_replicas: number) =>
+    api.createConsumer(config.name, { durable_name: 'fence', ack_policy: 'explicit', num_replicas });
+  // A replicated consumer counts against `max_ha_assets`, but an account can lack the tier for one replica.
+  await addConsumer(1)
+    .catch((error: unknown) => (toBackupError(error).serverCode === undefined ? undefined : addConsumer(0)))
+    .catch(() => undefined);
   return config;
 }
 

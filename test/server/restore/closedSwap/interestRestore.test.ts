@@ -7,6 +7,7 @@ import { restore } from '../../../../src/engine/jobs/restore/restore';
 import { drainConsumer } from '../../../support/application/checkAftermath';
 import { backlog, describeServers, useSwapSite, type SwapStep } from '../../../support/application/useSwapSite';
 import { createContext, plainSettings, restoreRequest } from '../../../support/engine/engineRun';
+import { eventually } from '../../../support/eventually';
 import { buildDeniedUserConfig } from '../../../support/servers/limitedAccounts';
 import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { watchRequests } from '../../../support/servers/watchRequests';
@@ -181,3 +182,25 @@ describe(`a plain restore of an interest stream with a memory consumer on a clus
     assert.equal((await site.readInfo()).config.retention, RetentionPolicy.Interest, out);
   });
 });
+
+for (const version of [newestV1Version, newestVersion])
+  describe(`the restore of replicated interest streams on ${describeServers(version, 3)} @versions`, () => {
+    const site = useSwapSite(version, 3, '', 9);
+
+    it('gives them all their replicas if they need 6 of 9 max_ha_assets', async () => {
+      const names = ['A', 'B', 'C'];
+      await withClient(site.url(), async (nc, jsm) => {
+        for (const name of names) {
+          await jsm.streams.add({ name, retention: RetentionPolicy.Interest, num_replicas: 3 });
+          await jsm.consumers.add(name, { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
+          await eventually(() => nc.jetstream().publish(name, 'job', { msgID: 'job' }));
+        }
+      });
+      await site.tool.run(0, 'backup', ...site.target());
+      for (const name of names) await deleteStream(site.url(), name);
+      await site.run(0, 'restore');
+      await withClient(site.url(), async (_, jsm) => {
+        for (const name of names) assert.equal((await jsm.consumers.info(name, 'worker')).cluster?.replicas?.length, 2);
+      });
+    });
+  });
