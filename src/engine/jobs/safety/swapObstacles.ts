@@ -33,6 +33,8 @@ export interface SingleReplicaNeeds {
   peakBytes: number;
   /** Whether the deliver policy of a durable consumer selects a start at the end of the stream. */
   hasStartAtEnd: boolean;
+  /** Whether the stream has interest retention and no messages. */
+  isDrained: boolean;
 }
 
 /** Returns why a stream cannot be uploaded with a placeholder subject. The fence and the single replica depend on that. */

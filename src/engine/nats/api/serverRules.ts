@@ -107,6 +107,11 @@ export interface ServerRules {
   scaleUpKeepsPositions: boolean;
   /** Whether the new replicas of an interest stream that had only one can drop the messages that arrive meanwhile (2.15+). */
   scaleUpDropsInterestMessages: boolean;
+  /**
+   * Whether an interest stream that is empty when it is scaled up loses its new messages in a crash (2.12 to 2.14). Until the next snapshot
+   * of the cluster's metadata, a restarted server repeats the scale-up, and applies those messages before it has the consumers.
+   */
+  crashUndoesInterestScaleUp: boolean;
   /** Whether a consumer request can specify create or update (2.10+). Older servers do whichever applies. */
   supportsConsumerActions: boolean;
   /** Whether a consumer can be moved to a sequence without changing its configuration (2.14+). */
@@ -235,6 +240,7 @@ function buildRules(version: string): ServerRules {
     followerDetectsRewoundConsumer: isVersionAtLeast(15, 3),
     scaleUpKeepsPositions: isVersionAtLeast(11),
     scaleUpDropsInterestMessages: isVersionAtLeast(15),
+    crashUndoesInterestScaleUp: isVersionAtLeast(12) && !isVersionAtLeast(15),
     supportsClosedUpload: isVersionAtLeast(10),
     supportsConsumerActions: isVersionAtLeast(10),
     supportsConsumerReset: isVersionAtLeast(14),

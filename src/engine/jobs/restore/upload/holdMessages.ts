@@ -33,6 +33,16 @@ export async function holdMessages(api: JetStreamApi, stream: string, replicas: 
   }
 }
 
+/** Waits until every replica of an interest stream has its consumers, without which it would discard new messages. Never throws. */
+export async function awaitConsumerReplicas(api: JetStreamApi, upload: PlannedUpload): Promise<Shortfall> {
+  const { name, num_replicas: replicas = 1 } = upload.config;
+  if (await awaitGroups(() => readGroups(api, upload, replicas))) return { differences: [], nextSteps: [] };
+  return {
+    differences: diffValues('configuration', 'replicas of its consumers', replicas, 'unconfirmed'),
+    nextSteps: [describeUnreplicatedInterest(name)],
+  };
+}
+
 /** Deletes the consumer of {@link holdMessages} from an open stream, if it has one, once its other consumers are replicated. Never throws. */
 export async function releaseHeldMessages(target: ServerTarget, upload: PlannedUpload): Promise<Shortfall> {
   const { name, num_replicas: replicas = 1 } = upload.config;

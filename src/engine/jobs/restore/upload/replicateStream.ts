@@ -52,8 +52,9 @@ export function estimateReplicationSeconds({ config, summary }: PlannedUpload): 
  */
 export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, replicas: number): Promise<Shortfall> {
   const { name } = upload.config;
+  let wasEmpty: boolean;
   try {
-    await retry(() => scaleUp(api, name, replicas), {
+    wasEmpty = await retry(() => scaleUp(api, name, replicas), {
       delayMs: storageReportDelayMs,
       shouldRetry: (error, attempts) =>
         attempts < maxUpdateAttempts && (isMetaLeaderMissing(error) || isTooLargeToPlace(toBackupError(error))),
@@ -70,6 +71,10 @@ export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, 
   }
   let lagging = await awaitReplicas(api, upload, replicas);
   const shortfall: Shortfall = { differences: [], nextSteps: [] };
+  if (wasEmpty && upload.config.retention === 'interest' && api.rules.crashUndoesInterestScaleUp)
+    shortfall.nextSteps.push(
+      `Wait two minutes before you publish to ${name}, because a server crash can lose its new messages until then. Its backlog was gone before it had its replicas.`,
+    );
   const consumers = listConsumersWithOwnReplicas(
     upload,
     { ...upload.config, num_replicas: replicas },
@@ -114,9 +119,11 @@ export function rejectDisturbedUpload({ config, canRepeat }: PlannedUpload): voi
     );
 }
 
-async function scaleUp(api: JetStreamApi, stream: string, replicas: number): Promise<void> {
+/** Returns whether the stream was empty when it got its replicas. */
+async function scaleUp(api: JetStreamApi, stream: string, replicas: number): Promise<boolean> {
   const { config } = await api.streamInfo(stream);
-  await api.updateStream({ ...withoutServerMetadata(config), num_replicas: replicas });
+  const { state } = await api.updateStream({ ...withoutServerMetadata(config), num_replicas: replicas });
+  return state.messages === 0;
 }
 
 /** Returns the consumers whose own replica count was removed only for the upload. */

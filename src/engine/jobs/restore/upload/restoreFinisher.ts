@@ -18,6 +18,7 @@ import { createFailedResult, type PlannedStream, type PlannedUpload, type Restor
 import { awaitCatchUp } from './awaitCatchUp';
 import { compareRestoredStream, type RestoreComparison, type RestoreSuccessReply } from './compareRestoredStream';
 import { fillLastSequence } from './fillLastSequence';
+import { awaitConsumerReplicas } from './holdMessages';
 import { recreateConsumers } from './recreateConsumers';
 import { estimateReplicationSeconds, rejectDisturbedUpload, replicateStream } from './replicateStream';
 import { advanceFollowerConsumers } from './resumeFollowers';
@@ -167,12 +168,17 @@ export class RestoreFinisher {
   /** Waits for the replicas with which a stream was uploaded, if it has several. */
   private async awaitUploadedReplicas(upload: PlannedUpload, readInfo: () => Promise<StreamInfo>): Promise<Shortfall> {
     const { name, num_replicas: replicas = 1 } = upload.config;
-    if (replicas <= 1 || upload.summary.messages === 0) return { differences: [], nextSteps: [] };
-    return await reportWait(
-      this.ctx,
-      { stream: name, reason: 'replicas', usualSeconds: estimateReplicationSeconds(upload) },
-      awaitCatchUp({ name, replicas, bytes: upload.summary.bytes }, readInfo, this.ctx.signal),
-    );
+    const { messages, bytes } = upload.summary;
+    const needsConsumers = upload.openConfig?.retention === 'interest';
+    if (replicas <= 1 || (messages === 0 && !needsConsumers)) return { differences: [], nextSteps: [] };
+    const wait = async () => {
+      const lagging = await awaitCatchUp({ name, replicas, bytes }, readInfo, this.ctx.signal);
+      return needsConsumers && lagging.differences.length === 0
+        ? await awaitConsumerReplicas(this.api, upload)
+        : lagging;
+    };
+    const usualSeconds = estimateReplicationSeconds(upload);
+    return await reportWait(this.ctx, { stream: name, reason: 'replicas', usualSeconds }, wait());
   }
 
   /** Compares a stream. If it was uploaded with one replica, adds the others and compares again, because leaders can change. */

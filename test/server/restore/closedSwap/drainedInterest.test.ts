@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict';
+import { AckPolicy, DeliverPolicy, RetentionPolicy } from 'nats';
+import { drainConsumer } from '../../../support/application/checkAftermath';
+import { backlog, describeServers, useSwapSite } from '../../../support/application/useSwapSite';
+import { eventually } from '../../../support/eventually';
+import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
+import { newestV1Version } from '../../../support/servers/tools';
+import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
+
+for (const version of ['2.12.15', newestV1Version])
+  describe(`a drained interest stream on ${describeServers(version, 3)} @versions`, () => {
+    let restarted: NatsServer[] = [];
+    afterEach(() => Promise.all(restarted.splice(0).map((server) => server.stop())));
+    const site = useSwapSite(version, 3);
+
+    const publishBacklog = (url: string, stream: string) =>
+      withClient(url, async (nc) => {
+        for (const payload of backlog) {
+          const msgID = crypto.randomUUID();
+          await eventually(() => nc.jetstream().publish(stream, payload, { msgID }));
+        }
+      });
+
+    /** Uses another server, because a crash soon after the deletion of a stream can harm its successor even without a scale-up. */
+    async function backUpDrainedStreams(names: readonly string[]): Promise<void> {
+      const other = await startNatsServer({ version });
+      try {
+        for (const name of names) {
+          await withClient(other.url, async (_, jsm) => {
+            await jsm.streams.add({ name, retention: RetentionPolicy.Interest });
+            await jsm.consumers.add(name, { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
+          });
+          await publishBacklog(other.url, name);
+          await drainConsumer(other.url, name, 'worker');
+        }
+        await site.tool.run(0, 'backup', '--server', other.url, ...site.location());
+      } finally {
+        await other.stop();
+      }
+    }
+
+    it('keeps its new messages if all servers crash after its restore', async () => {
+      // The loss is a race, so there are several streams.
+      const names = ['A', 'B', 'C', 'D'];
+      await backUpDrainedStreams(names);
+      await site.run(0, 'restore', '--replicas', '3');
+      await Promise.all(names.map((name) => publishBacklog(site.url(), name)));
+
+      for (const server of site.servers()) server.signal('SIGKILL');
+      await Promise.all(site.servers().map((server) => server.end()));
+      restarted = await Promise.all(site.servers().map((server) => server.restart()));
+
+      const receive = async (name: string) => {
+        await eventually(async () => {
+          const { state } = await withClient(site.url(), (_, jsm) => jsm.streams.info(name));
+          assert.equal(state.last_seq, 2 * backlog.length);
+        });
+        return await drainConsumer(site.url(), name, 'worker');
+      };
+      for (const received of await Promise.all(names.map(receive))) assert.deepEqual(received, backlog);
+    });
+
+    it('gets a warning if its worker finishes the backlog before the replication', async () => {
+      await site.loseBacklog({ retention: RetentionPolicy.Interest }, { deliver_policy: DeliverPolicy.All });
+      await deleteStream(site.url(), 'ORDERS');
+      const { code, out, log } = await site.start(['restore'], (step) =>
+        step === 'before the comparison' ? drainConsumer(site.url(), 'ORDERS', 'worker') : undefined,
+      ).ended;
+      assert.equal(code, 0, out + log);
+      assert.match(out, /Wait two minutes before you publish to ORDERS/);
+    });
+
+    it('is repaired without a scale-up under a worker that declares its consumer at every step', async () => {
+      await site.createBacklog({ retention: RetentionPolicy.Interest }, { deliver_policy: DeliverPolicy.All });
+      await drainConsumer(site.url(), 'ORDERS', 'worker');
+      await site.tool.run(0, 'backup', ...site.target());
+      await deleteStream(site.url(), 'ORDERS');
+      const app = await site.startApplication('declares its consumer again');
+      const { reached, ended } = site.start(['repair', '--stream', 'ORDERS'], () => app.interfere());
+      const { code, out, log } = await ended;
+      assert.equal(code, 0, out + log);
+      assert.ok(!reached.has('before the replication'), 'the stream was scaled up');
+      await app.work(5);
+      assert.deepEqual(await app.listUndelivered(), []);
+      await site.assertOpen();
+    });
+  });
