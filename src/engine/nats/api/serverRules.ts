@@ -126,6 +126,8 @@ export interface ServerRules {
   canUpdateMaxConsumers: boolean;
   /** Whether an update can switch a stream between limits and interest retention (2.10+). */
   canUpdateRetention: boolean;
+  /** Whether an ephemeral consumer gets the replicas of its stream when that changes from limits to interest retention (2.15+). */
+  retentionUpdateScalesConsumers: boolean;
   /** Whether the server reports the last sequence read from each source of a stream (2.15+). */
   reportsSourcePositions: boolean;
   /**
@@ -250,6 +252,7 @@ function buildRules(version: string): ServerRules {
     ],
     canUpdateMaxConsumers: isVersionAtLeast(12, 5),
     canUpdateRetention: isVersionAtLeast(10),
+    retentionUpdateScalesConsumers: isVersionAtLeast(15),
     reportsSourcePositions: isVersionAtLeast(15),
     identifiesSourcesByCreationTime: isVersionAtLeast(15),
     identifiesSourcesByFilter: isVersionAtLeast(10),

@@ -77,3 +77,34 @@ for (const version of ['2.12.15', newestV1Version, newestVersion])
           assert.deepEqual((await Promise.all(followers.map(findLoss))).flat(), []);
         });
     });
+
+describe(`the restore of interest followers with 100 filtered consumers on nats-server ${newestV1Version}`, () => {
+  const site = useSwapSite(newestV1Version, 1);
+
+  it('keeps the messages that they copy while the server loads those consumers', async () => {
+    const subjects = Array.from({ length: 100 }, (_, index) => `ORDERS.${index}`);
+    const crowded = followers.slice(0, 2);
+    await withClient(site.url(), async (nc, jsm) => {
+      await jsm.streams.add({ ...origin, subjects: ['ORDERS.*'] });
+      for (const follower of crowded) {
+        await jsm.streams.add({ ...follower, retention: RetentionPolicy.Interest });
+        for (const [index, filter_subject] of subjects.entries())
+          await jsm.consumers.add(follower.name, {
+            durable_name: `worker${index}`,
+            ack_policy: AckPolicy.Explicit,
+            filter_subject,
+          });
+      }
+      await site.tool.run(0, 'backup', ...site.target());
+      for (const { name } of crowded) await jsm.streams.delete(name);
+      for (const subject of subjects) await nc.jetstream().publish(subject);
+
+      await site.run(0, 'restore', '--existing', 'skip');
+      for (const { name } of crowded) {
+        await eventually(async () => assert.equal((await jsm.streams.info(name)).state.last_seq, subjects.length));
+        const { config, state } = await jsm.streams.info(name);
+        assert.deepEqual([config.retention, state.messages], [RetentionPolicy.Interest, subjects.length]);
+      }
+    });
+  });
+});

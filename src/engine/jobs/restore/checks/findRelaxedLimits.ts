@@ -1,4 +1,5 @@
 import { mayHoldMarkedJobs } from '../../../archive/merge/failedJobs';
+import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
 import type { TemporaryValue } from '../../../config/fields/temporaryValue';
 import { mirrorAndSourcesOf } from '../../../config/names/origins';
 import { isSourcingConsumer } from '../../../config/names/serverOwned';
@@ -14,6 +15,9 @@ export interface RelaxedLimit extends TemporaryValue {
   /** Clause that continues "because". */
   reason: string;
 }
+
+/** Number of consumers that a server loads before a follower starts to copy. Streams with 50 lost nothing, but those with 100 did. */
+const maxQuicklyLoadedConsumers = 20;
 
 export const subjectLimitReason =
   'the server would otherwise count the messages that max_msgs_per_subject removes, and remove others in their place';
@@ -68,10 +72,12 @@ function findClusterInterestRisk(
   const isReplicated = (config.num_replicas ?? 1) > 1;
   const isDurable = (consumer: ConsumerSnapshot) => consumer.config.durable_name !== undefined;
   const all = [...consumers, ...lateConsumers];
+  // With limits retention, an ephemeral consumer gets one replica. If it keeps that, the other replicas remove its backlog.
+  const keepsReplicas = all.every(isDurable) || rules.retentionUpdateScalesConsumers;
   // A follower cannot be closed, and starts to copy immediately.
-  if (isReplicated && mirrorAndSourcesOf(config).length > 0 && all.some(isDurable))
+  if (isReplicated && copiesMessages(config) && all.some(isDurable) && keepsReplicas && !mayEvictBacklog(config, all))
     return 'its replicas would otherwise discard the messages that it copies before they have its consumers';
-  // With limits retention, an ephemeral consumer gets one replica, and would keep that. A closed upload starts with one anyway.
+  // An ephemeral consumer would get too few replicas. A closed upload starts with one anyway.
   if (isReplicated && !all.every(isDurable)) return undefined;
   // A new leader removes the messages that no existing consumer needs (`checkInterestState`).
   return messages > 0 && consumers.length > 0 && lateConsumers.length > 0
@@ -89,9 +95,28 @@ function findInterestRisk(config: StreamConfig, summary: ArchiveSummary, rules: 
   // The server resets a follower's consumer as it loads it, and then removes the messages that no loaded consumer needs.
   // `listV1Variants` also relies on this retention for a stream with inactive TTLs.
   const isFollowed = summary.consumers.some((each) => isSourcingConsumer(each.config));
-  return (isFollowed && rules.supportsConsumerReset) || (rules.readsArchiveV2 && hasInactiveTtls(summary, config))
-    ? 'the server would otherwise remove its messages before it has loaded all consumers'
+  if ((isFollowed && rules.supportsConsumerReset) || (rules.readsArchiveV2 && hasInactiveTtls(summary, config)))
+    return 'the server would otherwise remove its messages before it has loaded all consumers';
+  return rules.canUpdateRetention && copiesWhileLoading(config, summary) && !mayEvictBacklog(config, summary.consumers)
+    ? 'the server would otherwise discard the messages that it copies before it has loaded all consumers'
     : undefined;
+}
+
+/** Returns whether a follower can start to copy before a standalone server has loaded the consumers of its V1 archive. */
+export function copiesWhileLoading(config: StreamConfig, { consumers }: ArchiveSummary): boolean {
+  return copiesMessages(config) && consumers.length > maxQuicklyLoadedConsumers;
+}
+
+export function copiesMessages(config: StreamConfig): boolean {
+  return config.sealed !== true && mirrorAndSourcesOf(config).length > 0;
+}
+
+/** Returns whether the copied messages that a consumer does not need could push its backlog over a limit, under limits retention. */
+function mayEvictBacklog(config: StreamConfig, consumers: readonly ConsumerSnapshot[]): boolean {
+  const limits = [config.max_msgs, config.max_bytes, config.max_msgs_per_subject];
+  return (
+    limits.some((limit) => Number(limit) > 0) && consumers.some((each) => filterSubjectsOf(each.config).length > 0)
+  );
 }
 
 export function withRelaxedLimits(config: StreamConfig, limits: readonly RelaxedLimit[]): StreamConfig {

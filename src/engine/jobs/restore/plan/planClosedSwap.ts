@@ -21,9 +21,9 @@ import {
   findConsumerObstacle,
   type SingleReplicaNeeds,
 } from '../../safety/swapObstacles';
-import { acceptsPublishes, buildCopiedMessageWarnings } from '../../safety/intakeWarnings';
+import { acceptsPublishes } from '../../safety/intakeWarnings';
 import { hasResettablePolicy } from '../../server/consumerPositioning';
-import { findRelaxedLimits } from '../checks/findRelaxedLimits';
+import { copiesMessages, copiesWhileLoading, findRelaxedLimits } from '../checks/findRelaxedLimits';
 import { minPeakBytesOf } from '../checks/listUploadVariants';
 import type { RestoreTarget } from './readTarget';
 import { subtractStreamUsage } from './replacement';
@@ -82,6 +82,9 @@ export async function planClosedSwaps(
       ...(obstacle !== undefined && upload.needsOneIdentity
         ? [`The streams that source ${name} may copy messages again when its leader changes.`]
         : []),
+      ...(copiesMessages(upload.config) && mayDiscardNewMessages(api, upload)
+        ? [describeLostCopies(upload.config)]
+        : []),
       ...(obstacle === undefined ? [] : [`Stop the applications that use ${name} first, because ${obstacle}.`]),
     ];
     return { ...planned, warnings, ...(isMissing && { isClosed: true }), ...(isRepair && { isRepair }) };
@@ -93,11 +96,12 @@ export async function planClosedSwaps(
  * A consumer that the archive lacks is created after the stream has opened. Replicas get all consumers that late, and so does a
  * standalone server from a V1 archive.
  */
-function mayDiscardNewMessages(api: JetStreamApi, upload: PlannedUpload): boolean {
+export function mayDiscardNewMessages(api: Pick<JetStreamApi, 'clustered' | 'rules'>, upload: PlannedUpload): boolean {
   const { config, summary, source } = upload;
-  const isFollower = buildCopiedMessageWarnings(config).length > 0;
+  const isFollower = copiesMessages(config);
   const isReplicated = api.clustered && (config.num_replicas ?? 1) > 1;
-  if (!dependsOnInterest(upload) || !(acceptsPublishes(config) || (isFollower && isReplicated))) return false;
+  const copiesEarly = api.clustered ? isFollower && isReplicated : copiesWhileLoading(config, summary);
+  if (!dependsOnInterest(upload) || !(acceptsPublishes(config) || copiesEarly)) return false;
   if (isReplicated && !isFollower) return true;
   const limits = findRelaxedLimits({ ...upload, missingConsumers: source.missingConsumers }, api);
   if (limits.some(({ field }) => field === 'retention')) return false;
@@ -110,10 +114,17 @@ export function dependsOnInterest(upload: PlannedUpload): boolean {
 }
 
 function describeOpenUpload(config: StreamConfig, obstacle: string): string {
-  const risk = acceptsPublishes(config)
-    ? `Stop the publishers of ${config.name} first, or it can lose their first messages.`
-    : `The replicas of ${config.name} can lose the first messages that it copies.`;
-  return `${risk} It cannot stay closed until its consumers are ready, because ${obstacle}.`;
+  return [
+    ...(acceptsPublishes(config)
+      ? [`Stop the publishers of ${config.name} first, or it can lose their first messages.`]
+      : []),
+    ...(copiesMessages(config) ? [describeLostCopies(config)] : []),
+    `It cannot stay closed until its consumers are ready, because ${obstacle}.`,
+  ].join(' ');
+}
+
+function describeLostCopies({ name }: StreamConfig): string {
+  return `Stream ${name} can lose the first messages that it copies.`;
 }
 
 function keepOpen(planned: PlannedStream, ...warnings: string[]): PlannedStream {
