@@ -223,8 +223,6 @@ export class SwapGuard {
   }
 
   private async canScaleUp(api: JetStreamApi, config: StreamConfig, needs: SingleReplicaNeeds): Promise<boolean> {
-    // The plan reports no obstacle for this, because a declared consumer has no backlog on which it could stall.
-    if (needs.isDrained && api.rules.crashUndoesInterestScaleUp) return false;
     if ((await findSingleReplicaObstacle(api, config, needs)) !== undefined) return false;
     if (this.fence?.current === undefined || config.placement?.cluster || !api.isHandledLocally) return true;
     // A supercluster puts one replica into the client's cluster, even if only another cluster has room for all of them.

@@ -151,6 +151,8 @@ export async function findSingleReplicaObstacle(
   config: StreamConfig,
   needs: SingleReplicaNeeds,
 ): Promise<string | undefined> {
+  if (needs.isDrained && api.rules.crashUndoesInterestScaleUp)
+    return `nats-server ${api.rules.version} can stall a consumer that is declared during the restore`;
   if (needs.hasStartAtEnd && !api.rules.scaleUpKeepsPositions)
     return `nats-server ${api.rules.version} can reset a consumer that is declared during the restore, which then skips or repeats messages`;
   const account = await orDenial(api.accountInfo());
