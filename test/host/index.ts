@@ -40,6 +40,7 @@ function isolateFromAwsFiles(): void {
   process.env['AWS_CONFIG_FILE'] = join(folder, 'aws-config');
   process.env['AWS_SHARED_CREDENTIALS_FILE'] = join(folder, 'aws-credentials');
   process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
+  delete process.env['AWS_CA_BUNDLE'];
 }
 
 /**

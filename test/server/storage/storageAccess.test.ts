@@ -68,7 +68,7 @@ describe('access to S3', () => {
     env: NodeJS.ProcessEnv = {},
     approveProgram: StorageAccess['approveProgram'] = () => Promise.resolve(),
   ) {
-    for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name];
+    for (const name of Object.keys(process.env)) if (/^(AWS_|https_proxy$)/i.test(name)) delete process.env[name];
     const files = { HOME: home(), AWS_CONFIG_FILE: home('config'), AWS_SHARED_CREDENTIALS_FILE: home('credentials') };
     const endpoints = {
       AWS_ENDPOINT_URL: mock,

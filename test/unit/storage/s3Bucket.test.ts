@@ -3,7 +3,7 @@ import { mock } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { toBackupError } from '../../../src/engine/errors';
 import { createMissingError } from '../../../src/engine/storage/s3/downloadObject';
-import { InvalidReplyError } from '../../../src/engine/storage/s3/diagnoseFailure';
+import { InvalidReplyError, NoRouteError } from '../../../src/engine/storage/s3/diagnoseFailure';
 import { StallError } from '../../../src/engine/storage/s3/httpTransport';
 import { RunPatience } from '../../../src/engine/storage/s3/runPatience';
 import { S3Bucket, type S3Call } from '../../../src/engine/storage/s3/s3Bucket';
@@ -16,6 +16,7 @@ const slowDown = createReply(503, 'SlowDown');
 const proxyPage = createReply(503);
 const refused = Object.assign(new Error('Refused.'), { code: 'ECONNREFUSED' });
 const reset = Object.assign(new Error('Reset.'), { code: 'ECONNRESET' });
+const silentProxy = new NoRouteError('Silent.', refused, new StallError(false));
 
 describe('a request to a bucket', () => {
   const temp = useTempDir();
@@ -63,7 +64,13 @@ describe('a request to a bucket', () => {
   const survives = async (failure: Error) =>
     (await request((elapsedMs) => (elapsedMs < 30_000 ? failure : undefined))).error === undefined;
 
-  const outages = { 'status 503': slowDown, "a proxy's error page": proxyPage, refusals: refused, resets: reset };
+  const outages = {
+    'status 503': slowDown,
+    "a proxy's error page": proxyPage,
+    refusals: refused,
+    resets: reset,
+    'refusals and a silent proxy': silentProxy,
+  };
   for (const [title, failure] of Object.entries(outages))
     it(`survives ${title} for 30 s, twice, if its run has reached the service`, async () => {
       await succeed();
@@ -105,18 +112,20 @@ describe('a request to a bucket', () => {
     assert.equal(await countAttempts(slowDown), 7);
   });
 
-  for (const variable of ['HTTPS_PROXY', 'https_proxy'])
-    it(`reports that ${variable} is not used if the service is unreachable, without its value`, async () => {
-      const explain = async (failure: Error) => (await request(() => failure)).error?.message ?? '';
-      assert.doesNotMatch(await explain(refused), /prox/i);
-      process.env[variable] = 'http://joe:hunter2@127.0.0.2:1';
-      for (const failure of [refused, new StallError(false)]) {
-        const message = await explain(failure);
-        assert.match(message, /is unreachable .* HTTPS_PROXY is set, but .* does not use proxies/);
-        assert.doesNotMatch(message, /joe|hunter2|127\.0\.0\.2/);
-      }
-      assert.doesNotMatch(await explain(slowDown), /prox/i);
-    });
+  it('gets only two attempts outside a run if the proxy is silent', async () => {
+    call.patience = undefined;
+    await succeed();
+    assert.equal(await countAttempts(silentProxy), 2);
+    assert.equal(await countAttempts(new NoRouteError('Refused twice.', refused, refused)), 7);
+  });
+
+  it('fails without an attempt for 30 s after its run has timed out on a silent proxy', async () => {
+    call.patience?.recordSilentProxy({ error: silentProxy, service: 'the-service' });
+    const { attempts, error } = await succeed();
+    assert.deepEqual([attempts, error?.message], [0, 'Could not write s3://bucket/key at the-service: Silent.']);
+    now += 30_000;
+    assert.equal((await succeed()).error, undefined);
+  });
 
   it('gets no more attempts after a stall or an invalid reply', async () => {
     await succeed();

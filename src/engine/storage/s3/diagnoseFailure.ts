@@ -2,7 +2,6 @@ import { BackupError, isBackupError, messageOf, toPlainError } from '../../error
 import { escapeInvisible } from '../../util/text/escape';
 import { isStorageFailure } from '../storage';
 import { StallError } from './httpTransport';
-import { readEnvironment } from './resolveCredentials';
 
 /** The verb for each request in an error message, by the name of the permission that it needs. */
 const verbs = {
@@ -44,6 +43,20 @@ interface Failure {
 
 /** Error for a reply that has a success status but cannot be right. The request is retried. */
 export class InvalidReplyError extends Error {}
+
+/** Error for a request that reached the service neither directly nor through the proxy. */
+export class NoRouteError extends Error {
+  /** The name by which the clients of STS and SSO recognize a failure that they can retry. */
+  override readonly name = 'TimeoutError';
+
+  constructor(
+    message: string,
+    readonly directError: unknown,
+    readonly proxyError: unknown,
+  ) {
+    super(message);
+  }
+}
 
 const denied = (text: string): Diagnosis => ({ recovery: 'renew', isDenied: true, text });
 const permanent = (text: string): Diagnosis => ({ recovery: 'none', text });
@@ -87,8 +100,19 @@ export function statusOf(error: unknown): number | undefined {
   return (error as Failure | undefined)?.$response?.statusCode;
 }
 
+/** Returns Node's code for a failed connection, such as `ECONNREFUSED`, or an empty string. */
+export function systemCodeOf(error: unknown): string {
+  return (error as Failure | undefined)?.code ?? '';
+}
+
+export function isCertificateError(error: unknown): boolean {
+  return /CERT|UNABLE_TO_VERIFY/.test(systemCodeOf(error));
+}
+
 export function diagnoseFailure(error: unknown, action: S3Action): Diagnosis {
   if (isBackupError(error)) return permanent(error.message);
+  // The proxy may refuse an internal service in any way, so the direct connection decides whether to retry and wait.
+  if (error instanceof NoRouteError) return { ...diagnoseFailure(error.directError, action), text: error.message };
   const failure = (error ?? {}) as Failure;
   const status = statusOf(error);
   if (status === undefined || status < 300) return diagnoseTransport(error, failure, status !== undefined);
@@ -168,7 +192,7 @@ function diagnoseFeature(text: string, status: number, action: S3Action, reply: 
 
 function diagnoseTransport(error: unknown, { code = '' }: Failure, hasReply: boolean): Diagnosis {
   const message = messageOf(error);
-  if (/CERT|UNABLE_TO_VERIFY/.test(code)) {
+  if (isCertificateError(error)) {
     const text = `its TLS certificate is not trusted (${quote(message)}). Check the endpoint, or add the certificate authority to this computer or to AWS_CA_BUNDLE.`;
     return { recovery: 'trust', text };
   }
@@ -176,16 +200,8 @@ function diagnoseTransport(error: unknown, { code = '' }: Failure, hasReply: boo
     return { recovery: 'reconnect', text: 'the TLS connection failed. Check whether the endpoint uses https or http.' };
   }
   if (unreachablePattern.test(code) || (error instanceof StallError && !error.wasConnected)) {
-    // The variable is not quoted, because it may contain a password.
-    const advice =
-      readEnvironment('HTTPS_PROXY', 'https_proxy') === undefined
-        ? 'Check the endpoint and the network.'
-        : 'HTTPS_PROXY is set, but JetStream Backup does not use proxies for object storage. Check the endpoint, and allow direct connections to it.';
-    return {
-      recovery: 'reconnect',
-      outage: 'suspected',
-      text: `the service is unreachable (${code || 'timeout'}). ${advice}`,
-    };
+    const text = `the service is unreachable (${code || 'timeout'}). Check the endpoint and the network.`;
+    return { recovery: 'reconnect', outage: 'suspected', text };
   }
   if (code !== '' || error instanceof StallError) {
     const cause = code === '' ? 'the service stopped responding' : `the connection was interrupted (${code})`;

@@ -8,8 +8,20 @@ interface Agents {
   httpsAgent: HttpsAgent;
 }
 
+export interface SendOptions {
+  abortSignal?: unknown;
+  /**
+   * Present if an HTTPS request has another route to try. Its connection then counts as established only after the TLS
+   * handshake, which many firewalls interrupt. The transport sets `isDone`; until then, nothing has been sent.
+   */
+  handshake?: { isDone: boolean };
+}
+
 /** Error for a request that made no progress. */
 export class StallError extends Error {
+  /** The name by which the clients of STS and SSO recognize a failure that they can retry. */
+  override readonly name = 'TimeoutError';
+
   constructor(readonly wasConnected: boolean) {
     super(wasConnected ? 'the service stopped responding' : 'the connection was not established');
   }
@@ -18,6 +30,7 @@ export class StallError extends Error {
 // The limits on silence are counted in periods. A period is the stall timeout, by default 15 seconds.
 const checksPerPeriod = 6;
 const connectPeriods = 1 / 3;
+const handshakePeriods = 1 / 2;
 /** Amazon S3 can take "several minutes" to join parts. It sends white space meanwhile, but other services send nothing. */
 const completionPeriods = 20;
 /** Bytes that the slowest supported connection sends in one period. By default, that is 70 kbit/s. */
@@ -43,15 +56,19 @@ export class HttpTransport {
     private readonly periodMs: number,
   ) {}
 
-  handle(request: HttpRequest, options: { abortSignal?: unknown } = {}): Promise<{ response: HttpResponse }> {
+  handle(request: HttpRequest, options: SendOptions = {}): Promise<{ response: HttpResponse }> {
     return new Promise((resolve, reject) => {
       const abortSignal = options.abortSignal as AbortSignal | undefined;
       abortSignal?.throwIfAborted();
       const content = (request.body ?? '') as string | Uint8Array;
       const body = typeof content === 'string' ? Buffer.from(content) : content;
       const outgoing = this.open(request);
+      const { handshake } = options;
+      if (handshake !== undefined) onHandshake(outgoing, () => (handshake.isDone = true));
       let reply: IncomingMessage | undefined;
       const fail = (error: Error) => {
+        // A request that still waits for a proxy's tunnel has no socket, and closes only later.
+        stopWatching();
         reply?.destroy(error);
         outgoing.destroy(error);
         reject(error);
@@ -72,7 +89,8 @@ export class HttpTransport {
         else outgoing.end(chunk);
       };
       const isCompletion = request.method === 'POST' && 'uploadId' in request.query;
-      const stopWatching = this.watch(outgoing, () => sentBytes, isCompletion ? completionPeriods : 1, fail);
+      const replyPeriods = isCompletion ? completionPeriods : 1;
+      const stopWatching = this.watch(outgoing, handshake, () => sentBytes, replyPeriods, fail);
       const stopListening = onAbort(abortSignal, () => fail(new Error('the request was canceled')));
       outgoing.once('close', () => (stopWatching(), stopListening()));
       this.countUntilConfirmed(outgoing, body.length);
@@ -88,7 +106,7 @@ export class HttpTransport {
 
   private open({ protocol, hostname, port, method, path, query, headers }: HttpRequest): ClientRequest {
     const search = buildQueryString(query);
-    const host = hostname.replace(/^\[(.*)\]$/, '$1');
+    const host = withoutBrackets(hostname);
     const options = { host, port, method, headers, path: search === '' ? path : `${path}?${search}` };
     return protocol === 'https:'
       ? requestHttps({ ...options, agent: this.agents.httpsAgent })
@@ -121,6 +139,7 @@ export class HttpTransport {
    */
   private watch(
     outgoing: ClientRequest,
+    handshake: SendOptions['handshake'],
     countSentBytes: () => number,
     replyPeriods: number,
     onStall: (error: StallError) => void,
@@ -130,8 +149,9 @@ export class HttpTransport {
     let lastProgress = '';
     let silentChecks = 0;
     let peakBytes = 0;
+    const openingPeriods = handshake === undefined ? connectPeriods : handshakePeriods;
     const timer = setInterval(() => {
-      const isConnected = outgoing.socket?.connecting === false;
+      const isConnected = handshake?.isDone ?? outgoing.socket?.connecting === false;
       const progress = isConnected ? `${countSentBytes()} ${outgoing.socket?.bytesRead}` : '';
       // Unread data means that this process is the slow side.
       const isWaitingForReader = reply !== undefined && (reply.complete || reply.readableLength > 0);
@@ -140,7 +160,7 @@ export class HttpTransport {
       lastProgress = progress;
       peakBytes = Math.max(peakBytes, this.unconfirmedBytes);
       const drainPeriods = Math.min(peakBytes / minBytesPerPeriod, maxDrainPeriods[this.speed]);
-      if (silentChecks < ((isConnected ? replyPeriods : connectPeriods) + drainPeriods) * checksPerPeriod) return;
+      if (silentChecks < ((isConnected ? replyPeriods : openingPeriods) + drainPeriods) * checksPerPeriod) return;
       // The uploads may have needed more time than they were given, so the next attempt gets more.
       if (drainPeriods === maxDrainPeriods[this.speed]) this.speed = 'slow';
       this.closeIdleConnections();
@@ -154,4 +174,13 @@ export class HttpTransport {
     const pools = [this.agents.httpAgent, this.agents.httpsAgent].flatMap((agent) => Object.values(agent.freeSockets));
     for (const socket of pools.flatMap((sockets) => sockets ?? [])) socket.destroy();
   }
+}
+
+function onHandshake(outgoing: ClientRequest, listener: () => void): void {
+  outgoing.once('socket', (socket) => (outgoing.reusedSocket ? listener() : socket.once('secureConnect', listener)));
+}
+
+/** Returns the host name of a URL as a socket expects it, which differs for an IPv6 address. */
+export function withoutBrackets(hostname: string): string {
+  return hostname.replace(/^\[(.*)\]$/, '$1');
 }

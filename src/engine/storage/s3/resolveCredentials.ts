@@ -1,4 +1,5 @@
 import { parseKnownFiles } from '@smithy/core/config';
+import type { HttpHandler } from '@smithy/core/protocols';
 import { BackupError, isBackupError, messageOf } from '../../errors';
 import { rememberSecrets } from '../../redact';
 import { Semaphore } from '../../util/async/semaphore';
@@ -15,7 +16,7 @@ interface Identity {
 interface ClientConfig {
   region: string;
   defaultsMode: 'standard';
-  requestHandler: Record<string, unknown>;
+  requestHandler: Record<string, unknown> | HttpHandler;
 }
 
 /** Fields that make a profile a source of credentials. */

@@ -1,6 +1,6 @@
 import { S3Client } from '@aws-sdk/client-s3';
 import { Agent as HttpAgent } from 'node:http';
-import { Agent as HttpsAgent } from 'node:https';
+import { Agent as HttpsAgent, type AgentOptions } from 'node:https';
 import { rootCertificates } from 'node:tls';
 import { getSystemAuthorities, reloadSystemAuthorities } from '../../disk/authorities/systemAuthorities';
 import { readSmallFile } from '../../disk/readJson';
@@ -12,8 +12,9 @@ import { createClientTlsContext } from '../../util/createClientTlsContext';
 import type { S3Settings } from '../s3Settings';
 import { isStorageFailure, type StoredFile } from '../storage';
 import { omitOperationId } from './commandHeaders';
-import { diagnoseFailure, toStorageError, type S3Action } from './diagnoseFailure';
+import { diagnoseFailure, isCertificateError, NoRouteError, toStorageError, type S3Action } from './diagnoseFailure';
 import { HttpTransport, StallError } from './httpTransport';
+import type { ProxyTransport } from './proxyTransport';
 import { readEnvironment, resolveCredentials, withProfiles } from './resolveCredentials';
 import type { RunPatience } from './runPatience';
 
@@ -32,8 +33,8 @@ export interface S3Call {
 
 /** Attempts for one request, unless its run waits for the end of an outage. */
 const maxAttempts = 7;
-/** Attempts for a service that has never replied, whose address is probably wrong. */
-const maxFirstContactAttempts = 2;
+/** Attempts for a service that has never replied, whose address is probably wrong, or whose proxy is silent. */
+const minAttempts = 2;
 /** Attempts that may stall. Each has already waited long. No limit depends on how long a transfer takes. */
 const maxStalledAttempts = 3;
 const firstRetryDelayMs = 100;
@@ -72,6 +73,9 @@ export class S3Bucket {
     hasProgressed = () => false,
   ): Promise<T> {
     const what = `Accessing ${path}`;
+    throwIfAborted(signal, what);
+    const silence = patience?.findRecentSilence();
+    if (silence !== undefined) throw toStorageError(silence.error, action, path, silence.service);
     let failures = 0;
     let renewals = 0;
     let stalls = 0;
@@ -94,14 +98,16 @@ export class S3Bucket {
       // An error such as that of a missing file shows a working service.
       if (isBackupError(error) && !isStorageFailure(error)) patience?.recordSuccess();
       const diagnosis = diagnoseFailure(error, action);
-      const { recovery, region } = diagnosis;
+      const { region } = diagnosis;
+      const proxyError = error instanceof NoRouteError ? error.proxyError : undefined;
+      // The authority of a proxy that inspects TLS is often only in the system's store, which is read on demand.
+      const recovery = renewals === 0 && isCertificateError(proxyError) ? 'trust' : diagnosis.recovery;
       const isMoved = region !== undefined && region !== connection?.region;
       if (isMoved) this.region = region;
       if (recovery === 'trust' && renewals === 0) await reloadSystemAuthorities();
       const isRenewable = isMoved || recovery === 'renew' || recovery === 'trust';
       // The next client reads the AWS files again, which the user may have corrected.
-      const isStale =
-        isRenewable || (isBackupError(error) && error.code === 'storageDenied') || connection === undefined;
+      const isStale = isRenewable || isCredentialFailure(error) || connection === undefined;
       if (isStale && this.connection === connecting) this.connection = undefined;
       if (isRenewable) return ++renewals <= (isMoved ? 2 : 1);
       if (recovery === 'none') return false;
@@ -111,7 +117,8 @@ export class S3Bucket {
       }
       if (++failures === 1) firstFailureTime = performance.now();
       if (error instanceof StallError && error.wasConnected) stalls++;
-      const limit = recovery === 'reconnect' && !this.hasReplied ? maxFirstContactAttempts : maxAttempts;
+      const shouldFailFast = (recovery === 'reconnect' && !this.hasReplied) || proxyError instanceof StallError;
+      const limit = shouldFailFast ? minAttempts : maxAttempts;
       const shouldWait = patience?.shouldWait(diagnosis, firstFailureTime) ?? false;
       return (failures < limit || shouldWait) && stalls < maxStalledAttempts;
     };
@@ -121,6 +128,9 @@ export class S3Bucket {
       return await retry(tryOnce, { shouldRetry, delayMs, abort: { signal, what } });
     } catch (error) {
       throwIfAborted(signal, what);
+      // Any other error is about this request alone, even if a concurrent request found the proxy silent.
+      if (connection?.proxy?.isSilent && (error instanceof NoRouteError || isCredentialFailure(error)))
+        patience?.recordSilentProxy({ error, service: connection.service });
       throw toStorageError(error, action, path, connection?.service);
     }
   }
@@ -136,11 +146,17 @@ export class S3Bucket {
   }
 }
 
+function isCredentialFailure(error: unknown): boolean {
+  return isBackupError(error) && error.code === 'storageDenied';
+}
+
 interface Connection {
   client: S3Client;
   region: string;
   /** Origin of a custom endpoint, or "Amazon S3". */
   service: string;
+  /** Undefined if no proxy is set. */
+  proxy: ProxyTransport | undefined;
 }
 
 /** Timeout in milliseconds for connecting to STS or SSO. */
@@ -178,10 +194,17 @@ export async function createClient(
   const stallTimeoutMs = settings.stallTimeoutMs ?? defaultStallTimeoutMs;
   // Without a region and a mode, the SDK would ask the instance metadata service for them.
   const common = { region, defaultsMode: 'standard' as const };
-  const requestHandler = { ...agents, connectionTimeout: connectionTimeoutMs, socketTimeout: stallTimeoutMs };
+  const direct = new HttpTransport(agents, stallTimeoutMs);
+  const proxy = await createProxyTransport(settings, direct, { ...agentOptions, ...tls }, stallTimeoutMs);
+  // For STS and SSO. The providers of instance and container credentials have their own, direct connections.
+  const requestHandler = proxy ?? {
+    ...agents,
+    connectionTimeout: connectionTimeoutMs,
+    socketTimeout: stallTimeoutMs,
+  };
   const client = new S3Client({
     ...common,
-    requestHandler: new HttpTransport(agents, stallTimeoutMs),
+    requestHandler: proxy ?? direct,
     ...(endpoint !== undefined && { endpoint }),
     ...(settings.profile !== undefined && { profile: settings.profile }),
     ignoreConfiguredEndpointUrls: true,
@@ -196,7 +219,22 @@ export async function createClient(
     disableClockSkewCorrection: true,
   });
   omitOperationId(client);
-  return { client, region, service };
+  return { client, region, service, proxy };
+}
+
+/** Returns undefined, and loads no code, if no proxy is set. */
+async function createProxyTransport(
+  { proxy, noProxy }: S3Settings,
+  direct: HttpTransport,
+  options: AgentOptions,
+  stallTimeoutMs: number,
+): Promise<ProxyTransport | undefined> {
+  const url = proxy ?? readEnvironment('HTTPS_PROXY', 'https_proxy');
+  if (url === undefined) return undefined;
+  const source = proxy === undefined ? 'HTTPS_PROXY' : 'the setting "http.proxy"';
+  const exceptions = noProxy ?? readEnvironment('NO_PROXY', 'no_proxy') ?? '';
+  const { ProxyTransport } = await import('./proxyTransport.js');
+  return new ProxyTransport({ url, source, exceptions }, direct, options, stallTimeoutMs);
 }
 
 function parseOrigin(endpoint: string): string {

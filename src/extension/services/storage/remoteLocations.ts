@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { workspace } from 'vscode';
 import {
   BackupError,
   testLocation,
@@ -131,7 +132,19 @@ function toS3Settings(location: RemoteLocation, credentials: S3Credentials | und
     serverSideEncryption,
     kmsKeyId,
   } = location;
-  return { endpoint, region, pathStyle, profile, usesInstanceMetadata, serverSideEncryption, kmsKeyId, credentials };
+  const fields = { endpoint, region, pathStyle, profile, usesInstanceMetadata, serverSideEncryption, kmsKeyId };
+  return { ...fields, credentials, ...readProxySettings() };
+}
+
+/** Returns VS Code's proxy settings. VS Code applies them only to the extension host's main thread, not to workers. */
+function readProxySettings(): Pick<S3Settings, 'proxy' | 'noProxy'> {
+  const http = workspace.getConfiguration('http');
+  const proxy = http.get<unknown>('proxy');
+  const noProxy = http.get<unknown>('noProxy');
+  return {
+    proxy: (typeof proxy === 'string' && proxy.trim()) || undefined,
+    noProxy: (Array.isArray(noProxy) && noProxy.join(',')) || undefined,
+  };
 }
 
 /** @throws BackupError `storageDenied`, which the engine never mistakes for a missing file or for damage. */
