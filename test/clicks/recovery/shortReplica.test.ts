@@ -26,6 +26,7 @@ describe('A short replica, by clicks', () => {
     await vscode.openContainer('JetStream');
     await vscode.widenSideBar(480);
     await vscode.runContextMenuEntry('Contexts', /^prod/, 'Assess Recovery…');
+    for (const view of ['Contexts', 'Backups']) await vscode.view(view).locator('.pane-header').click();
     await vscode.runContextMenuEntry('Recovery', /^prod/, 'Choose System Context…');
     await vscode.pickQuickPick('system');
 

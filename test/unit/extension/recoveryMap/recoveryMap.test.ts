@@ -49,6 +49,17 @@ describe('the Recovery map', () => {
     assert.ok([...replicas, ...conditions].every(({ shape }) => explained.has(shape)));
   });
 
+  it('marks a short leader and explains the mark, instead of marking the replicas that differ from it', async () => {
+    const shortReplicas = [{ server: 'n3', missingMessages: 1, ledConsumers: [] }];
+    const stream = createStream('n3 n1 n2', { shortReplicas, differing: ['n1', 'n2'] });
+    const { readStream, readGrid } = await openMap(() => buildReport(createTopology('n1 n2 n3'), [stream]));
+    assert.deepEqual(
+      readStream('S').replicas.map(({ text }) => text),
+      ['lacks messages', 'current', 'current'],
+    );
+    assert.ok(readGrid().legend.some(({ text }) => text === 'lacks messages'));
+  });
+
   it('shows a lost stream that exists only in backups first, and a deleted one last', async () => {
     const reset = { reason: 'it no longer exists', count: 1 };
     const onlyInBackups = [

@@ -26,6 +26,7 @@ export const replicaMarks = {
   leader: { shape: 'leader', text: t('leader') },
   current: { shape: 'current', text: t('current') },
   lagging: { shape: 'lagging', text: t('lagging') },
+  short: { shape: 'error', text: t('lacks messages') },
   offline: { shape: 'offline', text: t('offline') },
   simulated: { shape: 'simulated', text: t('simulated loss') },
 } as const satisfies Record<string, Mark>;
@@ -69,9 +70,11 @@ function markReplica(stream: StreamRecovery, peer: RecoveryPeer, supposed: reado
   const { server, state } = peer;
   if (supposed.includes(server)) return replicaMarks.simulated;
   if (state !== 'current') return replicaMarks[state];
-  if (shortReplicas.some((each) => each.server === server)) return { shape: 'lagging', text: t('lacks messages') };
+  if (shortReplicas.some((each) => each.server === server)) return replicaMarks.short;
   if (server === leader) return replicaMarks.leader;
-  return differing?.includes(server) ? { shape: 'lagging', text: t('differs') } : replicaMarks.current;
+  // If the leader is short, it is the complete replicas that differ from it.
+  const isSuspect = shortReplicas.length === 0 && differing?.includes(server);
+  return isSuspect ? { shape: 'lagging', text: t('differs') } : replicaMarks.current;
 }
 
 function describeDetails(entry: MapEntry, { report, supposed }: MapSource): DetailsView {
