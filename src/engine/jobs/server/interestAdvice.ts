@@ -6,7 +6,7 @@ import { serverRules } from '../../nats/api/serverRules';
 
 /** The advice for every step that starts an empty server under the name of a lost one. The name concerns all accounts. */
 export const reusedNameAdvice =
-  'An empty server under an old name can lose the messages of interest streams. Protect those of all accounts first, ' +
+  'An empty server under an old name can lose waiting messages. Protect the interest streams of all accounts first, ' +
   'and check them afterward with a system context: see "Reuse a server name" in the manual.';
 
 /**

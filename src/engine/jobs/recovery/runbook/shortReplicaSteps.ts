@@ -93,5 +93,5 @@ function formatShortServers(names: readonly string[], { streams }: RunbookState)
 }
 
 function describeLeaderRisk(names: readonly string[], runbookState: RunbookState): string {
-  return `Until then, do not restart another server, because that can move leaders to ${formatShortServers(names, runbookState)}.`;
+  return `Do not restart another server before this step is done, because that can move leaders to ${formatShortServers(names, runbookState)}.`;
 }
