@@ -12,6 +12,7 @@ import { newestV1Version, newestVersion } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
 const replace = ['restore', '--stream', 'ORDERS', '--existing', 'replace', '--confirm', 'ORDERS', '--yes'];
+const fenceCreation = /Temporary stream with which/;
 const uploadOf = (stream: string) => new RegExp(`STREAM\\.RESTORE\\.${stream} \\S+ [1-9]`);
 
 /** Provides the tool behind a relay that can cause a fault at a request. */
@@ -144,7 +145,7 @@ describe(`a plain restore with an interest stream on nats-server ${newestV1Versi
   ];
   for (const [moment, request] of [
     ['during an earlier upload', uploadOf('AUDIT')] as const,
-    ['before the fence is created', /Temporary stream with which/] as const,
+    ['before the fence is created', fenceCreation] as const,
     ...steps.map((step) => [step, swapSteps[step]] as const),
   ])
     it(`continues after a restart ${moment}`, async () => {
@@ -161,6 +162,16 @@ describe(`a plain restore with an interest stream on nats-server ${newestV1Versi
     });
     assert.equal(code, 3, output);
     assert.match(output, /stream AUDIT, which this run has restored, does not exist/);
+  });
+
+  it('does not create its fence on another server after an outage', async () => {
+    const other = await site.link.startServer('server_name: other');
+    const { code, output } = await site.run([...restore, '--stream', 'ORDERS'], fenceCreation, () => {
+      site.redirect(other);
+      return server.end();
+    });
+    assert.deepEqual(await withClient(other.url, (_, jsm) => jsm.streams.names().next()), [], output);
+    assert.notEqual(code, 0, output);
   });
 
   it('does not continue on another server between its uploads', async () => {

@@ -192,8 +192,10 @@ async function assertSameStreams(server: KnownServer, api: JetStreamApi): Promis
   const found = await readStreams(api, server, [...own.keys()]);
   if (found.fences.some((config) => own.get(config.name)?.matches(config))) return;
   const current = identifyServer(api, found.streams);
+  // A plain restore waits for a server before it has a fence there, so the address of a standalone server is not sufficient.
+  const hasOnlyAddress = server.created.size === 0 && server.clusterName === undefined;
   if (!plainRestore?.hasStarted) assertSameServerIdentity(context, server, current);
-  else if (findStreamDifference(server, current) !== undefined) {
+  else if (hasOnlyAddress || findStreamDifference(server, current) !== undefined) {
     // A load balancer sends each connection to any server of a cluster, even after all earlier streams were recreated.
     const witnesses = api.clustered && plainRestore.restored.size > 0 ? new Map<string, string>() : server.created;
     const difference = await findDifferenceInRun(api, nameOf(server), witnesses, plainRestore);

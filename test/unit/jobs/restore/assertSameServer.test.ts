@@ -3,6 +3,7 @@ import {
   assertSameServer,
   compareServers,
   identifyServer,
+  omitStreamFromIdentity,
   renewIdentity,
   withPlainRestore,
 } from '../../../../src/engine/jobs/server/knownServer';
@@ -94,6 +95,15 @@ describe('the check between the stages of a plain restore', () => {
 
   it('rejects a server that lacks a restored stream', () =>
     assert.rejects(checkNextStage({ id: 'first' }, { id: 'second' }), /AUDIT, which this run has restored/));
+
+  it('does not trust the address in the swap of a missing stream', async () => {
+    const first = { id: 'first' };
+    const server = omitStreamFromIdentity(withPlainRestore(identify(first), ['ORDERS']), 'ORDERS');
+    await assertSameServer({ server }, connect(first));
+    await assertSameServer({ server }, connect({ id: 'restarted' }));
+    const other = connect({ id: 'other', streams: { BILLING: 'early' } });
+    await assert.rejects(assertSameServer({ server }, other), /it has stream BILLING/);
+  });
 
   it('accepts the recreation of all earlier streams only in a cluster', async () => {
     const check = (clusterName?: string) =>
