@@ -63,6 +63,19 @@ function useFaultSite(version: string) {
       return { code, output: out + log };
     },
 
+    /** Runs the tool, closes its connections at every such request, and returns the number of these requests. */
+    async countAttempts(args: string[], request: RegExp): Promise<number> {
+      let count = 0;
+      hold = (text) => {
+        if (!request.test(text)) return undefined;
+        count += 1;
+        relay.dropConnections();
+        return Promise.resolve();
+      };
+      await tool.run(1, ...args);
+      return count;
+    },
+
     /** Returns the subjects and the number of messages of each stream, including the fences. */
     describeStreams: () =>
       withClient(url, async (_, jsm) =>
@@ -153,6 +166,10 @@ describe(`a plain restore with an interest stream on nats-server ${newestV1Versi
       assert.deepEqual(await site.describeStreams(), ['AUDIT.*: 1', 'ORDERS.*: 1', 'USERS.*: 1'], output);
       assert.equal(code, 0, output);
     });
+
+  it('repeats a closed upload only three times', async () => {
+    assert.equal(await site.countAttempts([...restore, '--stream', 'ORDERS'], uploadOf('ORDERS')), 4);
+  });
 
   it('does not succeed if the server returns without the stream of an earlier upload', async () => {
     const args = [...restore, '--exclude', 'USERS'];

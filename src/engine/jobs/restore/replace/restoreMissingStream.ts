@@ -10,7 +10,6 @@ import { recordStreamChanges } from '../../safety/createSafetyBackup';
 import { describeFence, guardsPlainRestore, type FoundFence } from '../../journal/fenceState';
 import { SwapGuard } from '../../safety/swapGuard';
 import { findAssignedStream } from '../../server/findAssignedStream';
-import { isOutage } from '../../server/outages';
 import { continueAfterOutage, withApi } from '../../server/withApi';
 import { checkEarlierUpload } from '../plan/partialStreams';
 import { dependsOnInterest } from '../plan/planClosedSwap';
@@ -43,17 +42,12 @@ export async function restoreMissingStream(
   const observe = (uploaded: StreamRestoreResult) => buildRestoreObservations([planned], [uploaded], time);
   /** The earlier operation whose safety backup has messages that this restore may lack. */
   let stranded: FoundFence | undefined;
-  const attempt = async () => {
+  const prepare = async () => {
     if (guard.fence === undefined) await guard.acquireFence(upload?.config ?? { name }, 'missing');
     if (request.followsDeletion === true) await deleteClosedUpload(guard, ctx);
     else if (guard.isFenceInherited && guard.fence?.current?.state.safetyBackup) stranded = guard.fence.current;
     else if (planned.discardsUpload) await discardEarlierUpload(guard, planned, ctx);
     if (stranded && isRepair) throw new BackupError('notSupported', `${describeFence(stranded)} Resolve it first.`);
-    const uploaded = await uploadClosed({ request, plan, planned, guard, observe }, ctx);
-    const { error, actual, leftBehind } = uploaded;
-    // An upload that has left nothing can be repeated.
-    if (error && isOutage(error) && actual === undefined && leftBehind === 'nothing') throw fromPlainError(error);
-    return uploaded;
   };
   let result: StreamRestoreResult;
   try {
@@ -63,7 +57,8 @@ export async function restoreMissingStream(
       await guard.beginRecord({ kind: 'replace', server, replacement, isRepair }).catch(() => undefined);
       await guard.markDeleted();
     }
-    result = await continueAfterOutage(target, ctx.emit, attempt);
+    await continueAfterOutage(target, ctx.emit, prepare);
+    result = await uploadClosed({ request, plan, planned, guard, observe }, ctx);
   } catch (thrown) {
     result = createFailedResult(planned, thrown);
   }

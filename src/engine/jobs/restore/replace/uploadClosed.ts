@@ -7,6 +7,7 @@ import type { OperationContext } from '../../run/operationContext';
 import type { SwapGuard } from '../../safety/swapGuard';
 import { ServerMismatchError } from '../../server/knownServer';
 import { isOutage } from '../../server/outages';
+import { continueAfterOutage } from '../../server/withApi';
 import { findSingleReplicaNeeds } from '../plan/planClosedSwap';
 import {
   createFailedResult,
@@ -51,7 +52,9 @@ export async function uploadClosed(upload: ClosedUpload, ctx: OperationContext):
     let wasDisturbed = false;
     for (let attempt = 1; ; attempt += 1) {
       const canRepeat = !ctx.signal.aborted;
-      const { result, hadSingleReplica } = await uploadAndOpen(upload, { canBeSingle, canRepeat }, ctx);
+      const { result, hadSingleReplica } = await continueAfterOutage(guard.target, ctx.emit, () =>
+        uploadAndOpen(upload, { canBeSingle, canRepeat }, ctx),
+      );
       const { error } = result;
       // Some applications delete a stream that they cannot update.
       const hasVanished = attempt === 1 && error?.code === 'streamNotFound';
@@ -76,6 +79,7 @@ export async function uploadClosed(upload: ClosedUpload, ctx: OperationContext):
   }
 }
 
+/** Throws only before the upload has started. The upload repeats itself after an outage, and returns its failure. */
 async function uploadAndOpen(
   { request, plan, planned, guard, canRollBack, observe }: ClosedUpload,
   { canBeSingle, canRepeat }: Record<'canBeSingle' | 'canRepeat', boolean>,
