@@ -70,16 +70,19 @@ for (const version of ['2.12.15', newestV1Version])
       assert.match(out, /Wait two minutes before you publish to ORDERS/);
     });
 
-    it('is repaired without a scale-up, after advice to stop its applications', async () => {
+    it('is repaired without a scale-up under a worker that declares its consumer at every step', async () => {
       await site.createBacklog({ retention: RetentionPolicy.Interest }, { deliver_policy: DeliverPolicy.All });
       await drainConsumer(site.url(), 'ORDERS', 'worker');
       await site.tool.run(0, 'backup', ...site.target());
       await deleteStream(site.url(), 'ORDERS');
-      const { reached, ended } = site.start(['repair', '--stream', 'ORDERS'], () => undefined);
+      const app = await site.startApplication('declares its consumer again');
+      const { reached, ended } = site.start(['repair', '--stream', 'ORDERS'], () => app.interfere());
       const { code, out, log } = await ended;
       assert.equal(code, 0, out + log);
       assert.match(out, /Stop the applications that use ORDERS first, .* can stall a consumer/);
       assert.ok(!reached.has('before the replication'), 'the stream was scaled up');
+      await app.work(5);
+      assert.deepEqual(await app.listUndelivered(), []);
       await site.assertOpen();
     });
   });
