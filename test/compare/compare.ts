@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
-import { parseArgs } from 'node:util';
+import { inspect, parseArgs } from 'node:util';
 import { messageOf } from '../../src/engine/errors';
 import { inParallel } from '../../src/engine/util/async/inParallel';
 import { repositoryRoot } from '../support/servers/tools';
@@ -43,7 +43,8 @@ export async function compare(args: string[], getReleaseTool: (commit: string) =
       console.log(`${verdict} ${name}: ${each.title}\n${formatResult(result)}`);
       return verdict;
     } catch (error) {
-      console.log(`ERROR ${name}: ${each.title}\n  ${messageOf(error)}`);
+      writeFileSync(join(logs, `${name}.log`), `${each.title}\n\n${inspect(error)}\n`);
+      console.log(`ERROR ${name}: ${each.title}\n  ${messageOf(error).split('\n')[0]}`);
       return 'ERROR';
     }
   });

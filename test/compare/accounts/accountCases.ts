@@ -63,7 +63,7 @@ export function listAccountCases(replicas: number, seed: number): ComparedCase<A
  * state, so only a fault that is newly hidden counts.
  */
 export function findAccountRegressions(current: AccountOutcome, released: readonly AccountOutcome[]): Faults {
-  const hasReleaseSucceeded = released.every(({ exitCode }) => exitCode === 0);
+  const hasReleaseSucceeded = released.every(({ hasSucceeded }) => hasSucceeded);
   const known = released.flatMap(({ faults }) => faults);
   return new Map(
     current.faults.flatMap(({ name, detail, isReported }): [string, string][] => {

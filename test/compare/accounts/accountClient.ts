@@ -50,6 +50,16 @@ export function readConsumerInfo(nc: NatsConnection, stream: string, consumer: s
   return requestApi(nc, `CONSUMER.INFO.${stream}.${consumer}`);
 }
 
+export async function listStreamNames(nc: NatsConnection): Promise<string[]> {
+  return (await requestApi<{ streams: string[] | null }>(nc, 'STREAM.NAMES')).streams ?? [];
+}
+
+export async function deleteStream(nc: NatsConnection, stream: string): Promise<void> {
+  await settle(async () => {
+    if ((await listStreamNames(nc)).includes(stream)) await requestApi(nc, `STREAM.DELETE.${stream}`);
+  });
+}
+
 /** Publishes a message whose payload is also its ID, so that a repetition stores no second one. */
 export async function publishOnce(nc: NatsConnection, subject: string, payload: string): Promise<void> {
   await nc.jetstream().publish(subject, payload, { msgID: payload, timeout: requestTimeoutMs });

@@ -3,7 +3,7 @@ import type { NatsConnection } from 'nats';
 import { messageOf } from '../../../src/engine/errors';
 import { findOperations } from '../../../src/engine/jobs/journal/findOperations';
 import type { Situation } from './accountCases';
-import { requestApi, settle } from './accountClient';
+import { listStreamNames, settle } from './accountClient';
 import type { AccountSite } from './accountSite';
 import { describeShape, isVolatile } from './streamShapes';
 import type { UsedStream } from './usedStream';
@@ -16,6 +16,14 @@ export interface AccountFault {
   isReported: boolean;
 }
 
+export interface CommandRun {
+  label: string;
+  /** Names of the selected streams. */
+  names: string[];
+  /** Exit code of each attempt. Null if it hung. */
+  codes: (number | null)[];
+}
+
 /** An account after the situation's command. */
 export interface UsedAccount {
   situation: Situation;
@@ -24,7 +32,7 @@ export interface UsedAccount {
   streams: UsedStream[];
   /** Names of the account's other streams. */
   others: string[];
-  exitCode: number | null;
+  commands: CommandRun[];
   /** Command line of the account's regular backup. */
   backup: string[];
 }
@@ -34,10 +42,11 @@ export interface UsedAccount {
  * goes on after a fault, because a limit that the release has too must not hide a regression in another stream.
  */
 export async function findFaults(account: UsedAccount): Promise<AccountFault[]> {
-  const { situation, site, nc, exitCode } = account;
+  const { situation, site, nc, commands } = account;
+  const failed = commands.filter(({ codes }) => codes.at(-1) !== 0);
   const { operations } = await findOperations(site.location);
   const faults: AccountFault[] = [];
-  const check = (name: string, body: () => unknown, isReported = exitCode !== 0 || operations.length > 0) =>
+  const check = (name: string, body: () => unknown, isReported = failed.length + operations.length > 0) =>
     (async () => await body())().then(
       () => true,
       (error: unknown) => !faults.push({ name, detail: messageOf(error).split('\n')[0]!, isReported }),
@@ -46,19 +55,24 @@ export async function findFaults(account: UsedAccount): Promise<AccountFault[]> 
   const checkEach = async (streams: UsedStream[], fault: string, step: (stream: UsedStream) => Promise<void>) => {
     const passes = await Promise.all(
       streams.map((stream) => {
-        const isReported = exitCode !== 0 || operations.some((operation) => operation.stream === stream.name);
+        const isReported =
+          failed.some(({ names }) => names.includes(stream.name)) ||
+          operations.some((operation) => operation.stream === stream.name);
         return check(`${describeShape(stream.shape)} ${fault}`, () => step(stream), isReported);
       }),
     );
     return streams.filter((_, index) => passes[index]);
   };
 
-  await check('The command fails', () => assert.ok(exitCode === 0, `exit code ${exitCode}`));
+  for (const { label, codes } of commands) {
+    await check(`${label} fails at first`, () => assert.ok(codes[0] === 0, `exit code ${codes[0]}`), true);
+    await check(`${label} fails`, () => assert.ok(codes.at(-1) === 0, `exit code ${codes.at(-1)}`));
+  }
   await check('An operation is unfinished', () => assertNone(operations.map(({ stream }) => stream)));
   await check('A temporary stream remains', async () => {
-    const { streams } = await settle(() => requestApi<{ streams: string[] | null }>(nc, 'STREAM.NAMES'));
+    const names = await settle(() => listStreamNames(nc));
     const expected = [...account.others, ...account.streams.map(({ name }) => name)];
-    assertNone((streams ?? []).filter((name) => !expected.includes(name)));
+    assertNone(names.filter((name) => !expected.includes(name)));
   });
   const configured = await checkEach(account.streams, 'is missing or changed', (each) => each.checkConfig());
   await checkEach(configured, 'lacks a consumer or its replicas', (each) => each.checkConsumers());

@@ -7,21 +7,20 @@ import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { SeededRandom } from '../../support/mutation/seededRandom';
 import type { ComparedTool, Outcome } from '../compareCase';
 import type { Situation } from './accountCases';
-import { requestApi, settle, withPlainClient } from './accountClient';
+import { deleteStream, requestApi, settle, withPlainClient } from './accountClient';
 import { AccountSite, type Disturbance } from './accountSite';
-import { findFaults, type AccountFault } from './findFaults';
+import { findFaults, type AccountFault, type CommandRun } from './findFaults';
 import { buildOriginConfig, describeShape, originName } from './streamShapes';
 import { UsedStream } from './usedStream';
 
 export interface AccountOutcome extends Outcome {
-  /** Null if the command hung. */
-  exitCode: number | null;
+  /** Whether the last attempt of each command has exited with 0. */
+  hasSucceeded: boolean;
   faults: AccountFault[];
 }
 
 /** A memory stream that is in no backup, and that its application declares again. */
 const bystander = { name: 'BYSTANDER', subjects: ['bystander'], storage: StorageType.Memory };
-const uploadRequest = /^H?PUB \S+\.STREAM\.RESTORE\.S\d+ /m;
 const commandLines = {
   restore: ['restore'],
   replace: ['restore', '--existing', 'replace', '--next-sequence', 'auto'],
@@ -66,22 +65,22 @@ class SituationRun {
     ];
     await this.createHistory(backup);
 
+    const origin = this.hasOriginInBackup && command !== 'merge' ? [originName] : [];
     const victims = earlier === 'no killed run' ? [] : this.chooseVictims();
     // A mirror or sourcing stream cannot be merged, and neither can messages that no consumer needs.
     const selected = streams.filter(
       ({ shape }) => command !== 'merge' || (shape.role === 'stream' && shape.consumers !== 'an ephemeral'),
     );
-    await this.causeIncident(selected.filter((stream) => !victims.includes(stream)));
+    const others = selected.filter((stream) => !victims.includes(stream));
+    await this.causeIncident(others);
     if (victims.length > 0) await this.killEarlierRun(victims);
 
-    const names = [
-      ...selected.map(({ name }) => name),
-      ...(this.hasOriginInBackup && command !== 'merge' ? [originName] : []),
-    ];
-    const skip = command === 'restore' && victims.length > 0 ? ['--existing', 'skip'] : [];
-    const args = [...commandLines[command], ...skip, ...select(names)];
     const startTime = performance.now();
-    const { code } = await this.withPublishers(() => site.runInSurroundings(args, this.chooseDisturbance()));
+    // The streams of the killed run get a command of their own, so that a refusal does not hide what happens to the others.
+    const commands = await this.withPublishers(async () => [
+      ...(victims.length > 0 ? [await this.runCommand('The command after the kill', victims.map(toName), true)] : []),
+      await this.runCommand('The command', [...others.map(toName), ...origin], false, this.chooseDisturbance()),
+    ]);
     const seconds = Math.round((performance.now() - startTime) / 1000);
 
     const faults = await findFaults({
@@ -89,7 +88,7 @@ class SituationRun {
       site,
       nc: this.nc,
       streams,
-      exitCode: code,
+      commands,
       backup,
       others: [originName, bystander.name],
     });
@@ -99,11 +98,33 @@ class SituationRun {
       ...faults.map(({ name, detail }) => `Fault: ${name}: ${detail}`),
     ];
     return {
-      exitCode: code,
+      hasSucceeded: commands.every(({ codes }) => codes.at(-1) === 0),
       faults,
-      summary: `exit ${code} after ${seconds} s, ${faults.length} faults`,
+      summary: `exit ${commands.map(({ codes }) => codes.join(', then ')).join(' and ')} after ${seconds} s, ${faults.length} faults`,
       transcript: lines.join('\n'),
     };
+  }
+
+  /** Runs the situation's command. If it fails, resolves the unfinished operations and runs it again, as a user would. */
+  private async runCommand(
+    label: string,
+    names: string[],
+    mayExist: boolean,
+    disturbance?: Disturbance,
+  ): Promise<CommandRun> {
+    const { site } = this;
+    const { command } = this.situation;
+    const buildArgs = (skips: boolean) => [
+      ...commandLines[command],
+      ...(command === 'restore' && skips ? ['--existing', 'skip'] : []),
+      ...select(names),
+    ];
+    const { code } = await site.runInSurroundings(buildArgs(mayExist), disturbance);
+    if (code === 0) return { label, names, codes: [code] };
+    // Finishing a replace would remove the newer messages, which a merge must keep.
+    const choice = command === 'merge' ? 'roll-back' : 'finish';
+    await site.runAsAdmin(['restore', '--resolve', choice, '--yes', ...names.flatMap((name) => ['--confirm', name])]);
+    return { label, names, codes: [code, (await site.runInSurroundings(buildArgs(true))).code] };
   }
 
   /** Creates the streams with finished work and their backlogs, and backs them up. */
@@ -156,7 +177,7 @@ class SituationRun {
       else if (isDeclared && stream.shape.consumers !== 'an ephemeral' && afterWipe[index] === 'used')
         await stream.publish('new', 2);
     });
-    if (isWipe && this.hasOriginInBackup) await requestApi(this.nc, `STREAM.DELETE.${originName}`);
+    if (isWipe && this.hasOriginInBackup) await deleteStream(this.nc, originName);
   }
 
   /** Starts a replace or a restore of some streams, and kills it at one of their steps. */
@@ -168,19 +189,20 @@ class SituationRun {
     for (const stream of victims) {
       await (isReplace ? stream.publish('new', 2, fate) : stream.delete());
       const args = [...commandLines[isReplace ? 'replace' : 'restore'], ...select([stream.name])];
-      await this.site.runAsAdmin(args, killAtStep(stream.name));
+      const { code } = await this.site.runAsAdmin(args, killAtStep(stream.name));
+      assert.ok(code !== 0, 'The earlier run has ended without the step at which it should be killed.');
     }
   }
 
   private chooseDisturbance(): Disturbance | undefined {
-    const moment = { request: uploadRequest, skip: this.random.intBelow(3) };
+    const moment = { request: matchUploadStart('S\\d+'), skip: this.random.intBelow(3) };
     const disturbances: Partial<Record<Situation['surroundings'], Disturbance['cause']>> = {
       'a restart during the run': async () => {
         await this.site.restartFirstServer();
         await this.declareBystander();
       },
       'a load balancer and a recreated stream': async () => {
-        await requestApi(this.nc, `STREAM.DELETE.${bystander.name}`);
+        await deleteStream(this.nc, bystander.name);
         await this.declareBystander();
       },
     };
@@ -205,13 +227,17 @@ class SituationRun {
   }
 }
 
+function toName({ name }: UsedStream): string {
+  return name;
+}
+
 function select(names: readonly string[]): string[] {
   return ['--yes', ...names.flatMap((name) => ['--stream', name, '--confirm', name])];
 }
 
 function killBeforeUpload(stream: string): Disturbance {
   return {
-    request: new RegExp(`^H?PUB \\S+\\.STREAM\\.RESTORE\\.${stream} `, 'm'),
+    request: matchUploadStart(stream),
     // The relay closes the connection before it forwards the request.
     cause: async (tool) => {
       tool.kill('SIGKILL');
@@ -223,11 +249,21 @@ function killBeforeUpload(stream: string): Disturbance {
 
 function killAfterUpload(stream: string): Disturbance {
   return {
-    request: new RegExp(`^H?PUB \\S+\\.SNAPSHOT\\.RESTORE\\.${stream}\\.\\S+ \\S+ 0\\r`, 'm'),
+    request: matchUploadEnd(stream),
     // The connection stays open until the server has loaded the stream.
     cause: (tool) => {
       tool.kill('SIGSTOP');
       setTimeout(() => tool.kill('SIGKILL'), 1000);
     },
   };
+}
+
+/** Matches the request that starts an upload. A plan's probe of that permission has no state. */
+function matchUploadStart(stream: string): RegExp {
+  return new RegExp(`^H?PUB \\S+\\.STREAM\\.RESTORE\\.${stream} (?=.*\\r\\n.*"state")`, 'm');
+}
+
+/** Matches the empty chunk that ends an upload. A plan's probe has hyphens in place of the server's token. */
+function matchUploadEnd(stream: string): RegExp {
+  return new RegExp(`^H?PUB \\S+\\.SNAPSHOT\\.RESTORE\\.${stream}\\.\\w+ \\S+ 0\\r`, 'm');
 }

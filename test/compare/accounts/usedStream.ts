@@ -2,7 +2,15 @@ import assert from 'node:assert/strict';
 import { AckPolicy, RetentionPolicy, type NatsConnection, type StreamConfig, type Subscription } from 'nats';
 import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { assertReceived } from '../../support/application/ledger';
-import { publishOnce, readConsumerInfo, readStreamInfo, receiveWaiting, requestApi, settle } from './accountClient';
+import {
+  deleteStream,
+  publishOnce,
+  readConsumerInfo,
+  readStreamInfo,
+  receiveWaiting,
+  requestApi,
+  settle,
+} from './accountClient';
 import { buildStreamConfig, listConsumerConfigs, listSubjects, type StreamShape } from './streamShapes';
 
 interface Message {
@@ -60,11 +68,11 @@ export class UsedStream {
   }
 
   async delete(): Promise<void> {
-    await requestApi(this.nc, `STREAM.DELETE.${this.name}`);
+    await deleteStream(this.nc, this.name);
   }
 
   async purge(): Promise<void> {
-    await requestApi(this.nc, `STREAM.PURGE.${this.name}`);
+    await settle(() => requestApi(this.nc, `STREAM.PURGE.${this.name}`));
   }
 
   /** Publishes `rounds` messages to each subject. They are owed, unless `fate` says otherwise. */

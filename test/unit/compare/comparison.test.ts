@@ -7,11 +7,11 @@ import { readPage } from '../../support/manual';
 import { SeededRandom } from '../../support/mutation/seededRandom';
 
 /** Returns the outcome of a run. A fault that ends with `!` was reported to the user. */
-function toOutcome(faults: string[], exitCode = 0) {
+function toOutcome(faults: string[], hasSucceeded = true) {
   return {
     summary: '',
     transcript: '',
-    exitCode,
+    hasSucceeded,
     faults: faults.map((each) => ({ name: each.replace('!', ''), detail: '', isReported: each.endsWith('!') })),
   };
 }
@@ -33,8 +33,8 @@ describe('the comparison with a release', () => {
   for (const [title, current, released, expected] of [
     ['reports a fault that the release lacks', toOutcome(['loss', 'limit']), toOutcome(['limit']), ['loss']],
     ['reports a fault that is newly hidden', toOutcome(['loss']), toOutcome(['loss!']), ['loss, and nothing says so']],
-    ['excuses a reported fault if the release fails too', toOutcome(['a!'], 3), toOutcome(['b!'], 3), []],
-    ['reports a hidden fault even if the release fails', toOutcome(['a']), toOutcome(['b!'], 3), ['a']],
+    ['excuses a reported fault if the release fails too', toOutcome(['a!'], false), toOutcome(['b!'], false), []],
+    ['reports a hidden fault even if the release fails', toOutcome(['a']), toOutcome(['b!'], false), ['a']],
   ] as const)
     it(title, () => assert.deepEqual([...findAccountRegressions(current, [released]).keys()], expected));
 
