@@ -22,6 +22,7 @@ const dimensions = {
   earlier: ['no killed run', 'a killed replace', 'a killed restore'],
   origin: ['the origin in the backup', 'a surviving origin'],
   publishers: ['stopped publishers', 'running publishers'],
+  sequences: ['reused sequences', 'continued sequences'],
   afterward: ['new leaders', 'a crash'],
 } as const;
 

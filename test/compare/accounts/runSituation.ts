@@ -23,7 +23,7 @@ export interface AccountOutcome extends Outcome {
 const bystander = { name: 'BYSTANDER', subjects: ['bystander'], storage: StorageType.Memory };
 const commandLines = {
   restore: ['restore'],
-  replace: ['restore', '--existing', 'replace', '--next-sequence', 'auto'],
+  replace: ['restore', '--existing', 'replace'],
   merge: ['restore', '--existing', 'merge'],
   repair: ['repair', '--confirm', '*'],
 };
@@ -115,7 +115,7 @@ class SituationRun {
     const { site } = this;
     const { command } = this.situation;
     const buildArgs = (skips: boolean) => [
-      ...commandLines[command],
+      ...this.buildCommandLine(command),
       ...(command === 'restore' && skips ? ['--existing', 'skip'] : []),
       ...select(names),
     ];
@@ -125,6 +125,11 @@ class SituationRun {
     const choice = command === 'merge' ? 'roll-back' : 'finish';
     await site.runAsAdmin(['restore', '--resolve', choice, '--yes', ...names.flatMap((name) => ['--confirm', name])]);
     return { label, names, codes: [code, (await site.runInSurroundings(buildArgs(true))).code] };
+  }
+
+  private buildCommandLine(command: Situation['command']): string[] {
+    const continues = command === 'replace' && this.situation.sequences === 'continued sequences';
+    return [...commandLines[command], ...(continues ? ['--next-sequence', 'auto'] : [])];
   }
 
   /** Creates the streams with finished work and their backlogs, and backs them up. */
@@ -188,7 +193,7 @@ class SituationRun {
     const killAtStep = this.random.pick([killBeforeUpload, killAfterUpload]);
     for (const stream of victims) {
       await (isReplace ? stream.publish('new', 2, fate) : stream.delete());
-      const args = [...commandLines[isReplace ? 'replace' : 'restore'], ...select([stream.name])];
+      const args = [...this.buildCommandLine(isReplace ? 'replace' : 'restore'), ...select([stream.name])];
       const { code } = await this.site.runAsAdmin(args, killAtStep(stream.name));
       assert.ok(code !== 0, 'The earlier run has ended without the step at which it should be killed.');
     }
