@@ -176,6 +176,8 @@ export interface BackupConfigurationResult {
   replaced?: string;
   /** Files that were not updated because their format or stream is unknown. Absent if there were none. */
   skipped?: SourceProblem[];
+  /** Sentences about the other files that were not read, such as templates. Absent if there were none. */
+  warnings?: string[];
   /**
    * Streams and consumers that could not be read from the server or written to disk. The others were still processed.
    */

@@ -2,10 +2,11 @@ import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatConfiguration, matchesCanonicalText } from '../../config/text/canonicalJson';
 import { parseConfiguration } from '../../config/text/parseConfiguration';
+import { withoutComments } from '../../config/text/parseIgnoringComments';
 import { BackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { withFileErrors } from '../../disk/fileError';
-import { configFolder } from '../layout/layout';
+import { configFolder, isJsonFileName } from '../layout/layout';
 import {
   assignConsumerFileNameParts,
   assignStreamFileNameParts,
@@ -126,7 +127,7 @@ async function readExistingFile(path: string): Promise<{ text: string; mode: num
 }
 
 function assertSameEntity(path: string, existingText: string, text: string): void {
-  const existingConfig = parseConfiguration(existingText, path);
+  const existingConfig = parseConfiguration(isJsonFileName(path) ? existingText : withoutComments(existingText), path);
   const newConfig = parseConfiguration(text, path);
   const notOverwrittenError = (what: string) =>
     new BackupError('notABackup', `Cannot overwrite ${path} because it is ${what}. ${overwriteRemedy}`);

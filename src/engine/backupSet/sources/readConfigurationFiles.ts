@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
 import { findBucketFormat } from '../../config/text/findBucketFormat';
 import { findForeignFormat } from '../../config/text/findForeignFormat';
-import { isTemplate } from '../../config/text/isTemplate';
+import { isTemplate, listPossiblePlaceholders } from '../../config/text/isTemplate';
 import { looksLikeConfiguration } from '../../config/text/looksLikeConfiguration';
 import type { ParsedConfiguration } from '../../config/text/parseConfiguration';
 import { stepsFieldOf, type Advice } from '../../nextStep';
@@ -10,6 +10,7 @@ import { joinPath } from '../../storage/address';
 import { isStorageFailure } from '../../storage/storage';
 import { assertNoLinkOutside, readStoredStart } from '../../storage/storedFiles';
 import { inParallel } from '../../util/async/inParallel';
+import { stringifyJson } from '../../util/json/losslessJson';
 import { decodeTextLeniently } from '../../util/text/decodeText';
 import { isEqualCopy, type CopyListener } from '../configuration/preferJsonFiles';
 import {
@@ -41,6 +42,8 @@ export type CandidateReadResult = ConfigurationReadResult & {
   warning?: Advice;
   /** For a configuration in another syntax, the name of the JSON file of which it would be the source or a copy. */
   jsonName?: string;
+  /** For a file such as `orders.conf` that is not a template in itself, the texts that may be placeholders. */
+  possiblePlaceholders?: string[];
 };
 
 /** Reads the files in one folder that are named like a configuration or look like one. Other files are ignored. */
@@ -57,18 +60,21 @@ export async function readConfigurationFiles(
     return [extensionPattern, genericNamePattern, terraformNamePattern].some((pattern) => pattern.test(name));
   });
   const read = await inParallel(candidates, maxConcurrentReads, (name) => readOne(joinPath(path, name)));
-  for (const each of read) if (each?.warning) warn?.(each.warning);
+  const byName = new Map(candidates.map((name, index) => [name, read[index]]));
+  const kept = read.flatMap((each) => {
+    const { jsonName = '' } = each ?? {};
+    return (each && names.has(jsonName) ? yieldToJsonFile(each, byName.get(jsonName), onCopy) : each) ?? [];
+  });
+  for (const { warning } of kept) if (warning) warn?.(warning);
   // A failed export leaves an empty file. It has no contents to judge by, so it counts only next to a configuration.
   if (read.every((each) => each === undefined || (each.isEmpty ?? each.warning))) return [];
-  const byName = new Map(candidates.map((name, index) => [name, read[index]]));
-  return read.flatMap((each) => {
-    if (each === undefined || each.warning) return [];
-    const { jsonName = '' } = each;
-    return (names.has(jsonName) ? yieldToJsonFile(each, byName.get(jsonName), onCopy) : each) ?? [];
-  });
+  return kept.filter(({ warning }) => !warning);
 }
 
-/** Compares a file such as `orders.conf` with `orders.json`. Returns undefined for an equal copy, or if `orders.json` is invalid. */
+/**
+ * Compares a file such as `orders.conf` with `orders.json`. Returns undefined for an equal copy or an obvious template, or if
+ * `orders.json` is invalid. Adds a warning to a file that is a template only by this comparison.
+ */
 function yieldToJsonFile(
   other: CandidateReadResult,
   json: CandidateReadResult | undefined,
@@ -76,10 +82,17 @@ function yieldToJsonFile(
 ): CandidateReadResult | undefined {
   // A file in another syntax, such as YAML, is the source from which the JSON file is generated.
   if (!genericNamePattern.test(basename(other.file))) return undefined;
+  if (json === undefined || json.warning) return other;
+  if (other.warning) return undefined;
   const own = 'parsed' in other ? definitionOf(other.parsed) : other.problem.defines;
-  if (own === undefined || json === undefined || json.warning) return other;
-  if ('problem' in json) return undefined;
+  if ('problem' in json) return own === undefined ? other : undefined;
   const item = json.parsed;
+  const placeholder = findFilledPlaceholder(other.possiblePlaceholders ?? [], own, item);
+  if (placeholder !== undefined) {
+    const cause = `looks like the template of ${basename(json.file)}, because it has ${placeholder}`;
+    return { ...other, warning: describeSkippedTemplate(other.file, cause) };
+  }
+  if (own === undefined) return other;
   const { stream = own.stream, consumer } = definitionOf(item);
   if (own.consumer !== consumer || (own.stream ?? stream) !== stream) return other;
   if (isEqualCopy('parsed' in other ? other.parsed.config : other.problem.uncommented, item)) {
@@ -92,13 +105,45 @@ function yieldToJsonFile(
   return other.parsed.kind === 'consumer' ? { ...other, parsed: { ...other.parsed, stream } } : other;
 }
 
-function definitionOf(parsed: ParsedConfiguration): { stream?: string | undefined; consumer?: string } {
+/**
+ * Returns a placeholder that `generated` lacks, if the file with the placeholders can be its template. That requires the same kind
+ * of item, and names that are equal or have such a placeholder.
+ *
+ * @param own The item that the file defines. Undefined if its name cannot be read.
+ */
+function findFilledPlaceholder(
+  placeholders: readonly string[],
+  own: Definition | undefined,
+  generated: ParsedConfiguration,
+): string | undefined {
+  if (placeholders.length === 0) return undefined;
+  const { stream, consumer } = definitionOf(generated);
+  const remaining = new Set(listPossiblePlaceholders(stringifyJson([stream ?? '', generated.config])));
+  const filled = placeholders.filter((each) => !remaining.has(each));
+  const fits = (name: string | undefined, value: string | undefined) =>
+    name === value || (name !== undefined && value !== undefined && filled.some((each) => name.includes(each)));
+  const isSameItem =
+    own === undefined || (fits(own.consumer, consumer) && fits(own.stream ?? stream, stream ?? own.stream));
+  return isSameItem ? filled[0] : undefined;
+}
+
+function describeSkippedTemplate(file: string, cause: string): Advice {
+  const advice = 'To hide this warning, end its name with .template. If it is not a template, save it as a .json file.';
+  return { text: `${file} is not read: it ${cause}. ${advice}` };
+}
+
+interface Definition {
+  stream?: string | undefined;
+  consumer?: string;
+}
+
+function definitionOf(parsed: ParsedConfiguration): Definition {
   return parsed.kind === 'stream' ? { stream: parsed.name } : { stream: parsed.stream, consumer: parsed.name };
 }
 
 /**
- * Reads a file as a configuration. Returns undefined for a template, or if it is not valid and neither its name nor its
- * contents suggest one. A JSON file that cannot be opened is a problem, because it may be a configuration.
+ * Reads a file as a configuration. Returns undefined if it is not valid, and neither its name nor its contents suggest
+ * one. A JSON file that cannot be opened is a problem, because it may be a configuration. A template has a warning.
  *
  * @param rootFolder Folder that a symlink must not lead out of.
  */
@@ -106,11 +151,12 @@ export async function readIfConfiguration(file: string, rootFolder?: string): Pr
   const name = basename(file);
   const read = isJsonFileName(name) ? await readConfigurationFile(file, rootFolder) : undefined;
   if (read !== undefined && ('parsed' in read || isConfigurationFileName(name))) return read;
+  let contents: string;
   try {
     if (rootFolder !== undefined) await assertNoLinkOutside(rootFolder, file);
     const bytes = await readStoredStart(file, maxConfigurationBytes);
     if (bytes.length === 0) return read && { ...read, isEmpty: true };
-    const contents = decodeTextLeniently(bytes);
+    contents = decodeTextLeniently(bytes);
     if (genericNamePattern.test(name) && !jsonStartPattern.test(contents)) return undefined;
     const foreignFormat = findForeignFormat(contents, file);
     if (foreignFormat !== undefined) return { file, problem: { file, error: foreignFormat } };
@@ -118,14 +164,18 @@ export async function readIfConfiguration(file: string, rootFolder?: string): Pr
       const error = findBucketFormat(contents, file);
       return error && { file, problem: { file, error }, warning: { text: error.message, ...stepsFieldOf([error]) } };
     }
-    if (genericNamePattern.test(name) && isTemplate(contents)) return undefined;
   } catch (error) {
     if (isStorageFailure(error)) throw error;
     return read;
   }
   if (read !== undefined) return read;
   const jsonName = toJsonFileName(name);
-  if (genericNamePattern.test(name)) return { ...(await readConfigurationFile(file, rootFolder)), jsonName };
+  if (genericNamePattern.test(name)) {
+    const evidence = isTemplate(contents)
+      ? { warning: describeSkippedTemplate(file, 'is a template with placeholders') }
+      : { possiblePlaceholders: listPossiblePlaceholders(contents) };
+    return { ...(await readConfigurationFile(file, rootFolder)), jsonName, ...evidence };
+  }
   const text =
     `looks like a stream or consumer configuration, but only JSON in .json, .conf and .cfg files is read. ` +
     `Save it as JSON in ${jsonName}, or move it out of this folder.`;

@@ -16,6 +16,34 @@ const missingValuePattern = /(?<!"description|"\/\/)"\s*:[\s[]*(\$\w+(?![\w.])|"
 
 const metadataPattern = /"metadata"\s*:\s*\{("(\\.|[^"\\])*"|[^"}])*/g;
 
+/** Matches a text field that is meant for readers: `description`, or an annotation. */
+const remarkPattern = /"(description|\$schema|[$_]comment[^"]*|\/\/[^"]*)"\s*:\s*"(\\.|[^"\\])*"/gi;
+
+/** The spellings of a placeholder that real values can have too. */
+const possiblePlaceholderPattern = new RegExp(
+  [
+    // A variable of a shell or make, but not a subject that NATS itself uses.
+    /\$(?!(JS|KV|SYS|SRV|NRG|MQTT)[._])[a-z_]\w+|\$[({]\w+/,
+    // An expression of Helm, Jinja or ERB, but not a subject transform or a doubled brace.
+    /\{\{(?!\s*((wildcard|partition|split\w*|slice\w*|left|right|random)\s*\(|"\w+"\s*:))[^{}]{1,200}\}\}|[{<]%/,
+    // A marker for CMake or sed, but not the separators in a name such as SHOP__EU__ORDERS.
+    /@\w{1,100}@|%\w{1,100}%|<\w{1,100}>|(?<![a-z\d])__\w{1,100}?__|__\w{1,100}?__(?![a-z\d])/,
+    /((CHANGE|REPLACE)[_-]?ME|PLACEHOLDER)(?![a-z])/,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+  'gi',
+);
+
+/**
+ * Lists what may be placeholders in a text, except in comments, `description` and `metadata`. This finds more than
+ * {@link isTemplate}, including real subjects such as `$EVENTS.>`, so it needs further evidence.
+ */
+export function listPossiblePlaceholders(text: string): string[] {
+  const values = withoutComments(text).replace(metadataPattern, '').replace(remarkPattern, '');
+  return [...new Set(values.match(possiblePlaceholderPattern))];
+}
+
 /** Returns whether the text of a configuration has placeholders. Those in comments, `description` and `metadata` do not count. */
 export function isTemplate(text: string): boolean {
   const parsed = parseIgnoringComments(text);

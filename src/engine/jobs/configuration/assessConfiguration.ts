@@ -276,11 +276,13 @@ export function assessExport({
   gone,
   replaced,
   skipped = [],
+  warnings = [],
   failed,
 }: BackupConfigurationResult): Assessment {
   const errors = failed.map(({ error }) => error.message);
   const notes = [
     ...skipped.map(({ message }) => message).filter((message) => !errors.includes(message)),
+    ...warnings,
     ...gone.map(
       ({ name }) =>
         `${name} was kept, although its stream or consumer no longer exists. Delete the file if that is intended.`,

@@ -23,6 +23,7 @@ import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../conf
 import { isServerOwnedConsumer } from '../../config/names/serverOwned';
 import { formatConfiguration } from '../../config/text/canonicalJson';
 import { ConfigurationError } from '../../config/text/configurationError';
+import { editKeepingComments } from '../../config/text/editKeepingComments';
 import { withStreamName } from '../../config/text/streamFieldEdits';
 import type { ServerDefaults } from '../../config/verdict/formatToMatch';
 import { isBackupError, toBackupError, toPlainError, type PlainError } from '../../errors';
@@ -123,6 +124,7 @@ export async function backupConfiguration(
     const existing = await ExistingFiles.read(directory, { ...hints, listServerConsumers });
     const skipped = existing.skipped.filter((each) => !isExcludedProblem(each, request));
     if (skipped.length > 0) result.skipped = skipped.map(toSourceProblem);
+    if (existing.warnings.length > 0) result.warnings = existing.warnings;
     const replaced = new ReplacedFiles(directory, undoFolder, existing);
     const account = await api.accountInfo().catch(() => undefined);
     const server = { version: api.rules.version, clustered: api.clustered, ...(account && { account }) };
@@ -317,10 +319,11 @@ async function updateCopies(
   revise: (text: string) => string,
 ): Promise<string[]> {
   const { directory } = result;
+  const options = { revise: (copyText: string) => editKeepingComments(copyText, revise) };
   const changed: string[] = [];
   for (const copy of existing.listCopies(name)) {
     try {
-      if (await updateConfigurationFile(directory, { name: copy, text }, { revise })) changed.push(copy);
+      if (await updateConfigurationFile(directory, { name: copy, text }, options)) changed.push(copy);
     } catch (thrown) {
       const error = toFileFailure(thrown);
       const message = `${join(directory, copy)} was a copy of ${name}, and could not be updated with it. Keep only one of them. ${error.message}`;

@@ -32,6 +32,8 @@ export class ExistingFiles {
   readonly inferred = new Map<string, SourceConfiguration>();
   /** The problems of the user's files that belong to no known stream, and are therefore never updated. */
   readonly skipped: ConfigurationProblem[] = [];
+  /** The warnings about files that are not read, such as templates. */
+  readonly warnings: string[] = [];
   /** The problems of the consumer files whose stream is unknown, by consumer name. */
   private readonly unassigned = new Map<string, ConfigurationProblem>();
   private readonly namesByEntity = new Map<string, string[]>();
@@ -59,6 +61,7 @@ export class ExistingFiles {
     const read = await readFolderConfigurations(listing, { onCopy });
     const collected = preferJsonFiles(await inferConsumerStreams(read, hints), onCopy);
     const { found, problems, archives, sets = [] } = collected;
+    for (const { text } of read.warnings ?? []) existing.warnings.push(text);
     const backups = new Set([...sets, ...archives.map(({ path }) => dirname(path))]);
     const isOutsideBackups = ({ file }: { file: string }) => !isInBackup(file, folder, backups);
     for (const each of found) if (await belongsToArchive(each)) existing.archiveFiles.add(existing.nameOf(each.file));

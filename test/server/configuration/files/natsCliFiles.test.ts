@@ -118,12 +118,20 @@ for (const version of natsServerVersions)
       await run(0, 'drift', 'nats');
     });
 
-    it(`are reported by an export if their comments prevent that update${quickTag}`, async () => {
+    it('are named by every command if they are templates', async () => {
+      write({ 'a.json': stream, 'a.conf': { ...stream, name: 'CHANGEME' }, 'lone.conf': { ...stream, name: '$NAME' } });
+      for (const output of [await apply(0), (await run(0, 'drift', 'nats')).out, (await run(0, 'export', 'nats')).out])
+        assert.match(output, /a\.conf is not read: it looks like the template of a\.json[^]*lone\.conf is not read/);
+    });
+
+    it(`keep their comments if an export updates them${quickTag}`, async () => {
       write({ 'a.json': stream, 'a.conf': `# A copy.\n${JSON.stringify(stream)}`, 'b.json': consumer });
       await apply(0);
       await run(0, 'export', 'nats');
       await raiseLimits();
-      assert.match((await run(3, 'export', 'nats')).out, /a\.conf was a copy of a\.json, and could not be updated/);
+      await run(0, 'export', 'nats');
+      assert.match(read('a.conf'), /^# A copy\.\n.*:70/);
+      await run(0, 'drift', 'nats');
     });
 
     it('win over saved stream info, and are the file that an export updates', async () => {

@@ -1,34 +1,15 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { readFileSync, symlinkSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { updateConfigurationFile } from '../../../../src/engine/backupSet/configuration/configurationFolder';
 import { ConfigurationReader } from '../../../../src/engine/backupSet/sources/configurationReader';
 import { readConfigurations } from '../../../../src/engine/backupSet/sources/readConfigurations';
 import { createSampleSet } from '../../../support/disk/backupSetFixtures';
-import { useTempDir } from '../../../support/disk/tempDir';
+import { useSavedFiles } from '../../../support/disk/useSavedFiles';
 import { textEncodings } from '../../../support/disk/textEncodings';
 
 describe('configuration files as users save them', () => {
-  const temp = useTempDir();
-  const stream = (name: string) => ({ name, subjects: [`${name}.>`] });
-  const consumer = { durable_name: 'NEW', ack_policy: 'explicit' };
-
-  function write(path: string, content: string | Buffer | object): void {
-    mkdirSync(dirname(temp(path)), { recursive: true });
-    const isRaw = typeof content === 'string' || Buffer.isBuffer(content);
-    writeFileSync(temp(path), isRaw ? content : JSON.stringify(content));
-  }
-
-  /** Returns the names that were read, and the problem messages by relative path. */
-  async function read(folder = temp('f')) {
-    const { configurations, problems } = await readConfigurations(folder);
-    return {
-      names: configurations.map((each) => (each.kind === 'stream' ? each.stream : `${each.stream}/${each.consumer}`)),
-      problems: new Map(
-        problems.map(({ file, error }) => [relative(folder, file).replaceAll('\\', '/'), error.message]),
-      ),
-    };
-  }
+  const { temp, stream, consumer, write, read } = useSavedFiles();
 
   it('reads files of any name, letter case and depth', async () => {
     write('f/streams/payments.json', stream('A'));
@@ -268,50 +249,6 @@ describe('configuration files as users save them', () => {
       assert.match([...problems.values()].join(), /new\.json.*new\.conf|new\.conf.*new\.json/);
     }
   });
-
-  const templates: Record<string, string | object> = {
-    'a placeholder as its name': { name: '${TENANT}', subjects: ['${TENANT}.>'] },
-    'a leading comment': '# Copy this {\n{ "name": "$NAME", "subjects": ["$SUBJECT"] }',
-    'an invalid name': { name: '{{ .Name }}', subjects: ['a'] },
-    'a placeholder in a subject': { name: 'A', subjects: ['{{env}}.a'] },
-    'a variable as part of its name': stream('A_$ENV'),
-    'a marker for sed as its name': stream('__STREAM__'),
-    'a name in angle brackets': stream('<name>'),
-    'a placeholder as a number': '{ "name": "A", "subjects": ["a"], "max_msgs": $MAX }',
-    'a placeholder as its stream': { ...consumer, stream_name: '$STREAM' },
-  };
-  for (const [description, content] of Object.entries(templates)) {
-    it(`skips a template with ${description}, unless it is the source`, async () => {
-      write('f/a.json', stream('A'));
-      for (const name of ['a.conf', 'tenant.conf']) write(`f/${name}`, content);
-      assert.deepEqual(await read(), { names: ['A'], problems: new Map() });
-      assert.equal((await readConfigurations(temp('f'))).warnings, undefined);
-      const { configurations, problems } = await readConfigurations(temp('f/tenant.conf'));
-      assert.deepEqual(configurations, []);
-      assert.match(problems[0]?.error.message ?? '', /tenant\.conf is a template/);
-    });
-  }
-
-  it('reads a file whose dollar signs and braces are not placeholders', async () => {
-    write('f/a.conf', { name: 'US$', subjects: ['$KV.A.>'], metadata: { owner: '${TEAM}' }, '//': 'See ${DOCS}' });
-    write('f/b.json', stream('$B'));
-    assert.deepEqual(await read(), { names: ['$B', 'US$'], problems: new Map() });
-  });
-
-  const ordinaryFiles: Record<string, { name: string } & Record<string, unknown>> = {
-    'a dollar sign inside its name': stream('US$D'),
-    'the name of an MQTT stream': { name: '$MQTT_msgs', subjects: ['$MQTT.msgs.>'] },
-    'underscores inside its name': stream('SHOP__EU__ORDERS'),
-    'a subject that is one token with a dollar sign': { name: 'A', subjects: ['$AUDIT', '$JS.EVENT.>'] },
-    'such a republish destination': { name: 'A', subjects: ['a'], republish: { src: 'a', dest: '$OUT' } },
-    'a transform': { ...stream('A'), subject_transform: { src: 'A.*.*', dest: '$1.{{ wildcard(2) }}' } },
-  };
-  for (const [description, content] of Object.entries(ordinaryFiles)) {
-    it(`reads a .conf file with ${description}`, async () => {
-      write('f/a.conf', content);
-      assert.deepEqual(await read(), { names: [content.name], problems: new Map() });
-    });
-  }
 
   it('ignores unrelated files and those that other software adds', async () => {
     write('f/stream_A.json', stream('A'));
