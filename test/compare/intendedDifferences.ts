@@ -10,4 +10,60 @@ export interface IntendedDifference {
   sentence: string;
 }
 
-export const intendedDifferences: readonly IntendedDifference[] = [];
+export const intendedDifferences: readonly IntendedDifference[] = [
+  {
+    releases: ['0.7.0'],
+    title: /^(an edited copy|an invalid copy|saved info), (?!no \.json file)/,
+    fault: /exits with 3 instead of 0|no longer creates \w+ ORDERS_DEV$/,
+    sentence:
+      'If a folder has a `.conf` file and a `.json` file that define the same stream or consumer differently, keep only one of them. That is now an error.',
+  },
+  {
+    releases: ['0.7.0'],
+    title: /^(an edited copy, saved info in .*no comment|an equal copy, saved info in .* a \w+ comment)$/,
+    fault: /changes \w+ ORDERS_DEV$|exits with 3 instead of 0|no longer creates \w+ ORDERS_DEV$/,
+    sentence: 'A `.conf` file takes precedence over saved stream info.',
+  },
+  {
+    releases: ['0.7.0'],
+    title: /^another item, .*no comment$/,
+    fault: /also creates \w+ RETURNS|no longer names/,
+    sentence: '`orders.conf` is now read if `orders.json` defines something else.',
+  },
+  {
+    releases: ['0.7.0'],
+    title: /^another item, .* a \w+ comment$/,
+    fault: /exits with 3 instead of 0/,
+    sentence: '`orders.conf` is now read if `orders.json` defines something else.',
+  },
+  {
+    releases: ['0.7.0'],
+    title: /^a template .*, no \.json file/,
+    fault: /exits with 0 instead|no longer creates (?!stream BASE)/,
+    sentence: 'are skipped even if they start with a comment or have no `.json` file.',
+  },
+  {
+    releases: ['0.7.0'],
+    title: /^a template of (sed|CMake) for the whole name, its \.json file/,
+    fault: /no longer names/,
+    sentence: 'name each template that they skip, except an obvious one next to its `.json` file.',
+  },
+  {
+    releases: ['0.8.0'],
+    title: /^a template .*, its \.json file/,
+    fault: /exits with 0 instead|also creates \w+ ORDERS_DEV$|no longer creates \w+ (?!ORDERS_DEV$|BASE$)/,
+    sentence: "With 0.8.0, such a file was an error, or was deployed under its placeholder's name.",
+  },
+  {
+    releases: ['0.8.0'],
+    title: /^(an edited copy|an invalid copy|saved info), a \.json file with plain values, .*a dollar subject/,
+    fault: /exits with 0 instead of 3|also creates \w+ ORDERS_DEV$/,
+    sentence: 'An edited copy that adds a subject such as `$EVENTS.>` looks the same, and is skipped too.',
+  },
+  {
+    releases: ['0.8.0'],
+    title: /^an equal copy, .* a \w+ comment$/,
+    fault: /^(export|drift) exits with 0 instead of 3/,
+    sentence: '`export` updates an equal copy that has comments, and keeps them.',
+  },
+];

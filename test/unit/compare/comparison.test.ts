@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { findAccountRegressions } from '../../compare/accounts/accountCases';
 import { compareCase, type ComparedCase } from '../../compare/compareCase';
 import { coverPairs } from '../../compare/coverPairs';
+import { findFolderDifferences } from '../../compare/folders/folderCases';
 import { intendedDifferences } from '../../compare/intendedDifferences';
 import { readPage } from '../../support/manual';
 import { SeededRandom } from '../../support/mutation/seededRandom';
@@ -56,6 +57,28 @@ describe('the comparison with a release', () => {
       const { regressions } = await compareCase(each, tools, (fault) => fault === 'intended');
       assert.deepEqual([[...regressions.keys()], current, release], [expected, [], []]);
     });
+
+  it("reports a folder's other exit codes, other streams and newly ignored files", () => {
+    const toFolderOutcome = (exitCode: number, namedFiles: string[], created: Record<string, string>) => ({
+      summary: '',
+      transcript: '',
+      steps: new Map([['apply', { exitCode, namedFiles, output: '' }]]),
+      created: new Map(Object.entries(created)),
+      updatedFiles: ['updated.conf'],
+    });
+    const released = toFolderOutcome(3, ['a.conf', 'b.conf', 'updated.conf'], { A: '1', B: '1', C: '1' });
+    const current = toFolderOutcome(0, ['b.conf', 'c.conf'], { A: '1', B: '2', D: '1' });
+    assert.deepEqual(
+      [...findFolderDifferences(current, [released]).keys()],
+      [
+        'apply exits with 0 instead of 3',
+        'apply no longer names a.conf',
+        'apply changes B',
+        'apply also creates D',
+        'apply no longer creates C',
+      ],
+    );
+  });
 
   it('accepts only differences that the changelog announces', () => {
     const changelog = readPage('CHANGELOG.md').replaceAll(/\s+/g, ' ');
