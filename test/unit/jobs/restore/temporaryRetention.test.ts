@@ -55,9 +55,14 @@ describe('the temporary limits retention of an interest stream in a cluster', ()
 });
 
 describe('the temporary limits retention of an interest follower on a standalone server', () => {
-  function isRelaxed(config: object, consumers: ConsumerSnapshot[], version = '2.14.11') {
+  function isRelaxed(
+    config: object,
+    consumers: ConsumerSnapshot[],
+    version = '2.14.11',
+    missingConsumers: ConsumerSnapshot[] = [],
+  ) {
     const summary = { format: 'v1', messages: 1, consumers } as ArchiveSummary;
-    const stream = { config: { name: 'A', retention: 'interest' as const, ...config }, summary, missingConsumers: [] };
+    const stream = { config: { name: 'A', retention: 'interest' as const, ...config }, summary, missingConsumers };
     return findRelaxedLimits(stream, { rules: serverRules(version), clustered: false }).length > 0;
   }
 
@@ -66,6 +71,12 @@ describe('the temporary limits retention of an interest follower on a standalone
     assert.equal(isRelaxed({ sources: [mirror] }, crowd), true);
     assert.equal(isRelaxed({ mirror }, crowd.slice(1)), false);
     assert.equal(isRelaxed({}, crowd), false);
+  });
+
+  it('applies if a durable consumer is created after the upload', () => {
+    assert.equal(isRelaxed({ mirror }, [], '2.14.11', [durable]), true);
+    assert.equal(isRelaxed({ mirror }, [], '2.14.11', [ephemeral]), false);
+    assert.equal(isRelaxed({ mirror, max_msgs: 100 }, [], '2.14.11', [filtered]), false);
   });
 
   it('does not apply if unneeded copies could evict the backlog', () => {

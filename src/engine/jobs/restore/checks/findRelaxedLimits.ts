@@ -56,7 +56,7 @@ export function findRelaxedLimits(
     !keepsRetention &&
     (clustered
       ? findClusterInterestRisk(config, summary, missingConsumers, rules)
-      : findInterestRisk(config, summary, rules));
+      : findInterestRisk(config, summary, missingConsumers, rules));
   if (reason) limits.push({ field: 'retention', relaxed: 'limits', planned: 'interest', reason });
   return limits;
 }
@@ -70,7 +70,6 @@ function findClusterInterestRisk(
 ): string | undefined {
   if (!rules.canUpdateRetention) return undefined;
   const isReplicated = (config.num_replicas ?? 1) > 1;
-  const isDurable = (consumer: ConsumerSnapshot) => consumer.config.durable_name !== undefined;
   const all = [...consumers, ...lateConsumers];
   // With limits retention, an ephemeral consumer gets one replica. If it keeps that, the other replicas remove its backlog.
   const keepsReplicas = all.every(isDurable) || rules.retentionUpdateScalesConsumers;
@@ -86,7 +85,12 @@ function findClusterInterestRisk(
 }
 
 /** Returns why a standalone server would remove needed messages from an interest stream during its upload, if it would. */
-function findInterestRisk(config: StreamConfig, summary: ArchiveSummary, rules: ServerRules): string | undefined {
+function findInterestRisk(
+  config: StreamConfig,
+  summary: ArchiveSummary,
+  lateConsumers: readonly ConsumerSnapshot[],
+  rules: ServerRules,
+): string | undefined {
   // A V2 restore ends by compacting the stream up to the ack floors (`checkInterestState`).
   if (summary.format === 'v2')
     return mayHoldMarkedJobs(config, summary)
@@ -97,14 +101,23 @@ function findInterestRisk(config: StreamConfig, summary: ArchiveSummary, rules: 
   const isFollowed = summary.consumers.some((each) => isSourcingConsumer(each.config));
   if ((isFollowed && rules.supportsConsumerReset) || (rules.readsArchiveV2 && hasInactiveTtls(summary, config)))
     return 'the server would otherwise remove its messages before it has loaded all consumers';
-  return rules.canUpdateRetention && copiesWhileLoading(config, summary) && !mayEvictBacklog(config, summary.consumers)
+  const isSafe = rules.canUpdateRetention && !mayEvictBacklog(config, [...summary.consumers, ...lateConsumers]);
+  return isSafe && copiesWhileLoading(config, summary, lateConsumers)
     ? 'the server would otherwise discard the messages that it copies before it has loaded all consumers'
     : undefined;
 }
 
-/** Returns whether a follower can start to copy before a standalone server has loaded the consumers of its V1 archive. */
-export function copiesWhileLoading(config: StreamConfig, { consumers }: ArchiveSummary): boolean {
-  return copiesMessages(config) && consumers.length > maxQuicklyLoadedConsumers;
+/** Returns whether a follower can start to copy before a standalone server has the consumers of its V1 archive, and those that it omits. */
+export function copiesWhileLoading(
+  config: StreamConfig,
+  { consumers }: ArchiveSummary,
+  lateConsumers: readonly ConsumerSnapshot[],
+): boolean {
+  return copiesMessages(config) && (consumers.length > maxQuicklyLoadedConsumers || lateConsumers.some(isDurable));
+}
+
+function isDurable({ config }: ConsumerSnapshot): boolean {
+  return config.durable_name !== undefined;
 }
 
 export function copiesMessages(config: StreamConfig): boolean {

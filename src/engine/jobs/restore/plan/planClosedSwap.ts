@@ -100,7 +100,9 @@ export function mayDiscardNewMessages(api: Pick<JetStreamApi, 'clustered' | 'rul
   const { config, summary, source } = upload;
   const isFollower = copiesMessages(config);
   const isReplicated = api.clustered && (config.num_replicas ?? 1) > 1;
-  const copiesEarly = api.clustered ? isFollower && isReplicated : copiesWhileLoading(config, summary);
+  const copiesEarly = api.clustered
+    ? isFollower && isReplicated
+    : copiesWhileLoading(config, summary, source.missingConsumers);
   if (!dependsOnInterest(upload) || !(acceptsPublishes(config) || copiesEarly)) return false;
   if (isReplicated && !isFollower) return true;
   const limits = findRelaxedLimits({ ...upload, missingConsumers: source.missingConsumers }, api);
