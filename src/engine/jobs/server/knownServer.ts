@@ -197,7 +197,9 @@ async function assertSameStreams(server: KnownServer, api: JetStreamApi): Promis
   if (!plainRestore?.hasStarted) assertSameServerIdentity(context, server, current);
   else if (hasOnlyAddress || findStreamDifference(server, current) !== undefined) {
     // A load balancer sends each connection to any server of a cluster, even after all earlier streams were recreated.
-    const witnesses = api.clustered && plainRestore.restored.size > 0 ? new Map<string, string>() : server.created;
+    // Behind a leaf node, the cluster's name is unknown, so only those streams identify it.
+    const isNamedCluster = api.clustered && api.isHandledLocally;
+    const witnesses = isNamedCluster && plainRestore.restored.size > 0 ? new Map<string, string>() : server.created;
     const difference = await findDifferenceInRun(api, nameOf(server), witnesses, plainRestore);
     if (difference !== undefined) throw new ServerMismatchError(context, server, difference, { hasStarted: true });
   }

@@ -20,6 +20,7 @@ interface Process {
   fenceOwner?: string;
   clusterName?: string | undefined;
   user?: string;
+  isBehindLeaf?: boolean;
 }
 
 const fenceName = fenceNameOf('ORDERS');
@@ -37,7 +38,7 @@ function connect(process: Process): JetStreamApi {
       settings: { ...plainSettings('nats://127.0.0.1:1'), credentials: { user } },
       info: { serverName: id, serverId: id, clusterName },
     },
-    isHandledLocally: true,
+    isHandledLocally: process.isBehindLeaf !== true,
     clustered: clusterName !== undefined,
     listStreams: () => Promise.resolve({ streams: listStreams(process), missing: [], offline: [], fences }),
   } as unknown as JetStreamApi;
@@ -105,13 +106,14 @@ describe('the check between the stages of a plain restore', () => {
     await assert.rejects(assertSameServer({ server }, other), /it has stream BILLING/);
   });
 
-  it('accepts the recreation of all earlier streams only in a cluster', async () => {
-    const check = (clusterName?: string) =>
+  it('accepts the recreation of all earlier streams only in a cluster whose name is known', async () => {
+    const check = (clusterName?: string, isBehindLeaf = false) =>
       checkNextStage(
         { id: 'first', clusterName, streams: { CACHE: 'early' } },
-        { id: 'second', clusterName, streams: { CACHE: 'late', AUDIT: 'early' } },
+        { id: 'second', clusterName, isBehindLeaf, streams: { CACHE: 'late', AUDIT: 'early' } },
       );
     await check('east');
     await assert.rejects(check(), mismatch);
+    await assert.rejects(check('east', true), mismatch);
   });
 });
