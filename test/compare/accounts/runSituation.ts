@@ -194,7 +194,10 @@ class SituationRun {
     for (const stream of victims) {
       await (isReplace ? stream.publish('new', 2, fate) : stream.delete());
       const args = [...this.buildCommandLine(isReplace ? 'replace' : 'restore'), ...select([stream.name])];
-      const { code } = await this.site.runAsAdmin(args, killAtStep(stream.name));
+      const kill = killAtStep(stream.name);
+      // The role of a plain restore does not allow a replace.
+      const needsAdmin = isReplace && command === 'restore';
+      const { code } = await (needsAdmin ? this.site.runAsAdmin(args, kill) : this.site.runInSurroundings(args, kill));
       assert.ok(code !== 0, 'The earlier run has ended without the step at which it should be killed.');
     }
   }
