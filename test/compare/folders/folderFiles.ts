@@ -57,8 +57,9 @@ export function formatFile(item: Item, form: 'plain' | 'wrapped' | 'saved info' 
   const config = buildConfig(item);
   const stream = item.kind === 'consumer' && { stream_name: baseStream.name };
   const state = item.kind === 'stream' ? { state: { messages: 0 } } : { name: item.name, num_pending: 0 };
-  const contents = form === 'plain' ? config : { config, ...(form === 'saved info' && state) };
-  return `${JSON.stringify({ ...stream, ...contents }, undefined, 2)}\n`;
+  const plain = { ...stream, ...config };
+  const contents = { plain, wrapped: { config: plain }, 'saved info': { ...stream, config, ...state } }[form];
+  return `${JSON.stringify(contents, undefined, 2)}\n`;
 }
 
 /** Returns the template from which a tool would generate the item's file. */
