@@ -121,6 +121,15 @@ describe('confirmShortReplicas', () => {
     assert.deepEqual(confirm([buildConsumer({ delivered: 12, ackPending: 2, pending: 88 })]), []);
   });
 
+  it('does not compare with a replica that lags in an idle stream, because it can have missed a deletion', () => {
+    const confirmAt = (lastSeq: number) => {
+      const stream = buildStream([1, lastSeq, lastSeq - 10]);
+      for (const replica of stream.cluster?.replicas ?? []) replica.current = replica.name !== 'n2';
+      return confirm([buildConsumer({ pending: lastSeq - 10 })], { witnesses: ['n2'], stream });
+    };
+    assert.deepEqual([confirmAt(100), confirmAt(120)], [[], [found]]);
+  });
+
   it('adds up the backlogs of consumers only if their filters do not overlap', () => {
     const confirmWith = (...filters: string[]) =>
       confirm(filters.map((filter) => buildConsumer({ filter, pending: 50 })));

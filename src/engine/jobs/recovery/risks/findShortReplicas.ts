@@ -99,9 +99,12 @@ export function confirmShortReplicas(
 ): ShortReplica[] {
   // A server can still report a replica that was removed from the stream.
   const peers = new Set([cluster?.leader, ...(cluster?.replicas ?? []).map(({ name }) => name)]);
+  // A replica that lags although it has the last sequence can have missed a purge or the deletion of an undelivered message.
+  const isStuck = ({ server, state }: SuspectReplica['fuller'][number]) =>
+    state.lastSeq === lastSeq && cluster?.replicas.some(({ name, current }) => name === server && !current);
   const awaited = BigInt(countAwaited(consumers));
   return suspects.flatMap(({ server, removed, fuller }) => {
-    const [fullest, secondWitness] = fuller.filter((each) => peers.has(each.server));
+    const [fullest, secondWitness] = fuller.filter((each) => peers.has(each.server) && !isStuck(each));
     if (fullest === undefined || !peers.has(server)) return [];
     const led = consumers.filter((each) => each.cluster?.leader === server);
     // A consumer counts only the messages on its leader, so the position decides for those that the suspect leads. With a
