@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { judgeRun } from '../../../src/engine/catalog/judgement/judgeRun';
-import { decodeSetVerdict } from '../../../src/engine/catalog/judgement/records';
+import { decodeSetVerdict, type StreamObservation } from '../../../src/engine/catalog/judgement/records';
 import { listUncheckedStreams } from '../../../src/engine/catalog/queries/listUncheckedStreams';
-import { recordObservations } from '../../../src/engine/catalog/recordObservations';
+import { createChangeObservations, recordObservations } from '../../../src/engine/catalog/recordObservations';
 import { encodeLiveSample, toLiveSample } from '../../../src/engine/catalog/streamSample';
 import { readMessageTimes } from '../../../src/engine/jobs/server/readMessageTimes';
 import type { JsonObject } from '../../../src/engine/model';
@@ -61,6 +61,8 @@ describe('the backup of a replicated queue next to a rewound stream', () => {
   const queue = { retention: 'workqueue', num_replicas: 3 };
   const recent = new Date(time - 1000).toISOString();
   const refilled = { first: 1, last: 2, state: { first_ts: recent, last_ts: recent } };
+  let observations: StreamObservation[];
+  beforeEach(() => (observations = []));
 
   /** Takes the next backup, and returns what it reports about the queue and why prune keeps the earlier one. */
   async function judge(other: FakeStream, jobs: FakeStream = { first: 208, last: 400, config: queue }) {
@@ -69,6 +71,8 @@ describe('the backup of a replicated queue next to a rewound stream', () => {
       OTHER: { first: 1, last: 5, config: other.config ?? {} },
     };
     await writeSet(temp(), backupTime, earlier, { hasCreationTimes: true });
+    const recorded = observations.map((each) => ({ ...each, time: time - 1000, target: liveDeployment }));
+    await recordObservations([temp()], 'test', recorded);
     const catalog = await readCatalog(temp(), 'test');
     const samples = Object.entries({ JOBS: jobs, OTHER: other }).map(
       ([name, each]) => [name, toLiveSample(buildLiveInfo(name, each))] as const,
@@ -98,6 +102,21 @@ describe('the backup of a replicated queue next to a rewound stream', () => {
     ['is reported if that stream is replicated', { ...refilled, config: { num_replicas: 3 } }, reported],
   ];
   for (const [title, other, expected] of cases) it(title, async () => assert.deepEqual(await judge(other), expected));
+
+  it('is only kept if that stream was still empty when a repair replaced it', async () => {
+    const emptied = buildLiveInfo('OTHER', { first: 0, last: 0, messages: 0 });
+    const [before, deletion] = createChangeObservations('OTHER', emptied);
+    const restored = { first: 1, last: 5 };
+    const sample = encodeLiveSample(buildLiveInfo('OTHER', restored));
+    observations = [before!, deletion!, { ...before!, sample, isRestored: true }];
+    assert.deepEqual(await judge(restored), onlyKept);
+  });
+
+  it('is not kept if that stream was intact when it was replaced', async () => {
+    const intact = { first: 1, last: 5 };
+    observations = createChangeObservations('OTHER', buildLiveInfo('OTHER', intact), buildLiveInfo('OTHER', intact));
+    assert.deepEqual(await judge(intact), { ...onlyKept, precautions: 0 });
+  });
 
   it('is reported if the queue has one replica too', async () => {
     assert.deepEqual(await judge(refilled, { first: 208, last: 400, config: { retention: 'workqueue' } }), reported);

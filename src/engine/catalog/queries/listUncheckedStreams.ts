@@ -11,7 +11,7 @@ import { decodeSample, type StreamSample } from '../streamSample';
 
 export interface UncheckedStream {
   name: string;
-  /** Whether the replacement of one server explains the rewinds, which would have left this stream intact. */
+  /** Whether the doubt is too weak to report, because the replacement of one server explains the rewinds. */
   isPrecaution: boolean;
 }
 
@@ -24,6 +24,7 @@ export interface UncheckedStream {
 export function listUncheckedStreams(catalog: Catalog, states: ReadonlyMap<string, StreamSample>): UncheckedStream[] {
   const rewinds: { saved: StreamSample; later: StreamSample }[] = [];
   const unchecked: { name: string; isReplicated: boolean }[] = [];
+  let wasEmptiedStreamReplaced = false;
   for (const [name, state] of states) {
     const { sample: saved, time = 0 } = catalog.histories.get(name)?.latest ?? {};
     if (saved === undefined) continue;
@@ -36,6 +37,11 @@ export function listUncheckedStreams(catalog: Catalog, states: ReadonlyMap<strin
       if (isRewound(later) || hasGrownPastLoss(name, saved, [{ sample: later, time: seenAt }]))
         rewinds.push({ saved, later });
     }
+    // A replace records no loss, but it records the state that it found.
+    wasEmptiedStreamReplaced ||= changes.some(({ sample, isConfirmed }) => {
+      const later = sample && !isConfirmed && !saved.isInMemory && decodeSample(sample);
+      return later && isRewound(later) && hasLostOnlyReplica(saved, later);
+    });
     if (changes.some(({ isRestored, merge }) => isRestored ?? merge)) continue;
     if (isRewound(state)) rewinds.push({ saved, later: state });
     else if (saved.messages > 0 && saved.lastTime !== state.lastTime && !hasLastMessageOf(saved, state))
@@ -43,7 +49,8 @@ export function listUncheckedStreams(catalog: Catalog, states: ReadonlyMap<strin
   }
   // Every restart empties a memory stream, and in a cluster that stream keeps its creation time.
   const onDisk = rewinds.filter(({ saved }) => !saved.isInMemory);
-  if (onDisk.length === 0) return [];
+  if (onDisk.length === 0)
+    return wasEmptiedStreamReplaced ? unchecked.map(({ name }) => ({ name, isPrecaution: true })) : [];
   const mayBeReplacement = onDisk.every(({ saved, later }) => hasLostOnlyReplica(saved, later));
   return unchecked.map(({ name, isReplicated }) => ({ name, isPrecaution: mayBeReplacement && isReplicated }));
 }
