@@ -20,12 +20,16 @@ import {
 /** The steps whose instructions only repeat the streams' status and the goals of their commands. */
 const selfEvidentSteps: readonly RunbookStep['kind'][] = ['replaceEmptied', 'restoreAnew', 'saveFirst', 'backUp'];
 
-/** Returns the short form of a recovery assessment. */
+/**
+ * Returns the short form of a recovery assessment. Returns undefined during a rescue, which leaves only five minutes for the
+ * steps that the short form omits.
+ */
 export function summarizeRisks(
   report: RecoveryReport,
   runbook: readonly RunbookStep[],
   assessment: RunReport,
-): RunReport {
+): RunReport | undefined {
+  if (report.quorumOfMeta?.isRescued) return undefined;
   const groups = groupRisks(report);
   const { instructions, steps, awaitsServers } = listImmediateSteps(report, runbook);
   const servers = report.servers.flatMap(({ name, online }) => (online ? [] : name));

@@ -35,7 +35,8 @@ export async function runAssess(invocation: Invocation, ctx: OperationContext): 
   const { steps } = await buildRunbook({ ...report, context: context ?? '' });
   const assessment = assessRisks(report, system.systemSettings !== undefined);
   const result = { ...report, steps };
-  if (isBrief(invocation)) return { ...summarizeRisks(report, steps, assessment), result };
+  const brief = isBrief(invocation) ? summarizeRisks(report, steps, assessment) : undefined;
+  if (brief !== undefined) return { ...brief, result };
 
   const commands = await Promise.all(
     steps.map((step) =>
