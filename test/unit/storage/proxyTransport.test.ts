@@ -150,6 +150,40 @@ describe('object storage with a proxy', () => {
     });
   }
 
+  for (const [title, prepare] of Object.entries<() => unknown>({
+    refuses: () => proxy.routes.clear(),
+    'is silent @full': () => (proxy.isSilent = true),
+    'is a SOCKS proxy @full': () => (process.env['HTTPS_PROXY'] = `socks5://${proxy.address}`),
+  })) {
+    it(`waits for a slow direct TLS handshake if the proxy ${title}`, async () => {
+      prepare();
+      const slow = createServer(certificate, serve);
+      onBlocked = (socket) => setTimeout(() => slow.emit('connection', socket), 1200);
+      await open(blocked, { stallTimeoutMs: 1800 })();
+    });
+  }
+
+  for (const status of [403, 503]) {
+    it(`returns to the direct route after an outage if the proxy replies with plain text and status ${status}`, async () => {
+      const inspector = await startService(certificate, (_, response) =>
+        response.writeHead(status, { 'content-type': 'text/plain' }).end('No route'),
+      );
+      proxy.routes.set(blocked.address, inspector.address);
+      const recovered = createServer(certificate, serve);
+      onBlocked = (socket) =>
+        blockedConnections > 2 ? recovered.emit('connection', socket) : socket.resetAndDestroy();
+      await open(blocked)();
+    });
+  }
+
+  for (const [title, headers] of Object.entries({ XML: { 'content-type': 'application/xml' }, 'no content': {} })) {
+    it(`reports the service's own denial with ${title} through the proxy`, async () => {
+      const strict = await startService(certificate, (_, response) => response.writeHead(403, headers).end());
+      proxy.routes.set(blocked.address, strict.address);
+      await assert.rejects(open(blocked)(), { code: 'storageDenied' });
+    });
+  }
+
   it('does not repeat a request through the proxy if the service may have received it', async () => {
     let requestCount = 0;
     const flaky = await startService(certificate, (request, response) =>
@@ -228,6 +262,12 @@ describe('object storage with a proxy', () => {
     });
   }
 
+  it('shows the form of a proxy URL with a password', async () => {
+    await blocked.stop();
+    const message = /http:\/\/host:port, optionally with a percent-encoded user:password@ before the host\.$/;
+    await assert.rejects(open(blocked, { proxy: `socks5://${proxy.address}` })(), { message });
+  });
+
   for (const [target, credentials] of [
     ['S3', {}],
     ['STS', { credentials: undefined }],
@@ -239,6 +279,7 @@ describe('object storage with a proxy', () => {
       const list = open(blocked, { stallTimeoutMs: 120, ...credentials }, new RunPatience(neverAborted));
       const message = /at https:\S+ .*the proxy \S+ did not respond/;
       await assert.rejects(list(), { message });
+      assert.ok(proxy.requests.length <= 2, 'a third attempt would end after more than a minute');
       onBlocked = (socket) => socket.resetAndDestroy();
       await proxy.stop();
       await assert.rejects(list(), { message });

@@ -46,15 +46,15 @@ export class InvalidReplyError extends Error {}
 
 /** Error for a request that reached the service neither directly nor through the proxy. */
 export class NoRouteError extends Error {
-  /** The name by which the clients of STS and SSO recognize a failure that they can retry. */
-  override readonly name = 'TimeoutError';
-
+  /** @param isFinal Whether the clients of STS and SSO must not retry. They decide that by the error's name. */
   constructor(
     message: string,
     readonly directError: unknown,
     readonly proxyError: unknown,
+    isFinal = false,
   ) {
     super(message);
+    if (!isFinal) this.name = 'TimeoutError';
   }
 }
 

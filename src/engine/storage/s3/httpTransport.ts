@@ -10,11 +10,13 @@ interface Agents {
 
 export interface SendOptions {
   abortSignal?: unknown;
-  /**
-   * Present if an HTTPS request has another route to try. Its connection then counts as established only after the TLS
-   * handshake, which many firewalls interrupt. The transport sets `isDone`; until then, nothing has been sent.
-   */
-  handshake?: { isDone: boolean };
+  /** Present if an HTTPS request has another route to try. */
+  handshake?: {
+    /** Set by the transport after the TLS handshake. Until then, nothing has been sent. */
+    isDone: boolean;
+    /** Whether the timeout for connecting also covers the handshake, which many firewalls interrupt. */
+    isUrgent: boolean;
+  };
 }
 
 /** Error for a request that made no progress. */
@@ -149,9 +151,9 @@ export class HttpTransport {
     let lastProgress = '';
     let silentChecks = 0;
     let peakBytes = 0;
-    const openingPeriods = handshake === undefined ? connectPeriods : handshakePeriods;
+    const openingPeriods = handshake?.isUrgent ? handshakePeriods : connectPeriods;
     const timer = setInterval(() => {
-      const isConnected = handshake?.isDone ?? outgoing.socket?.connecting === false;
+      const isConnected = handshake?.isUrgent ? handshake.isDone : outgoing.socket?.connecting === false;
       const progress = isConnected ? `${countSentBytes()} ${outgoing.socket?.bytesRead}` : '';
       // Unread data means that this process is the slow side.
       const isWaitingForReader = reply !== undefined && (reply.complete || reply.readableLength > 0);
@@ -164,7 +166,7 @@ export class HttpTransport {
       // The uploads may have needed more time than they were given, so the next attempt gets more.
       if (drainPeriods === maxDrainPeriods[this.speed]) this.speed = 'slow';
       this.closeIdleConnections();
-      onStall(new StallError(isConnected));
+      onStall(new StallError(handshake?.isDone ?? isConnected));
     }, this.periodMs / checksPerPeriod);
     return () => clearInterval(timer);
   }

@@ -39,6 +39,8 @@ export class ProxyTransport {
   private readonly proxy: { url: URL; transport: HttpTransport } | undefined;
   /** The services, as `host:port`, whose last request through the proxy worked. They try the proxy first. */
   private readonly proxiedServices = new Set<string>();
+  /** The services whose direct TLS handshake gets as much time as it does without a proxy setting. */
+  private readonly slowServices = new Set<string>();
 
   constructor(
     private readonly setting: ProxySetting,
@@ -59,8 +61,9 @@ export class ProxyTransport {
     const service = `${hostname}:${port}`;
     const routes = this.proxiedServices.has(service) ? (['proxy', 'direct'] as const) : (['direct', 'proxy'] as const);
     const errors: { direct?: unknown; proxy?: unknown } = {};
+    const isSlow = this.slowServices.has(service);
     for (const route of routes) {
-      const attempt = { ...options, handshake: { isDone: false } };
+      const attempt = { ...options, handshake: { isDone: false, isUrgent: route === 'proxy' || !isSlow } };
       try {
         if (route === 'direct') return await this.direct.handle(request, attempt);
         const result = await this.sendThroughProxy(request, attempt);
@@ -75,9 +78,12 @@ export class ProxyTransport {
         errors[route] = error;
       }
     }
+    // After a timeout, the next direct attempt waits longer. If it fails too, the service is not merely slow.
+    if (isSlow) this.slowServices.delete(service);
+    else if (errors.direct instanceof StallError) this.slowServices.add(service);
     this.isSilent = errors.proxy instanceof StallError;
     const text = `${describeDirectFailure(errors.direct)}, and ${this.describeProxyFailure(errors.proxy)}`;
-    throw new NoRouteError(text, errors.direct, errors.proxy);
+    throw new NoRouteError(text, errors.direct, errors.proxy, isSlow && this.isSilent);
   }
 
   updateHttpClientConfig(): void {}
@@ -89,18 +95,16 @@ export class ProxyTransport {
   private async sendThroughProxy(request: HttpRequest, options: SendOptions): Promise<{ response: HttpResponse }> {
     if (this.proxy === undefined) throw new Error('the proxy is not valid');
     const result = await this.proxy.transport.handle(request, options);
-    const { statusCode, headers } = result.response;
-    // A proxy that inspects TLS opens every tunnel, and then refuses the request with a web page.
-    if (!headers['content-type']?.startsWith('text/html') || 'x-amz-request-id' in headers) return result;
+    if (!isProxyReply(result.response)) return result;
     (result.response.body as IncomingMessage).destroy();
-    throw new RefusalError(statusCode);
+    throw new RefusalError(result.response.statusCode);
   }
 
   /** Returns the cause and the next step. Never quotes the setting, because it can contain a password. */
   private describeProxyFailure(error: unknown): string {
     const { source } = this.setting;
     if (this.proxy === undefined)
-      return `${source} is not the URL of an HTTP proxy. Write it as http://host:port or http://user:password@host:port, with special characters percent-encoded.`;
+      return `${source} is not the URL of an HTTP proxy. Write it as http://host:port, optionally with a percent-encoded user:password@ before the host.`;
     const { origin, username } = this.proxy.url;
     const proxy = `the proxy ${origin}`;
     if (error instanceof RefusalError && error.status === 407) {
@@ -148,6 +152,16 @@ class TunnelAgent extends HttpsAgent {
     });
     tunnel.end();
   }
+}
+
+/**
+ * Returns whether a reply comes from a proxy that inspects TLS. Such a proxy opens every tunnel, and then refuses the
+ * request with a web page or plain text. The services send their errors as XML or JSON.
+ */
+function isProxyReply({ statusCode, headers }: HttpResponse): boolean {
+  if ('x-amz-request-id' in headers) return false;
+  const type = headers['content-type'] ?? '';
+  return type.startsWith('text/html') || (type.startsWith('text/plain') && (statusCode === 403 || statusCode >= 500));
 }
 
 function parseProxyUrl(text: string): URL | undefined {
