@@ -426,8 +426,6 @@ export interface ConsumerInfo extends ConsumerSnapshot {
   cluster?: ClusterInfo;
   /** Present if a client is waiting for messages, or has received one within the last minute. */
   isInUse?: true;
-  /** Present if a client is waiting for messages. */
-  isWaiting?: true;
 }
 
 /** All streams of an account, including those whose information is unavailable. */

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { AckPolicy, RetentionPolicy, type NatsConnection } from 'nats';
 import type { RestoreConfigurationResult } from '../../../src/engine';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
-import { eventually } from '../../support/eventually';
 import { mainLocation, useToolSite, type ToolSite } from '../../support/history/toolSite';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -82,36 +81,43 @@ for (const version of natsServerVersions) {
     it('counts only the subjects with passed jobs @versions', async () => {
       await site.publish('jobs.new', 2);
       await passJobs();
-      await site.publish('jobs.later', 4);
       await site.publish('jobs.old.a', 8);
+      await site.publish('jobs.later', 4);
       assert.deepEqual(await predictDeletion(), [2, true]);
       await site.publish('jobs.new', 1);
       assert.deepEqual(await predictDeletion(), [3, false]);
     });
 
-    it('stays quiet if the consumer will deliver the jobs @versions', async () => {
-      await site.publish('jobs.old.a', 2);
-      await withClient(site.server.url, async (connection) => {
-        const consumer = await connection.jetstream().consumers.get('JOBS', 'worker');
-        assert.ok(await consumer.next());
-        await finishJobs(connection, 'worker', 1);
-      });
+    it('stays quiet if the jobs are behind one that the consumer has yet to deliver @versions', async () => {
+      await passJobs();
+      await site.publish('jobs.old.a', 1);
       await site.publish('jobs.new', 6);
       assert.doesNotMatch(await site.run(0, ...apply), /delete/i);
-      await withClient(site.server.url, (connection) => finishJobs(connection, 'worker', 6));
+      await withClient(site.server.url, (connection) => finishJobs(connection, 'worker', 7));
     });
 
-    it('counts the jobs that an idle worker has passed without a delivery @versions', async () => {
+    it('stays quiet if only the old filter has jobs @versions', async () => {
+      await site.publish('jobs.old.a', 2);
+      await withClient(site.server.url, (connection) => finishJobs(connection, 'worker', 1));
+      assert.doesNotMatch(await site.run(0, ...apply), /delete/i);
+    });
+
+    it('counts the jobs that a worker passed without a delivery before it stopped @versions', async () => {
       await passJobs();
       await site.publish('jobs.new', 6);
-      await withClient(site.server.url, async (connection, jsm) => {
-        connection.subscribe('idle');
-        connection.publish('$JS.API.CONSUMER.MSG.NEXT.JOBS.worker', '1', { reply: 'idle' });
-        await eventually(async () => assert.equal((await jsm.consumers.info('JOBS', 'worker')).num_waiting, 1));
-        assert.equal((await predictDeletion())?.[0], 6);
-        await site.run(0, ...apply, '--confirm', 'JOBS');
+      await withClient(site.server.url, async (connection) => {
+        const reply = await connection.request(
+          '$JS.API.CONSUMER.MSG.NEXT.JOBS.worker',
+          '{"batch":1,"expires":100000000}',
+        );
+        assert.equal(reply.headers?.code, 408);
       });
-      await passJobs();
+      assert.deepEqual(await predictDeletion(), [6, false]);
+      await site.publish('jobs.old.a', 1);
+      await site.publish('jobs.later', 4);
+      assert.deepEqual(await predictDeletion(), [6, false]);
+      await site.run(0, ...apply, '--confirm', 'JOBS');
+      await withClient(site.server.url, (connection) => finishJobs(connection, 'worker', 5));
       await site.restart();
       await site.waitUntilEmpty('JOBS');
     });

@@ -50,7 +50,6 @@ export function toConsumerInfo(reply: JsonObject): ConsumerInfo {
     position: toPosition(reply),
     ...(cluster === undefined ? {} : { cluster }),
     ...(isConsumerInUse(reply) && { isInUse: true }),
-    ...(hasWaitingClient(reply) && { isWaiting: true }),
   };
 }
 
@@ -61,11 +60,7 @@ function isConsumerInUse(reply: JsonObject): boolean {
   // Server 2.9 does not report its time.
   const now = Date.parse(textOf(reply['ts'])) || Date.now();
   const idleMs = now - Date.parse(textOf(objectOf(reply['delivered'])['last_active']));
-  return hasWaitingClient(reply) || idleMs < recentDeliveryMs;
-}
-
-function hasWaitingClient(reply: JsonObject): boolean {
-  return numberOf(reply['num_waiting']) > 0 || reply['push_bound'] === true;
+  return numberOf(reply['num_waiting']) > 0 || reply['push_bound'] === true || idleMs < recentDeliveryMs;
 }
 
 export function toAccountInfo(reply: JsonObject): AccountInfo {

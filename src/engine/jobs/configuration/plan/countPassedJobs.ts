@@ -7,14 +7,18 @@ import { countMessagesBySubject, findFirstMessageFrom } from '../../../nats/api/
 import type { MessagesAtStake } from '../../../results/configurationResults';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../util/async/inParallel';
+import { minBigint } from '../../../util/bigintBounds';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { joinFirstNames } from '../../../util/text/format';
 
 /** Maximum number of subjects whose messages are compared with the consumer's position. The others count as passed. */
 const maxInspectedSubjects = 500;
 
+/** Returns the sequence of the first message at or above a sequence that matches a filter. */
+type SequenceFinder = (sequence: bigint, filter: string) => Promise<bigint | undefined>;
+
 /**
- * Counts the jobs of a work queue that a consumer has passed, and that only its new filter matches. The server treats them as
+ * Counts the jobs of a work queue that a consumer may have passed, and that only its new filter matches. The server treats them as
  * acknowledged, and deletes them when it next checks the consumer's state, for example after a restart. Servers before 2.9.16 have no such
  * check.
  *
@@ -31,24 +35,26 @@ export async function countPassedJobs(
   const added = findUncoveredSubjects(effectiveFiltersOf(desired), before);
   const consumer = added.length === 0 ? undefined : await api.findConsumer(info.config.name, name);
   if (consumer === undefined) return undefined;
-  const position = findHighestPosition(consumer, info);
-  if (position < info.state.firstSeq) return undefined;
   const matches = (filters: string[], subject: string) => filters.some((filter) => subjectsOverlap(filter, subject));
   const totals = await countMessagesBySubject(api, info, throwIfCanceled);
-  const gained = await mapYielding(totals, ([subject, total]) =>
+  const matched = await mapYielding(totals, ([subject, total]) =>
     matches(added, subject) && !matches(before, subject) ? [{ subject, total }] : [],
   );
-  const findSequenceFrom = async (sequence: bigint, subject: string) => {
+  const gained = matched.flat();
+  if (gained.length === 0) return undefined;
+  const findSequenceFrom: SequenceFinder = async (sequence, filter) => {
     throwIfCanceled();
-    return (await findFirstMessageFrom(api, info, sequence, subject))?.sequence;
+    return (await findFirstMessageFrom(api, info, sequence, filter))?.sequence;
   };
+  const position = (await findHighestPosition(consumer, before, findSequenceFrom)) ?? info.state.lastSeq;
+  if (position < info.state.firstSeq) return undefined;
   const { stream: delivered } = consumer.position.delivered;
-  const inspected = await inParallel(gained.flat(), maxConcurrentApiRequests, async ({ subject, total }, index) => {
+  const inspected = await inParallel(gained, maxConcurrentApiRequests, async ({ subject, total }, index) => {
     if (position >= info.state.lastSeq || index >= maxInspectedSubjects)
       return [{ subject, total, exact: delivered >= info.state.lastSeq }];
     const first = await findSequenceFrom(info.state.firstSeq, subject);
     if (first === undefined || first > position) return [];
-    return [{ subject, total, exact: (await findSequenceFrom(position + 1n, subject)) === undefined }];
+    return [{ subject, total, exact: (await findSequenceFrom(delivered + 1n, subject)) === undefined }];
   });
   const passed = inspected.flat();
   if (passed.length === 0) return undefined;
@@ -63,9 +69,18 @@ export async function countPassedJobs(
 }
 
 /**
- * Returns the highest sequence that a consumer may have passed. An idle worker's requests move it to the end of the stream, which
- * a consumer with one replica does not report.
+ * Returns the highest sequence that a consumer may have passed, or undefined if that is the end of the stream. A request that finds no
+ * job moves the consumer to the end, but the server reports the last delivery instead. With several replicas, it still omits each move
+ * by one message. The only reliable bound is therefore the next job that the consumer has to deliver.
  */
-function findHighestPosition({ position, isWaiting }: ConsumerInfo, { state }: StreamInfo): bigint {
-  return isWaiting && position.pending === 0 ? state.lastSeq : position.delivered.stream;
+async function findHighestPosition(
+  { position }: ConsumerInfo,
+  filters: readonly string[],
+  findSequenceFrom: SequenceFinder,
+): Promise<bigint | undefined> {
+  if (position.pending === 0) return undefined;
+  const start = position.delivered.stream + 1n;
+  const found = await inParallel(filters, maxConcurrentApiRequests, (filter) => findSequenceFrom(start, filter));
+  const sequences = found.filter((sequence) => sequence !== undefined);
+  return sequences.length === 0 ? undefined : sequences.reduce((a, b) => minBigint(a, b)) - 1n;
 }
