@@ -33,8 +33,6 @@ export interface SingleReplicaNeeds {
   peakBytes: number;
   /** Whether the deliver policy of a durable consumer selects a start at the end of the stream. */
   hasStartAtEnd: boolean;
-  /** Whether the stream has interest retention and no messages. */
-  isDrained: boolean;
 }
 
 /** Returns why a stream cannot be uploaded with a placeholder subject. The fence and the single replica depend on that. */
@@ -151,8 +149,6 @@ export async function findSingleReplicaObstacle(
   config: StreamConfig,
   needs: SingleReplicaNeeds,
 ): Promise<string | undefined> {
-  if (needs.isDrained && api.rules.crashUndoesInterestScaleUp)
-    return `nats-server ${api.rules.version} can stall a consumer that is declared during the restore`;
   if (needs.hasStartAtEnd && !api.rules.scaleUpKeepsPositions)
     return `nats-server ${api.rules.version} can reset a consumer that is declared during the restore, which then skips or repeats messages`;
   const account = await orDenial(api.accountInfo());

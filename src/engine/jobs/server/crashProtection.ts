@@ -39,6 +39,25 @@ export async function protectRestoredStream(
   });
 }
 
+/**
+ * Declares a closed interest stream again if it has gained replicas since its upload. The replay then starts from this declaration
+ * instead of the upload with one replica (`addStream` of `recoveryUpdates`). One request is enough, because the opening follows it.
+ *
+ * @param open The configuration with which the stream will be opened.
+ * @throws BackupError as {@link sendLiveConfig}
+ */
+export async function protectScaledStream(
+  api: JetStreamApi,
+  uploaded: StreamConfig,
+  open: StreamConfig,
+): Promise<boolean> {
+  const isScaled = uploaded.num_replicas !== open.num_replicas;
+  if (!isScaled || open.retention !== 'interest' || !api.rules.crashUndoesInterestScaleUp) return true;
+  return await sendLiveConfig(api, open.name, async (config) => {
+    await api.createStream(config);
+  });
+}
+
 /** Protects a stream that was updated after its restore. No deletion may be pending, or it could return empty. Never throws. */
 export async function protectUpdatedStream(api: JetStreamApi, stream: string, emit: Emit): Promise<boolean> {
   if (!api.clustered || !api.rules.forgetsUpdatedNewStream) return true;

@@ -109,7 +109,7 @@ export interface ServerRules {
   scaleUpDropsInterestMessages: boolean;
   /**
    * Whether an interest stream that is empty when it is scaled up loses its new messages in a crash (2.12 to 2.14). Until the next snapshot
-   * of the cluster's metadata, a restarted server repeats the scale-up, and applies those messages before it has the consumers.
+   * of the cluster's metadata, a restarted server deletes its new replica, repeats the scale-up, and applies those messages before it has the consumers.
    */
   crashUndoesInterestScaleUp: boolean;
   /** Whether a consumer request can specify create or update (2.10+). Older servers do whichever applies. */

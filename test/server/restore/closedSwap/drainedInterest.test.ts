@@ -5,6 +5,7 @@ import { backlog, describeServers, useSwapSite } from '../../../support/applicat
 import { eventually } from '../../../support/eventually';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { newestV1Version } from '../../../support/servers/tools';
+import { moveLeader } from '../../../support/streams/moveLeader';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 for (const version of ['2.12.15', newestV1Version])
@@ -22,7 +23,7 @@ for (const version of ['2.12.15', newestV1Version])
       });
 
     /** Uses another server, because a crash soon after the deletion of a stream can harm its successor even without a scale-up. */
-    async function backUpDrainedStreams(names: readonly string[]): Promise<void> {
+    async function backUpStreams(names: readonly string[], drained: readonly string[]): Promise<void> {
       const other = await startNatsServer({ version });
       try {
         for (const name of names) {
@@ -31,7 +32,7 @@ for (const version of ['2.12.15', newestV1Version])
             await jsm.consumers.add(name, { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
           });
           await publishBacklog(other.url, name);
-          await drainConsumer(other.url, name, 'worker');
+          if (drained.includes(name)) await drainConsumer(other.url, name, 'worker');
         }
         await site.tool.run(0, 'backup', '--server', other.url, ...site.location());
       } finally {
@@ -39,38 +40,46 @@ for (const version of ['2.12.15', newestV1Version])
       }
     }
 
-    it('keeps its new messages if all servers crash after its restore', async () => {
-      // The loss is a race, so there are several streams.
-      const names = ['A', 'B', 'C', 'D'];
-      await backUpDrainedStreams(names);
-      await site.run(0, 'restore', '--replicas', '3');
+    async function assertCrashKeepsNewMessages(names: readonly string[]): Promise<void> {
       await Promise.all(names.map((name) => publishBacklog(site.url(), name)));
-
       for (const server of site.servers()) server.signal('SIGKILL');
       await Promise.all(site.servers().map((server) => server.end()));
       restarted = await Promise.all(site.servers().map((server) => server.restart()));
 
-      const receive = async (name: string) => {
-        await eventually(async () => {
+      const assertLeaderIsComplete = (name: string) =>
+        eventually(async () => {
           const { state } = await withClient(site.url(), (_, jsm) => jsm.streams.info(name));
-          assert.equal(state.last_seq, 2 * backlog.length);
+          assert.deepEqual(
+            [state.messages, state.last_seq],
+            [backlog.length, 2 * backlog.length],
+            `${name} lacks messages`,
+          );
         });
+      const receive = async (name: string) => {
+        // The replica that received the upload keeps its messages in any case, so a second one must lead too.
+        await assertLeaderIsComplete(name);
+        await withClient(site.url(), (nc) => moveLeader(nc, 'STREAM', name));
+        await assertLeaderIsComplete(name);
         return await drainConsumer(site.url(), name, 'worker');
       };
       for (const received of await Promise.all(names.map(receive))) assert.deepEqual(received, backlog);
-    });
+    }
 
-    it('gets a warning if its worker finishes the backlog before the replication', async () => {
-      await site.loseBacklog({ retention: RetentionPolicy.Interest }, { deliver_policy: DeliverPolicy.All });
-      await deleteStream(site.url(), 'ORDERS');
-      const { code, out, log } = await site.start(['restore'], (step) =>
-        step === 'before the comparison' ? drainConsumer(site.url(), 'ORDERS', 'worker') : undefined,
-      ).ended;
+    it('keeps its new messages if all servers crash after its restore, even if it was drained during the restore', async () => {
+      // The loss is a race, which a server with a single stream wins.
+      const drained = ['A', 'B', 'C', 'D', 'E'];
+      const names = [...drained, 'ORDERS'];
+      await backUpStreams(names, drained);
+      const { reached, ended } = site.start(['restore', '--replicas', '3'], (step) =>
+        step === 'before the replication' ? drainConsumer(site.url(), 'ORDERS', 'worker') : undefined,
+      );
+      const { code, out, log } = await ended;
       assert.equal(code, 0, out + log);
-      assert.match(out, /Wait two minutes before you publish to ORDERS/);
+      assert.ok(reached.has('before the replication'), 'the stream was not scaled up');
+      await assertCrashKeepsNewMessages(names);
     });
 
-    it('is repaired without a scale-up under a worker that declares its consumer at every step', async () => {
+    it('is repaired with one replica first under a worker that declares its consumer at every step', async () => {
       await site.createBacklog({ retention: RetentionPolicy.Interest }, { deliver_policy: DeliverPolicy.All });
       await drainConsumer(site.url(), 'ORDERS', 'worker');
       await site.tool.run(0, 'backup', ...site.target());
@@ -79,8 +88,7 @@ for (const version of ['2.12.15', newestV1Version])
       const { reached, ended } = site.start(['repair', '--stream', 'ORDERS'], () => app.interfere());
       const { code, out, log } = await ended;
       assert.equal(code, 0, out + log);
-      assert.match(out, /Stop the applications that use ORDERS first, .* can stall a consumer/);
-      assert.ok(!reached.has('before the replication'), 'the stream was scaled up');
+      assert.ok(reached.has('before the replication'), 'the stream was not scaled up');
       await app.work(5);
       assert.deepEqual(await app.listUndelivered(), []);
       await site.assertOpen();

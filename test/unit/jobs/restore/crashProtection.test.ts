@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { BackupError, type ErrorCode } from '../../../../src/engine/errors';
 import { assessRestore } from '../../../../src/engine/jobs/restore/assessRestore';
-import { protectRestoredStream, protectUpdatedStream } from '../../../../src/engine/jobs/server/crashProtection';
+import {
+  protectRestoredStream,
+  protectScaledStream,
+  protectUpdatedStream,
+} from '../../../../src/engine/jobs/server/crashProtection';
 import type { ArchiveSummary } from '../../../../src/engine/model';
 import { emptyStatistics } from '../../../../src/engine/jobs/sets/verify/archiveStatistics';
 import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
@@ -59,6 +63,22 @@ describe('the protection of a restored stream from a crash', () => {
       await listChanges('2.14.9', { config: { ...restored, compression: 'none', consumer_limits: {} } }),
       ['update'],
     );
+  });
+
+  it('declares only an interest stream again that was scaled up from 2.12 to 2.14, and reports a denial', async () => {
+    const protect = (version: string, retention: string, uploadedReplicas: number) => {
+      const config = { ...restored, retention, num_replicas: 3 };
+      const api = {
+        rules: serverRules(version),
+        streamInfo: () => Promise.resolve({ config }),
+        createStream: () => Promise.reject(new BackupError('permissionDenied', 'Denied.')),
+      };
+      return protectScaledStream(api as unknown as JetStreamApi, { ...config, num_replicas: uploadedReplicas }, config);
+    };
+    for (const version of ['2.12.15', '2.14.11']) assert.equal(await protect(version, 'interest', 1), false);
+    for (const version of ['2.10.29', '2.15.4']) assert.equal(await protect(version, 'interest', 1), true);
+    assert.equal(await protect('2.14.11', 'interest', 3), true);
+    assert.equal(await protect('2.14.11', 'workqueue', 1), true);
   });
 
   it('warns if a stream has disappeared since it was opened', async () => {

@@ -167,7 +167,6 @@ export function findSingleReplicaNeeds({ upload, variants }: PlannedStream): Sin
   return {
     storedBytes: upload.summary.bytes,
     peakBytes: variants ? minPeakBytesOf(variants) : 0,
-    isDrained: upload.config.retention === 'interest' && upload.summary.messages === 0,
     hasStartAtEnd: listNeededConsumers(upload).some(({ config }) => !hasResettablePolicy(config)),
   };
 }

@@ -1,11 +1,9 @@
 import { toBackupError } from '../../../errors';
-import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { stepDown } from '../../../nats/cluster/clusterRequests';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { neverAborted } from '../../../util/async/abort';
-import { inParallel } from '../../../util/async/inParallel';
 import { retryRequest } from '../../server/retryRequest';
 import { withApi, type ServerTarget } from '../../server/withApi';
-import { listNeededConsumers, type PlannedUpload } from '../plan/restorePlan';
+import type { PlannedUpload } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
 import { awaitGroups, readGroups } from './readGroups';
 import type { Shortfall } from './withShortfall';
@@ -38,25 +36,11 @@ export async function holdMessages(api: JetStreamApi, stream: string, replicas: 
 /** Waits until every replica of an interest stream has its consumers, without which it would discard new messages. Never throws. */
 export async function awaitConsumerReplicas(api: JetStreamApi, upload: PlannedUpload): Promise<Shortfall> {
   const { name, num_replicas: replicas = 1 } = upload.config;
-  const awaitAll = () => awaitGroups(() => readGroups(api, upload, replicas));
-  if (await awaitAll()) {
-    if (upload.summary.messages === 0 && api.rules.crashUndoesInterestScaleUp) await stepDownConsumers(api, upload);
-    if (await awaitAll()) return { differences: [], nextSteps: [] };
-  }
+  if (await awaitGroups(() => readGroups(api, upload, replicas))) return { differences: [], nextSteps: [] };
   return {
     differences: diffValues('configuration', 'replicas of its consumers', replicas, 'unconfirmed'),
     nextSteps: [describeUnreplicatedInterest(name)],
   };
-}
-
-/**
- * Gives each consumer a new leader, if the user may. A consumer that a client has declared during an upload with all replicas can
- * deliver nothing until then, and looks healthy while its stream is empty (seen on 2.14.11).
- */
-async function stepDownConsumers(api: JetStreamApi, upload: PlannedUpload): Promise<void> {
-  await inParallel(listNeededConsumers(upload), maxConcurrentApiRequests, ({ name: consumer }) =>
-    stepDown(api.connection, { stream: upload.config.name, consumer }).catch(() => undefined),
-  );
 }
 
 /** Deletes the consumer of {@link holdMessages} from an open stream, if it has one, once its other consumers are replicated. Never throws. */

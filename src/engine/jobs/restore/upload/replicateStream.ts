@@ -52,9 +52,8 @@ export function estimateReplicationSeconds({ config, summary }: PlannedUpload): 
  */
 export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, replicas: number): Promise<Shortfall> {
   const { name } = upload.config;
-  let wasEmpty: boolean;
   try {
-    wasEmpty = await retry(() => scaleUp(api, name, replicas), {
+    await retry(() => scaleUp(api, name, replicas), {
       delayMs: storageReportDelayMs,
       shouldRetry: (error, attempts) =>
         attempts < maxUpdateAttempts && (isMetaLeaderMissing(error) || isTooLargeToPlace(toBackupError(error))),
@@ -71,10 +70,6 @@ export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, 
   }
   let lagging = await awaitReplicas(api, upload, replicas);
   const shortfall: Shortfall = { differences: [], nextSteps: [] };
-  if (wasEmpty && upload.config.retention === 'interest' && api.rules.crashUndoesInterestScaleUp)
-    shortfall.nextSteps.push(
-      `Wait two minutes before you publish to ${name}, because a server crash can lose its new messages until then. Its backlog was gone before it had its replicas.`,
-    );
   const consumers = listConsumersWithOwnReplicas(
     upload,
     { ...upload.config, num_replicas: replicas },
@@ -119,11 +114,9 @@ export function rejectDisturbedUpload({ config, canRepeat }: PlannedUpload): voi
     );
 }
 
-/** Returns whether the stream was empty when it got its replicas. */
-async function scaleUp(api: JetStreamApi, stream: string, replicas: number): Promise<boolean> {
+async function scaleUp(api: JetStreamApi, stream: string, replicas: number): Promise<void> {
   const { config } = await api.streamInfo(stream);
-  const { state } = await api.updateStream({ ...withoutServerMetadata(config), num_replicas: replicas });
-  return state.messages === 0;
+  await api.updateStream({ ...withoutServerMetadata(config), num_replicas: replicas });
 }
 
 /** Returns the consumers whose own replica count was removed only for the upload. */

@@ -8,7 +8,7 @@ import { neverAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
 import { countOf } from '../../../util/text/format';
 import { reportWait, type OperationContext } from '../../run/operationContext';
-import { protectRestoredStream } from '../../server/crashProtection';
+import { protectRestoredStream, protectScaledStream } from '../../server/crashProtection';
 import type { retryRequest } from '../../server/retryRequest';
 import { statisticsOfState } from '../../sets/verify/archiveStatistics';
 import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
@@ -125,6 +125,9 @@ export class RestoreFinisher {
       const lagging = await this.awaitUploadedReplicas(upload, () =>
         withRetries(`Reading stream ${name}`, () => this.api.streamInfo(name)),
       );
+      const isScaleUpProtected = await withRetries(`Reading stream ${name}`, () =>
+        protectScaledStream(this.api, upload.config, upload.openConfig ?? upload.config),
+      );
       const nextSteps = [...(unreset.nextSteps ?? []), ...found.nextSteps, ...lagging.nextSteps];
       const { actual, explained, lost, notComparedBecause } = found;
       const differences = [...unreset.differences, ...found.differences, ...lagging.differences];
@@ -135,7 +138,7 @@ export class RestoreFinisher {
           found.changedConsumers,
         ),
         ...(expired && { expired }),
-        ...(!isProtected && { mayBeLostInCrash: true as const }),
+        ...(!(isProtected && isScaleUpProtected) && { mayBeLostInCrash: true as const }),
         actual,
         compared,
         differences,
