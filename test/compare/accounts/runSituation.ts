@@ -5,6 +5,7 @@ import { RetentionPolicy, StorageType, type NatsConnection } from 'nats';
 import { messageOf } from '../../../src/engine/errors';
 import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { SeededRandom } from '../../support/mutation/seededRandom';
+import type { ToolRun } from '../../support/sweep/sweepSite';
 import type { ComparedTool, Outcome } from '../compareCase';
 import type { Situation } from './accountCases';
 import { deleteStream, requestApi, settle, withPlainClient } from './accountClient';
@@ -109,7 +110,7 @@ class SituationRun {
   private async runCommand(
     label: string,
     names: string[],
-    mayExist: boolean,
+    followsKill: boolean,
     disturbance?: Disturbance,
   ): Promise<CommandRun> {
     const { site } = this;
@@ -119,12 +120,27 @@ class SituationRun {
       ...(command === 'restore' && skips ? ['--existing', 'skip'] : []),
       ...select(names),
     ];
-    const { code } = await site.runInSurroundings(buildArgs(mayExist), disturbance);
+    const { code } = await site.runInSurroundings(buildArgs(followsKill), disturbance);
     if (code === 0) return { label, names, codes: [code] };
     // Finishing a replace would remove the newer messages, which a merge must keep.
     const choice = command === 'merge' ? 'roll-back' : 'finish';
-    await site.runAsAdmin(['restore', '--resolve', choice, '--yes', ...names.flatMap((name) => ['--confirm', name])]);
+    await this.runAsOwner(followsKill, [
+      'restore',
+      '--resolve',
+      choice,
+      '--yes',
+      ...names.flatMap((name) => ['--confirm', name]),
+    ]);
     return { label, names, codes: [code, (await site.runInSurroundings(buildArgs(true))).code] };
+  }
+
+  /** Runs the tool as the user who starts and resolves an operation. The role of a plain restore allows no earlier replace. */
+  private async runAsOwner(isKilledRun: boolean, args: string[], disturbance?: Disturbance): Promise<ToolRun> {
+    const { command, earlier } = this.situation;
+    const needsAdmin = isKilledRun && earlier === 'a killed replace' && command === 'restore';
+    return await (needsAdmin
+      ? this.site.runAsAdmin(args, disturbance)
+      : this.site.runInSurroundings(args, disturbance));
   }
 
   private buildCommandLine(command: Situation['command']): string[] {
@@ -194,10 +210,7 @@ class SituationRun {
     for (const stream of victims) {
       await (isReplace ? stream.publish('new', 2, fate) : stream.delete());
       const args = [...this.buildCommandLine(isReplace ? 'replace' : 'restore'), ...select([stream.name])];
-      const kill = killAtStep(stream.name);
-      // The role of a plain restore does not allow a replace.
-      const needsAdmin = isReplace && command === 'restore';
-      const { code } = await (needsAdmin ? this.site.runAsAdmin(args, kill) : this.site.runInSurroundings(args, kill));
+      const { code } = await this.runAsOwner(true, args, killAtStep(stream.name));
       assert.ok(code !== 0, 'The earlier run has ended without the step at which it should be killed.');
     }
   }

@@ -15,6 +15,8 @@ export function buildServerConfig(situation: Situation): string {
   const lines = [
     `accounts { APP { jetstream: ${JSON.stringify(buildAccountLimits(situation))}, users: ${JSON.stringify(users)} } }`,
     'no_auth_user: admin',
+    // On a busy machine, a client can need more than the default of 2 seconds to log in.
+    'authorization { timeout: 60 }',
   ];
   if (situation.surroundings === 'a leaf node that forwards only that role')
     lines.push('leafnodes { listen: "127.0.0.1:-1" }');
