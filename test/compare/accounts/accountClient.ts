@@ -20,7 +20,7 @@ export async function withPlainClient<T>(url: string, body: (nc: NatsConnection)
 
 /**
  * Repeats `body` until it stops throwing. Unlike in a test, a condition that never holds is an ordinary result here, so
- * this gives up sooner than `eventually` and polls less often.
+ * this times out sooner than `eventually` and polls less often.
  */
 export async function settle<T>(body: () => Promise<T>, timeoutMs = settleTimeoutMs): Promise<T> {
   const deadline = Date.now() + timeoutMs;

@@ -9,7 +9,7 @@ import { describeShape, isVolatile } from './streamShapes';
 import type { UsedStream } from './usedStream';
 
 export interface AccountFault {
-  /** What is wrong, and with which stream. */
+  /** Description of the fault, with its stream. It is the same in every run. */
   name: string;
   detail: string;
   /** Whether the user has learned of a problem, by the command's exit code or a record of an unfinished operation. */
@@ -39,7 +39,7 @@ export interface UsedAccount {
 
 /**
  * Continues after a command as production does, and returns all that differs from the ideal. Unlike `checkAftermath`, it
- * goes on after a fault, because a limit that the release has too must not hide a regression in another stream.
+ * continues after a fault, because a limit that the release has too must not hide a regression in another stream.
  */
 export async function findFaults(account: UsedAccount): Promise<AccountFault[]> {
   const { situation, site, nc, commands } = account;

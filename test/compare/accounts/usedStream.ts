@@ -86,7 +86,7 @@ export class UsedStream {
       });
   }
 
-  /** Publishes one message, as an application that goes on if the stream rejects it. */
+  /** Publishes one message, as an application that continues if the stream rejects it. */
   async tryToPublish(): Promise<void> {
     const message = { subject: this.subjects[0]!, payload: this.createPayload('meanwhile') };
     await publishOnce(this.nc, message.subject, message.payload).then(
