@@ -81,9 +81,13 @@ describe('copy latest', () => {
 
   it('warns if the key of an extra set is missing for a standalone copy', async () => {
     const encrypted = await site.backUp('--stream', 'ORDERS', '--recipient', testKey.recipient);
-    const newest = await site.backUp('--stream', 'EVENTS');
+    await site.backUp('--stream', 'EVENTS');
     assert.ok((await site.run(0, ...copy, '--full', '--quiet')).includes(`Warning: Could not copy ${encrypted}`));
-    assertCopied(newest);
+    // A standalone copy is a new set, whose name lacks the suffix of a second backup within one second.
+    assert.deepEqual(
+      site.listSets('offsite').map((set) => readdirSync(join(copyOf(set), 'data'))),
+      [['EVENTS']],
+    );
   });
 
   it('fails after it has copied the other sets if the existing copy of an extra set is damaged', async () => {
