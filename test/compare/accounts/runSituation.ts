@@ -201,13 +201,14 @@ class SituationRun {
     if (isWipe && this.hasOriginInBackup) await deleteStream(this.nc, originName);
   }
 
-  /** Starts a replace or a restore of some streams, and kills it at one of their steps. */
+  /** Starts a replace or a restore of each stream, and kills it before and after the upload in turn. */
   private async killEarlierRun(victims: UsedStream[]): Promise<void> {
     const { command, earlier } = this.situation;
     const isReplace = earlier === 'a killed replace';
     const fate = ({ merge: 'owed', replace: 'removed', restore: 'optional', repair: 'optional' } as const)[command];
-    const killAtStep = this.random.pick([killBeforeUpload, killAfterUpload]);
-    for (const stream of victims) {
+    const offset = this.random.intBelow(2);
+    for (const [index, stream] of victims.entries()) {
+      const killAtStep = (index + offset) % 2 === 0 ? killBeforeUpload : killAfterUpload;
       await (isReplace ? stream.publish('new', 2, fate) : stream.delete());
       const args = [...this.buildCommandLine(isReplace ? 'replace' : 'restore'), ...select([stream.name])];
       const { code } = await this.runAsOwner(true, args, killAtStep(stream.name));
