@@ -162,7 +162,8 @@ export { mergeRevisions, type KnownRevision } from './jobs/entries/mergeRevision
 export { planSelectedEntries } from './jobs/entries/planSelectedEntries';
 export { findOperations, type FoundOperations, type UnfinishedOperation } from './jobs/journal/findOperations';
 export { listAbandonedStreams, listClosedStreams } from './jobs/journal/closedStreams';
-export type { Proposal } from './jobs/recovery/finishInterrupted';
+export type { InterruptedWork, Proposal } from './jobs/recovery/finishInterrupted';
+export type { ReopeningStep } from './jobs/recovery/interrupted/reopenStreams';
 export { createFinishedWork, listStillReserved, type FinishedWork } from './jobs/recovery/interrupted/finishedWork';
 export { mayHaveLeftStreamClosed, resolutionsOf, type Resolution } from './jobs/journal/resolutionsOf';
 export { describeOperation } from './jobs/journal/operationWarnings';

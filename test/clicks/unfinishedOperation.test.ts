@@ -98,7 +98,9 @@ describe('Replace operations whose process was killed', () => {
     await vscode.clickRowButton('Recovery', /^Resolve Operation on EVENTS…/, 'Resolve Unfinished Operation…');
     await vscode.screenshot('unfinished-choices');
     await vscode.pickQuickPick('Finish…');
-    await vscode.waitForDialog(/Finish the operation on stream EVENTS in shop\?.*existing stream will be deleted/);
+    await vscode.waitForDialog(
+      /Finish the operation on stream EVENTS in shop\?.*EVENTS will be deleted.*Up to 1 message will then/,
+    );
     await vscode.screenshot('unfinished-finish');
     await vscode.answerDialog('Delete and Replace');
     await vscode.typeInput('EVENTS');

@@ -51,7 +51,7 @@ describe('A stream that a killed operation has left closed', () => {
     await vscode.clickRowButton('Contexts', /^test/, 'Resolve Unfinished Operation…');
     await vscode.quickPickRow('Finish…').waitFor();
     await vscode.screenshot('closed-own');
-    assert.doesNotMatch(await vscode.view('Contexts').innerText(), /lost/i);
+    assert.doesNotMatch(await vscode.view('Contexts').innerText(), /lost|No streams/i);
     await vscode.pickQuickPick('Roll Back…');
     await vscode.answerDialog('Roll Back');
     await vscode.waitForNotification(/Restored ORDERS/);
@@ -107,7 +107,7 @@ describe('A stream that a killed operation has left closed', () => {
     await deleteStream(site.url(), 'EVENTS');
     await createEvents();
     await (await vscode.treeRow('Contexts', /^Restore Lost Streams…/)).click();
-    await vscode.waitForDialog(/Resolve the unfinished operation on ORDERS in test\?/);
+    await vscode.waitForDialog(/Resolve the operation on stream ORDERS in test\?.*will accept messages again/);
     await vscode.screenshot('closed-reopen');
     await vscode.answerDialog('Resolve');
     await vscode.waitForNotification(/Stream ORDERS accepts messages again/);
@@ -160,7 +160,7 @@ describe('A stream that a killed operation has left closed', () => {
     const vscode = await open(/^Restore Lost Streams…/);
     await (await vscode.treeRow('Contexts', /^Restore Lost Streams…/)).click();
     await vscode.answerDialog('Resolve');
-    await vscode.waitForDialog(/unfinished operation on ORDERS_EU/);
+    await vscode.waitForDialog(/Finish the operation on stream ORDERS_EU/);
     await vscode.answerDialog('Cancel');
     await vscode.waitForNotification(/ORDERS stays closed until it is restored/);
     await vscode.screenshot('closed-declined');

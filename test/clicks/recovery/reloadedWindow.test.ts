@@ -102,7 +102,7 @@ describe('A window that is reloaded while streams are closed', () => {
     await vscode.screenshot('reloaded-replace');
     assert.doesNotMatch(await vscode.view('Contexts').innerText(), /down|lost/);
     await vscode.clickNotification(notification, 'Finish…');
-    await vscode.waitForDialog(/Finish 4 operations in shop\?/);
+    await vscode.waitForDialog(/Finish 4 operations in shop\?.*4 streams \(EMAILS, INVOICES, ORDERS and 1 more\)/);
     await vscode.screenshot('reloaded-replace-plan');
     await vscode.answerDialog('Finish');
     await vscode.waitForNotification(/Restored 4 streams into shop|Resolved 4 of 4 operations/);
@@ -133,7 +133,7 @@ describe('A window that is reloaded while streams are closed', () => {
     await vscode.treeRow('Contexts', /^EVENTSrejects publishers/);
     await vscode.screenshot('reloaded-restore');
     await vscode.clickNotification(notification, 'Resolve Unfinished Operation…');
-    await vscode.waitForDialog(/discard the interrupted restore of EVENTS/);
+    await vscode.waitForDialog(/The interrupted restore of EVENTS will be discarded/);
     await vscode.screenshot('reloaded-restore-plan');
     await vscode.answerDialog('Resolve');
     await vscode.waitForNotification(/Restore EVENTS again/);

@@ -8,7 +8,7 @@ import type { OperationContext } from '../run/operationContext';
 import { describeResolution } from './interrupted/describeResolution';
 import type { FinishedWork } from './interrupted/finishedWork';
 import { planResolution, type ResolutionPlan, type ResolutionRequest } from './interrupted/planResolution';
-import { reopenStreams } from './interrupted/reopenStreams';
+import { reopenStreams, type ReopeningStep } from './interrupted/reopenStreams';
 import { resolveOperations, watchHeartbeats, waveKeyOf } from './interrupted/resolveOperations';
 
 /** A plan that changes a server. */
@@ -22,9 +22,12 @@ export interface Proposal {
   merged: string[];
 }
 
+/** The plan of one recorded operation, or the steps for all operations that have no record. */
+export type InterruptedWork = { plan: ResolutionPlan } | { steps: ReopeningStep[] };
+
 interface FinishRequest extends Omit<ResolutionRequest, 'folder' | 'resolution'>, StreamSelection {
   dryRun?: boolean | undefined;
-  approve(proposal: Proposal): Promise<void>;
+  approve(proposal: Proposal, interrupted: InterruptedWork): Promise<void>;
 }
 
 /**
@@ -39,12 +42,17 @@ export async function finishInterrupted(
   work: FinishedWork,
   ctx: OperationContext,
 ): Promise<void> {
-  const approve = async (lines: string[], streams: string[], toConfirm: string[] = []) => {
+  const approve = async (lines: string[], streams: string[], interrupted: InterruptedWork) => {
+    const toConfirm = 'plan' in interrupted ? listDeletedStreams([interrupted.plan]) : [];
     if (request.dryRun) work.preview.push(...lines);
-    else await request.approve({ lines, streams, toConfirm, merged: toConfirm });
+    else await request.approve({ lines, streams, toConfirm, merged: toConfirm }, interrupted);
     return !request.dryRun;
   };
-  for (const { stream, outcome, text } of await reopenStreams({ ...request, approve }, ctx)) {
+  const reopened = await reopenStreams(
+    { ...request, approve: (lines, streams, steps) => approve(lines, streams, { steps }) },
+    ctx,
+  );
+  for (const { stream, outcome, text } of reopened) {
     if (outcome === 'discarded') work.discarded.push(stream);
     else if (outcome === 'reopened') work.finished.push(text);
     else (outcome === 'reserved' ? work.reserved : work.obstacles).set(stream, { text });
@@ -60,7 +68,7 @@ export async function finishInterrupted(
         try {
           const plan = await planFinish(request, operation, ctx);
           const lines = describeResolution(plan, request.settings.servers);
-          if (await approve(lines, [operation.stream], listDeletedStreams([plan]))) approved.push(plan);
+          if (await approve(lines, [operation.stream], { plan })) approved.push(plan);
         } catch (error) {
           addObstacle(work, operation.stream, error);
         }

@@ -15,14 +15,15 @@ import type { Services } from '../../createServices';
 import type { AbandonedWork, Operations } from '../../services/runs/operations';
 import { countOf, formatFirstNames, joinFirstStreams } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createCommandAction, createStepActions, type NotificationAction, type Notifier } from '../../ui/notify';
+import { createStepActions, type Notifier } from '../../ui/notify';
 import { confirm, pickMany, pickOne, type Choice } from '../../ui/questions/ask';
 import { splitSentences } from '../../ui/shortenNotification';
 import { operationLabel } from '../../ui/texts/operationLabel';
 import { WritePrompts } from '../contexts/writePrompts';
 import { getSingleContext, type Selection } from '../options/selection';
 import { createRestoreAgainAction, promptToFinish, type FinishServices } from '../restore/promptToFinish';
-import { buildResolutionDialog } from './buildResolutionDialog';
+import { buildResolutionDialog } from '../../ui/texts/buildResolutionDialog';
+import { confirmResolution, createResolveAction } from '../restore/confirmResolution';
 import { summarizeResolutions } from './summarizeResolutions';
 
 /** Maximum number of streams that a notification or a prompt names. */
@@ -123,7 +124,7 @@ export class OperationPrompts {
   ): Promise<void> {
     const title = t('Resolve Unfinished Operation');
     const only = operations.length === 1 ? operations[0] : undefined;
-    const streams = formatFirstNames([...new Set(operations.map(({ stream }) => stream))], maxNames);
+    const streams = formatFirstNames([...new Set(operations.map(({ stream }) => stream))].sort(compareNames), maxNames);
     const prompt = only ? operationLabel(only) : t('Unfinished operations on {0} in {1}', streams, context);
     const choice = await pickOne<Resolution | 'dismiss' | 'select' | 'reopen'>(title, prompt, [
       ...listResolutionChoices(operations),
@@ -139,6 +140,7 @@ export class OperationPrompts {
     if (choice === 'reopen') await this.resolveWithoutRecord(context, unrecorded);
     else if (choice === 'select') {
       const choices = operations.map((value) => ({ label: value.stream, detail: describeOperation(value), value }));
+      choices.sort((a, b) => compareNames(a.label, b.label));
       const selected = await pickMany(title, t('Select the streams to resolve first'), choices);
       if (selected !== undefined) await this.chooseResolution(context, selected);
     } else if (choice === 'dismiss') await this.dismiss(only!);
@@ -186,8 +188,8 @@ export class OperationPrompts {
   }
 
   private async confirmAndResolve(context: string, planned: ResolutionPlans, resolution: Resolution): Promise<void> {
-    const { question, detail, button } = buildResolutionDialog(context, planned, resolution, formatPath);
-    if (!(await confirm(question, detail, button))) return;
+    const dialog = buildResolutionDialog(context, planned, resolution, formatPath);
+    if (!(await confirmResolution(this.services, context, dialog))) return;
     const permit = await this.writes.requestPermit(
       context,
       t('Resolve Unfinished Operation'),
@@ -219,10 +221,6 @@ async function chooseContext(contexts: readonly string[]): Promise<string | unde
 function createReopenChoice(streams: string[]): Choice<'reopen'> {
   const label = t('Resolve {0}…', joinFirstStreams(streams, maxNames));
   return { label, detail: t('End the operation of a plain restore or of another machine.'), value: 'reopen' };
-}
-
-function createResolveAction(context: string): NotificationAction {
-  return createCommandAction(t('Resolve Unfinished Operation…'), 'resolveOperation', { context });
 }
 
 /** Returns the text of the notification about a context. Its first sentence names the streams that may be closed. */
@@ -260,9 +258,11 @@ function describeFinish({ kind, isRepair }: UnfinishedOperation): string {
 
 /** Returns what the user confirms by typing a name. Undefined if the plans delete nothing. */
 function describeDeletions({ plans }: ResolutionPlans) {
-  const streams = listStreamsToConfirm(plans);
+  const streams = listStreamsToConfirm(plans).sort(compareNames);
   if (streams.length === 0) return undefined;
-  const deleted = plans.flatMap(({ deletesStream, operation }) => (deletesStream ? operation.stream : []));
+  const deleted = plans
+    .flatMap(({ deletesStream, operation }) => (deletesStream ? operation.stream : []))
+    .sort(compareNames);
   const trimmed = streams.filter((stream) => !deleted.includes(stream));
   const effects = [
     ...(deleted.length > 0 ? [t('{0} will be deleted.', joinFirstStreams(deleted, maxNames))] : []),

@@ -1,23 +1,27 @@
+import { workspace } from 'vscode';
 import {
   assessRestore,
   BackupError,
   createFinishedWork,
   finishInterrupted,
   type FinishedWork,
+  type InterruptedWork,
   type Proposal,
   type RepairRequest,
 } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import { summarizeJudgement } from '../../ui/describeFindings';
-import { formatFirstNames, joinFirstStreams } from '../../ui/format';
+import { joinFirstStreams } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, createStepActions, type NotificationAction } from '../../ui/notify';
-import { confirm, runPromptSteps } from '../../ui/questions/ask';
+import { runPromptSteps } from '../../ui/questions/ask';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { WritePrompts } from '../contexts/writePrompts';
+import { buildReopeningDialog, buildResolutionDialog } from '../../ui/texts/buildResolutionDialog';
+import { confirmResolution } from './confirmResolution';
 
-export type FinishServices = Pick<Services, 'transfers' | 'guard' | 'requests' | 'notifier'>;
+export type FinishServices = Pick<Services, 'transfers' | 'guard' | 'requests' | 'notifier' | 'reports'>;
 
 /**
  * Finishes the interrupted merges and repairs of a context, and reopens the streams that another machine has left closed.
@@ -26,14 +30,15 @@ export type FinishServices = Pick<Services, 'transfers' | 'guard' | 'requests' |
  * @throws BackupError `cancelled` if the user declines.
  */
 export async function promptToFinish(
-  { transfers, guard, requests, notifier }: FinishServices,
+  services: FinishServices,
   context: string,
   { streams, exclude }: Pick<RepairRequest, 'streams' | 'exclude'>,
 ): Promise<FinishedWork> {
+  const { transfers, requests, notifier } = services;
   const work = createFinishedWork();
   let wasApproved = false;
-  const approve = async (proposal: Proposal) => {
-    if (!(await confirmProposal(new WritePrompts(guard), context, proposal)))
+  const approve = async (proposal: Proposal, interrupted: InterruptedWork) => {
+    if (!(await confirmProposal(services, context, proposal, interrupted)))
       throw new BackupError('cancelled', t('The operation was left unfinished.'));
     wasApproved = true;
   };
@@ -71,15 +76,21 @@ export function createRestoreAgainAction(context: string): NotificationAction {
 }
 
 async function confirmProposal(
-  writes: WritePrompts,
+  services: FinishServices,
   context: string,
-  { lines, streams, toConfirm }: Proposal,
+  { toConfirm }: Proposal,
+  interrupted: InterruptedWork,
 ): Promise<boolean> {
+  const writes = new WritePrompts(services.guard);
   writes.assertWritable(context);
   const title = t('Resolve Unfinished Operation');
-  const question = t('Resolve the unfinished operation on {0} in {1}?', formatFirstNames(streams, 3), context);
-  if (!(await confirm(question, lines.map((line) => escapeInvisible(line.trim())).join('\n'), t('Resolve'))))
-    return false;
+  const dialog =
+    'steps' in interrupted
+      ? buildReopeningDialog(context, interrupted.steps)
+      : buildResolutionDialog(context, { plans: [interrupted.plan], problems: [] }, 'finish', (path) =>
+          workspace.asRelativePath(path),
+        );
+  if (!(await confirmResolution(services, context, dialog))) return false;
   if ((await writes.requestPermit(context, title)) === undefined) return false;
   const steps = toConfirm.map((stream) =>
     createTypedConfirmationStep(

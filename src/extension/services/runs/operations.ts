@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { EventEmitter, type Disposable, type Event } from 'vscode';
 import {
   autoNextSequence,
+  compareNames,
   describeOperation,
   dismissOperation,
   listAbandonedStreams,
@@ -84,13 +85,13 @@ export class Operations implements Disposable {
     return (this.pendingRead = this.pendingRead.then(() => this.read()));
   }
 
-  /** Returns the streams that an operation of any machine may have left missing or closed, each with its description. */
+  /** Returns the streams that an operation of any machine may have left missing or closed, each with its description, sorted by name. */
   closedStreamsOf(context: string): ReadonlyMap<string, string> {
     const closed = new Map([...(this.fenced.get(context) ?? [])].map(([name, { description }]) => [name, description]));
     for (const operation of this.interrupted)
       if (operation.context === context && mayHaveLeftStreamClosed(operation))
         closed.set(operation.stream, describeOperation(operation));
-    return closed;
+    return new Map([...closed].sort(([a], [b]) => compareNames(a, b)));
   }
 
   /** Returns whether a context has closed streams, and a process is known to be working on each of them. */

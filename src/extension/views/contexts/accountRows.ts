@@ -45,6 +45,8 @@ export class AccountRows {
   private account: Row | undefined;
   /** Stream rows by name, in sorted order. */
   private streams: ReadonlyMap<string, StreamRow> = new Map();
+  /** Whether the latest listing had a stream behind a fence, which is missing while it is replaced. */
+  private hasClosedStreams = false;
   /** Error row that explains why the streams could not be listed. */
   private listingErrorRow: Row | undefined;
   private isObsolete = false;
@@ -60,10 +62,11 @@ export class AccountRows {
   get rows(): readonly Row[] {
     if (this.account === undefined) return [];
     if (this.listingErrorRow !== undefined) return [this.account, this.listingErrorRow];
-    return [
-      this.account,
-      ...(this.streams.size === 0 ? [new InfoRow(this.parent, t('No streams'))] : this.streams.values()),
-    ];
+    const isEmpty =
+      this.streams.size === 0 &&
+      !this.hasClosedStreams &&
+      !this.services.operations?.closedStreamsOf(this.parent.context).size;
+    return [this.account, ...(isEmpty ? [new InfoRow(this.parent, t('No streams'))] : this.streams.values())];
   }
 
   streamRow(stream: string): StreamRow | undefined {
@@ -161,6 +164,8 @@ export class AccountRows {
     const outage = describeOutage(counted, closed);
     if (outage !== this.outage) changed.push(this.parent);
     this.outage = outage;
+    if (rows.length === 0 && this.hasClosedStreams !== closed.size > 0) changed.push(this.parent);
+    this.hasClosedStreams = closed.size > 0;
     const isSame = rows.length === before.size && rows.every(([name]) => before.has(name));
     if (isSame && this.account !== undefined && this.listingErrorRow === undefined) {
       // Many rows can become outdated at the same time, so update only a batch of rows on each refresh.

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { noteSummaries, type ResolutionPlan, type StreamResolution } from '../../../../src/engine';
-import { buildResolutionDialog } from '../../../../src/extension/commands/interrupted/buildResolutionDialog';
+import { noteSummaries, type PlanWarning, type ResolutionPlan, type StreamResolution } from '../../../../src/engine';
+import { buildReopeningDialog, buildResolutionDialog } from '../../../../src/extension/ui/texts/buildResolutionDialog';
 import { summarizeResolutions } from '../../../../src/extension/commands/interrupted/summarizeResolutions';
 
 const asIs = (path: string) => path;
@@ -19,25 +19,55 @@ describe('the dialog that confirms several resolutions', () => {
   const restorePlanOf = (stream: string, deletesStream = false) => {
     const note = { kind: 'rewound', text: `The consumer of ${stream} is rewound.` };
     const plan = { streams: [{ expected: { messages: 2 }, warnings: [note] }] };
-    return planOf(stream, { restore: { request: { source: 'set' }, plan }, deletesStream, warnings: [note.text] });
+    return planOf(stream, { restore: { request: { source: 'set' }, plan }, deletesStream, warnings: [note] });
   };
 
   it('states each step and each routine warning once', () => {
     const { question, detail, button } = finish([restorePlanOf('A'), restorePlanOf('B')]);
     assert.deepEqual([question, button], ['Finish 2 operations in shop?', 'Finish']);
     assert.deepEqual(detail.split('\n\n'), [
-      'A (2 messages) and B (2 messages) will be restored from set.',
+      'A and B will be restored from set, with 4 messages.',
       noteSummaries.rewound,
     ]);
   });
 
-  it('states for each stream how many messages are removed', () => {
-    const planRemoval = (stream: string, count: number) => {
-      const note = { kind: 'newerRemoved', text: `${count} messages are newer than the backup.` };
-      const plan = { streams: [{ expected: { messages: 2 }, warnings: [note] }] };
-      return planOf(stream, { restore: { request: { source: 'set' }, plan }, warnings: [note.text] });
-    };
-    assert.match(finish([planRemoval('A', 445), planRemoval('B', 7)]).detail, /^A: 445 messages[^]*^B: 7 messages/m);
+  const replacePlanOf = (stream: string, warnings: PlanWarning[] = []) =>
+    planOf(stream, {
+      restore: {
+        request: { source: 'set' },
+        plan: { streams: [{ expected: { messages: 2 }, replaces: { lostMessages: 7 } }] },
+      },
+      deletesStream: true,
+      warnings: [{ kind: 'newerRemoved', text: `${stream} has newer messages.` }, ...warnings],
+    });
+
+  it('states totals and the first names in order, and has each stream in its report', () => {
+    const { detail, report = '' } = finish(['E', 'B', 'D', 'A', 'C'].map((stream) => replacePlanOf(stream)));
+    assert.deepEqual(detail.split('\n\n'), [
+      '5 streams (A, B, C and 2 more) will be deleted, and restored from set, with 10 messages.',
+      'Up to 35 messages will then exist only in a safety backup.',
+    ]);
+    assert.match(report, /## D\n\n- D will be deleted.*\n- D has newer messages\.\n\n## E/);
+  });
+
+  it('keeps its length if each of many streams has its own backup, warning and problem', () => {
+    const names = Array.from({ length: 500 }, (_, index) => `S${index}`);
+    const plans = names.map((stream) => replacePlanOf(stream, [`${stream} is late.`, { kind: 'pause', text: stream }]));
+    for (const { restore, operation } of plans) restore!.request.source = operation.stream;
+    const { detail, report = '' } = finish(
+      plans,
+      names.map((stream) => `Other ${stream}: Cannot finish.`),
+    );
+    const paragraphs = detail.split('\n\n');
+    assert.ok(paragraphs.length <= 12, detail);
+    assert.match(paragraphs[0] ?? '', /from 500 different backups, with 1,000 messages/);
+    assert.deepEqual(paragraphs.slice(2, 4), ['This leaves out 500 other operations.', noteSummaries.pause]);
+    assert.equal(paragraphs.at(-1), `Also read ${500 - (paragraphs.length - 5)} more warnings in the details.`);
+    assert.match(report, /S499 is late[^]*Other S499: Cannot finish/);
+  });
+
+  it('has no report if it leaves nothing out', () => {
+    assert.equal(finish([planOf('A', { warnings: ['It is late.'] })]).report, undefined);
   });
 
   it('names the streams of a warning that not all of them have', () => {
@@ -47,11 +77,33 @@ describe('the dialog that confirms several resolutions', () => {
   it('names the deletion on its button if any plan deletes a stream', () => {
     const { detail, button } = finish([restorePlanOf('A'), restorePlanOf('B', true)]);
     assert.equal(button, 'Delete and Replace');
-    assert.match(detail, /^B \(2 messages\) will be deleted/m);
+    assert.match(detail, /^B will be deleted/m);
   });
 
   it('lists the operations that have no plan', () => {
     assert.match(finish([planOf('A')], ['B: Cannot finish.']).detail, /B: Cannot finish\./);
+  });
+});
+
+describe('the dialog for operations without a record', () => {
+  it('states each consequence once', () => {
+    const discard = (stream: string) => ({
+      stream,
+      action: 'discard' as const,
+      isFollowed: stream === 'C',
+      origin: '',
+    });
+    const { question, detail } = buildReopeningDialog('shop', [
+      discard('C'),
+      { ...discard('B'), action: 'open' },
+      discard('A'),
+    ]);
+    assert.equal(question, 'Resolve 3 operations in shop?');
+    assert.deepEqual(detail.split('\n\n'), [
+      'The interrupted restore of A and C will be discarded. Run it again before you start the publishers.',
+      'C will stay closed until then, because mirrors and sourcing streams could skip new messages.',
+      'B will accept messages again.',
+    ]);
   });
 });
 

@@ -26,6 +26,9 @@ export function describeResolution(
     ...(restore !== undefined && restore.plan === undefined
       ? [`  restore ${operation.stream} from ${restore.request.source}`]
       : []),
-    ...warnings.filter((warning) => !shown.includes(warning)).map((warning) => `    ${warning}`),
+    ...warnings
+      .map(textOfWarning)
+      .filter((warning) => !shown.includes(warning))
+      .map((warning) => `    ${warning}`),
   ];
 }

@@ -37,7 +37,7 @@ import { readDeletedLastSequence, warnOfDeletedSequences } from '../../restore/p
 import { planLimitReset, type LimitReset } from './limitReset';
 import { listSafetyMerges, type MergeResolution } from './mergeResolution';
 import { describeLeftover } from './uploadLeftover';
-import { textOfWarning } from '../../run/planNotes';
+import { toDetail, type PlanWarning } from '../../run/planNotes';
 
 export interface ResolutionRequest extends Omit<SafetyBackupRequest, 'server'>, Pick<RestoreRequest, 'nextSequence'> {
   /** Absolute path of the operation's folder. */
@@ -66,7 +66,7 @@ export interface ResolutionPlan {
   isVacant: boolean;
   /** True if the resolution deletes the existing stream, which requires confirmation. */
   deletesStream: boolean;
-  warnings: string[];
+  warnings: PlanWarning[];
 }
 
 interface UploadState extends Pick<ResolutionPlan, 'isVacant'> {
@@ -178,7 +178,7 @@ async function planSteps(
     restore: { request: restore, plan },
     deletesStream: planned?.action === 'replace',
     warnings: [
-      ...(planned?.warnings.map(textOfWarning) ?? []),
+      ...(planned?.warnings ?? []),
       ...warnings,
       ...deleted.warnings,
       ...warnOfDeletedSequences(deleted.lastSeq, plan.streams),
@@ -209,8 +209,10 @@ async function planMergeResolution(
   const leftover = isOriginalDeleted && !isVacant ? await describeLeftover(request, stream, ctx) : undefined;
   const warnings = [
     ...(leftover === undefined ? [] : [leftover]),
-    `Stream ${stream} keeps any messages that it has now, and gets the missing ones from ${joinNames(requests.map(({ source }) => source))}. ` +
-      'Newer messages may be renumbered, consumers may receive messages again, and jobs that a work queue has finished since the interruption return.',
+    toDetail(
+      `Stream ${stream} keeps any messages that it has now, and gets the missing ones from ${joinNames(requests.map(({ source }) => source))}.`,
+    ),
+    'Newer messages may be renumbered, consumers may receive messages again, and jobs that a work queue has finished since the interruption return.',
   ];
   // The first merge into a vacant name is a restore.
   const deletesStream = !isVacant || requests.length > 1;
@@ -252,7 +254,7 @@ async function findOriginalStream(api: JetStreamApi, operation: UnfinishedOperat
   return {
     server: identifyServer(api, [live]),
     isPaused,
-    warnings: (await planIntakeWarnings(api, config, kind === 'delete' ? kind : 'replace')).map(textOfWarning),
+    warnings: await planIntakeWarnings(api, config, kind === 'delete' ? kind : 'replace'),
   };
 }
 

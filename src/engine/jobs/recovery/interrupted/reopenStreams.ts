@@ -31,7 +31,7 @@ interface ReopenRequest extends StreamSelection, Pick<SafetyBackupRequest, 'sett
   /** Whether to free a name even if that lets a follower skip messages. Default: false. */
   isRollback?: boolean;
   /** Returns whether to run a plan. */
-  approve(lines: string[], streams: string[]): Promise<boolean>;
+  approve(lines: string[], streams: string[], steps: ReopeningStep[]): Promise<boolean>;
 }
 
 /** The result for a stream whose operation has no record in this location. */
@@ -51,6 +51,13 @@ interface Reopening {
   action: 'open' | 'discard' | 'removeFence';
   /** Whether a follower may have read the discarded upload, and would skip the first messages of an empty stream. */
   isFollowed: boolean;
+}
+
+/** One stream of a plan, for a front end that has its own wording. */
+export interface ReopeningStep extends Omit<Reopening, 'fence'> {
+  stream: string;
+  /** The description of the operation, which names any safety backup. */
+  origin: string;
 }
 
 /**
@@ -91,6 +98,7 @@ export async function reopenStreams(request: ReopenRequest, ctx: OperationContex
   const isApproved = await request.approve(
     lines,
     plans.map(({ fence }) => fence.state.stream),
+    plans.map(({ fence, ...step }) => ({ ...step, stream: fence.state.stream, origin: describeFence(fence) })),
   );
   for (const plan of plans) {
     const { fence } = plan;
