@@ -50,6 +50,13 @@ export const intendedDifferences: readonly IntendedDifference[] = [
   },
   {
     releases: ['0.8.0'],
+    // 0.8.0 kept the first copies of these followers, but lost their backlogs.
+    title: /^2\.1[0-4]\./,
+    fault: /interest (mirror|sourcing stream), a durable and a named consumer, .* delivers wrongly/,
+    sentence: 'Such a stream is uploaded as in 0.7.0, and the plan warns.',
+  },
+  {
+    releases: ['0.8.0'],
     title: /^a template .*, its \.json file/,
     fault: /exits with 0 instead|also creates \w+ ORDERS_DEV$|no longer creates \w+ (?!ORDERS_DEV$|BASE$)/,
     sentence: "With 0.8.0, such a file was an error, or was deployed under its placeholder's name.",

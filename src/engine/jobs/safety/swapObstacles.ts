@@ -63,7 +63,7 @@ export async function findFenceObstacle(
   const replies = await orDenial(
     Promise.all([
       dryRunReservation(api, { name, storage: config.storage ?? 'file', max_bytes: addedBytes + 1n }),
-      mayDeleteAnyStream(api),
+      orFalseWithoutReply(() => assertMayDelete(api, generateUnusedName()).then(() => true)),
       dryRunStream(api, { name }),
       api.findStream(generateUnusedName()),
     ]),
@@ -82,16 +82,15 @@ export async function findFenceObstacle(
 }
 
 /**
- * Returns false if a deletion gets no reply, as behind a leaf node that does not forward it. A timeout is retried once,
+ * Returns the result of a probe, or false if it gets no reply, as behind a leaf node that does not forward it. A timeout is retried once,
  * because a cluster does not reply during an election either.
  */
-async function mayDeleteAnyStream(api: JetStreamApi): Promise<boolean> {
+export async function orFalseWithoutReply(probe: () => Promise<boolean>): Promise<boolean> {
   try {
-    await retry(() => assertMayDelete(api, generateUnusedName()), {
+    return await retry(probe, {
       delayMs: 0,
       shouldRetry: (error, attempts) => attempts === 1 && toBackupError(error).code === 'timeout',
     });
-    return true;
   } catch (error) {
     const { code } = toBackupError(error);
     if (code === 'jetStreamNotEnabled' || code === 'timeout') return false;

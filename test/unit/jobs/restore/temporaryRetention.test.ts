@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { findRelaxedLimits } from '../../../../src/engine/jobs/restore/checks/findRelaxedLimits';
 import { mayDiscardNewMessages } from '../../../../src/engine/jobs/restore/plan/planClosedSwap';
 import type { PlannedUpload } from '../../../../src/engine/jobs/restore/plan/restorePlan';
+import { hasRoomForCopies } from '../../../../src/engine/jobs/restore/plan/withRoomForCopies';
 import type { ArchiveSummary, ConsumerSnapshot } from '../../../../src/engine/model';
 import { serverRules } from '../../../../src/engine/nats/api/serverRules';
 
@@ -41,6 +42,25 @@ describe('the temporary limits retention of an interest stream in a cluster', ()
       assert.equal(isRelaxed({ mirror, num_replicas: 3, ...limit }, [durable, filtered]), false);
       assert.equal(isRelaxed({ mirror, num_replicas: 3, ...limit }, [durable]), true);
     }
+  });
+
+  it('applies to a follower with a filtered consumer if its limits are out of reach', () => {
+    const config = { name: 'A', retention: 'interest' as const, mirror, num_replicas: 3, max_bytes: 100_000_000 };
+    const hasRoom = (changes: object, origin?: { messages: number; bytes: number }) =>
+      hasRoomForCopies(
+        { ...config, ...changes },
+        new Map([['A', { messages: 40, bytes: 1600 }], ...(origin ? [['ORIGIN', origin] as const] : [])]),
+      );
+    const small = { messages: 100, bytes: 4000 };
+    assert.equal(hasRoom({}, small), true);
+    assert.equal(hasRoom({}, { ...small, bytes: 50_000_000 }), false);
+    assert.equal(hasRoom({ max_msgs: 1000 }, small), false);
+    assert.equal(hasRoom({ mirror: { ...mirror, external: { api: 'other' } } }, small), false);
+    assert.equal(hasRoom({}), false);
+
+    const summary = { format: 'v1', messages: 1, consumers: [filtered as ConsumerSnapshot] } as ArchiveSummary;
+    const stream = { config, summary, missingConsumers: [], hasRoomForCopies: true };
+    assert.equal(findRelaxedLimits(stream, { rules: serverRules('2.14.11'), clustered: true }).length, 1);
   });
 
   it('applies to an omitted consumer, unless an ephemeral one would lose its replicas', () => {

@@ -27,7 +27,7 @@ export const subjectLimitReason =
  * consumers if a limit is lowered, but a restore applies the limit to them. `listUploadVariants` decides on `max_bytes`.
  */
 export function findRelaxedLimits(
-  { config, summary, missingConsumers, keepsRetention }: Omit<StreamToRestore, 'state'>,
+  { config, summary, missingConsumers, keepsRetention, hasRoomForCopies = false }: Omit<StreamToRestore, 'state'>,
   { rules, clustered }: Pick<TargetServer, 'rules' | 'clustered'>,
 ): RelaxedLimit[] {
   const limits: RelaxedLimit[] = [];
@@ -55,7 +55,7 @@ export function findRelaxedLimits(
     config.retention === 'interest' &&
     !keepsRetention &&
     (clustered
-      ? findClusterInterestRisk(config, summary, missingConsumers, rules)
+      ? findClusterInterestRisk({ config, summary, missingConsumers, hasRoomForCopies }, rules)
       : findInterestRisk(config, summary, missingConsumers, rules));
   if (reason) limits.push({ field: 'retention', relaxed: 'limits', planned: 'interest', reason });
   return limits;
@@ -63,9 +63,12 @@ export function findRelaxedLimits(
 
 /** Returns why a cluster would remove needed messages from an interest stream during its upload, if it would. */
 function findClusterInterestRisk(
-  config: StreamConfig,
-  { messages, consumers }: ArchiveSummary,
-  lateConsumers: readonly ConsumerSnapshot[],
+  {
+    config,
+    summary: { messages, consumers },
+    missingConsumers: lateConsumers,
+    hasRoomForCopies,
+  }: Omit<StreamToRestore, 'state'>,
   rules: ServerRules,
 ): string | undefined {
   if (!rules.canUpdateRetention) return undefined;
@@ -73,8 +76,9 @@ function findClusterInterestRisk(
   const all = [...consumers, ...lateConsumers];
   // With limits retention, an ephemeral consumer gets one replica. If it keeps that, the other replicas remove its backlog.
   const keepsReplicas = all.every(isDurable) || rules.retentionUpdateScalesConsumers;
+  const keepsBacklog = keepsReplicas && (hasRoomForCopies === true || !mayEvictBacklog(config, all));
   // A follower cannot be closed, and starts to copy immediately.
-  if (isReplicated && copiesMessages(config) && all.some(isDurable) && keepsReplicas && !mayEvictBacklog(config, all))
+  if (isReplicated && copiesMessages(config) && all.some(isDurable) && keepsBacklog)
     return 'its replicas would otherwise discard the messages that it copies before they have its consumers';
   // An ephemeral consumer would get too few replicas. A closed upload starts with one anyway.
   if (isReplicated && !all.every(isDurable)) return undefined;

@@ -29,6 +29,8 @@ export interface StreamToRestore {
   isRecreation?: boolean;
   /** See `PlannedUpload.keepsRetention`. */
   keepsRetention?: boolean | undefined;
+  /** See `PlannedUpload.hasRoomForCopies`. */
+  hasRoomForCopies?: boolean | undefined;
   isRepair?: boolean | undefined;
 }
 

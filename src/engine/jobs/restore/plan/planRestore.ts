@@ -71,6 +71,7 @@ import { planServerOwnedObjects } from './serverOwnedObjects';
 import { planRollbackSpace, planServerSpace } from './space/planSpace';
 import { planUpdates } from './updateExisting';
 import { verifySources, type FindChanges } from './verifySources';
+import { withRoomForCopies } from './withRoomForCopies';
 
 /** A restore request whose source may be open already. */
 export type PlanRequest = Omit<RestoreRequest, 'source'> & { source: string | OpenedBackup };
@@ -203,8 +204,10 @@ async function createPlan(
     const preparedStreams = raiseToOriginLimits(
       [
         ...merges.archives.map((each) => prepareMergedUpload(each, server)),
-        ...(await inParallel(uploads, maxConcurrentApiRequests, async (each) =>
-          request.isRecreation || listed.has(each.name) ? each : await probeRetention(api, each),
+        ...(await inParallel(
+          withRoomForCopies(uploads, listing.streams, earlierUploads),
+          maxConcurrentApiRequests,
+          async (each) => (request.isRecreation || listed.has(each.name) ? each : await probeRetention(api, each)),
         )),
       ],
       server,
@@ -366,6 +369,7 @@ async function planStream(
       state: toStreamState(source.state),
       missingConsumers,
       keepsRetention: upload.keepsRetention,
+      hasRoomForCopies: upload.hasRoomForCopies,
       isRepair: request.isRepair,
     };
     const check = await checkAgainstServer({ ...toRestore, isRecreation: request.isRecreation === true }, server);

@@ -351,6 +351,8 @@ export interface PlannedUpload {
   preparedV1?: RewrittenArchive | undefined;
   /** Set if an interest stream is uploaded with its own retention, because the user could not set a temporary one back. */
   keepsRetention?: true;
+  /** Set if a follower stays below its size limits, even if it copies all messages of its origins. */
+  hasRoomForCopies?: true;
   /** See `splitIntoSmallBlocks`. */
   usesSmallBlocks?: true;
 }

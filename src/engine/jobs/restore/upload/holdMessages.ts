@@ -5,7 +5,7 @@ import { retryRequest } from '../../server/retryRequest';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
-import { awaitGroups, readGroups } from './readGroups';
+import { awaitGroups, readConsumerGroups, readGroups } from './readGroups';
 import type { Shortfall } from './withShortfall';
 
 /** Name of the consumer of {@link holdMessages}. */
@@ -36,7 +36,7 @@ export async function holdMessages(api: JetStreamApi, stream: string, replicas: 
 /** Waits until every replica of an interest stream has its consumers, without which it would discard new messages. Never throws. */
 export async function awaitConsumerReplicas(api: JetStreamApi, upload: PlannedUpload): Promise<Shortfall> {
   const { name, num_replicas: replicas = 1 } = upload.config;
-  if (await awaitGroups(() => readGroups(api, upload, replicas))) return { differences: [], nextSteps: [] };
+  if (await awaitGroups(() => readConsumerGroups(api, upload, replicas))) return { differences: [], nextSteps: [] };
   return {
     differences: diffValues('configuration', 'replicas of its consumers', replicas, 'unconfirmed'),
     nextSteps: [describeUnreplicatedInterest(name)],

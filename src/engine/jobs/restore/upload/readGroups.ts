@@ -41,6 +41,12 @@ export async function readGroups(api: JetStreamApi, upload: PlannedUpload, repli
   return [own, ...consumers.flat()];
 }
 
+/** Returns the groups of the consumers. The stream's own replicas need not have caught up, but it must have a quorum. */
+export async function readConsumerGroups(api: JetStreamApi, upload: PlannedUpload, replicas: number): Promise<Group[]> {
+  const [own, ...consumers] = await readGroups(api, upload, replicas);
+  return own && !hasQuorum(own) ? [own] : consumers;
+}
+
 /** Returns whether all groups get their replicas in time. */
 export async function awaitGroups(read: () => Promise<Group[]>, signal?: AbortSignal): Promise<boolean> {
   const deadline = performance.now() + replicaStallTimeoutMs;

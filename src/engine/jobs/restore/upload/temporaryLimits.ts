@@ -14,7 +14,7 @@ import { retryRequest } from '../../server/retryRequest';
 import type { RelaxedLimit } from '../checks/findRelaxedLimits';
 import { listDurableConsumers, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
-import { awaitGroups, groupPollIntervalMs, hasQuorum, readGroups } from './readGroups';
+import { awaitGroups, groupPollIntervalMs, readConsumerGroups } from './readGroups';
 
 /** Time in which a cluster assigns the consumers of an archive, which it starts to do after its reply. */
 const consumerAssignmentTimeoutMs = 10_000;
@@ -125,12 +125,7 @@ async function assertConsumersReplicated(api: JetStreamApi, upload: PlannedUploa
   const { name, num_replicas: replicas = 1 } = upload.config;
   if (replicas <= 1) return;
   const current = { ...upload, config: { ...upload.config, retention: 'limits' as const } };
-  // The stream's own replicas need not have caught up.
-  const readConsumers = async () => {
-    const [own, ...consumers] = await readGroups(api, current, replicas);
-    return own && !hasQuorum(own) ? [own] : consumers;
-  };
-  if (await awaitGroups(readConsumers, signal)) return;
+  if (await awaitGroups(() => readConsumerGroups(api, current, replicas), signal)) return;
   throw new BackupError('timeout', `The consumers of stream ${name} do not have all their replicas yet.`);
 }
 
