@@ -1,4 +1,4 @@
-import type { NextStep, RestoreStep } from '../engine';
+import type { NextStep, RestoreStep, RunOptions } from '../engine';
 import { placement } from './commandTable';
 import { formatFlag, repeatFlags } from './formatFlags';
 import type { Invocation } from './readArguments';
@@ -23,12 +23,37 @@ function selectCorrections({ config, replicas }: Pick<RestoreStep, 'config' | 'r
   return { ...(config && { config }), ...(replicas && { replicas: String(replicas) }) };
 }
 
+/** Returns the flags of an interrupted run. */
+function toRunFlags({
+  config,
+  replicas,
+  cluster,
+  tags,
+  until,
+  subjects,
+  nextSequence,
+  outputs,
+}: RunOptions): Invocation['flags'] {
+  const flags = {
+    config,
+    replicas,
+    cluster,
+    tag: tags,
+    until,
+    subject: subjects,
+    'next-sequence': nextSequence || undefined,
+  };
+  const specified = Object.entries(flags).filter(([, value]) => value !== undefined);
+  return { ...Object.fromEntries(specified), ...(outputs === 'active' && { 'keep-outputs': true }) };
+}
+
 export function formatRestoreFlags(step: RestoreStep, invocation: Invocation): string[] {
-  const kept = step.isAlternative ? invocation.flags : selectTargetFlags(invocation);
+  const inherited = step.isAlternative ? invocation.flags : selectTargetFlags(invocation);
+  const kept = step.options ? toRunFlags(step.options) : inherited;
   // The step's choice is about the original stream, not about a copy.
   const existing = (kept['rename-to'] === undefined ? step.existing : undefined) ?? kept.existing;
   // A suggested replace never reuses sequences.
-  const nextSequence = kept['next-sequence'] ?? (existing?.startsWith('replace') ? 'auto' : undefined);
+  const nextSequence = kept['next-sequence'] ?? (existing?.startsWith('replace') && !step.options ? 'auto' : undefined);
   const exclude = [...(step.streams === undefined ? (kept.exclude ?? []) : []), ...(step.exclude ?? [])];
   const options = {
     ...kept,
@@ -52,6 +77,9 @@ export function formatRepairFlags(step: NextStep & { kind: 'repair' }, invocatio
     ...formatFlag('stream', step.streams),
     ...formatFlag('exclude', step.exclude),
     ...formatFlag('existing', step.existing),
-    ...repeatFlags({ ...selectTargetFlags(invocation), ...selectCorrections(step) }, targetFlags),
+    ...repeatFlags(
+      { ...(step.options ? toRunFlags(step.options) : selectTargetFlags(invocation)), ...selectCorrections(step) },
+      targetFlags,
+    ),
   ];
 }

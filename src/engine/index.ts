@@ -161,7 +161,15 @@ export { findBucketByName } from './jobs/entries/bucketRun';
 export { mergeRevisions, type KnownRevision } from './jobs/entries/mergeRevisions';
 export { planSelectedEntries } from './jobs/entries/planSelectedEntries';
 export { findOperations, type FoundOperations, type UnfinishedOperation } from './jobs/journal/findOperations';
-export { listAbandonedStreams, listClosedStreams } from './jobs/journal/closedStreams';
+export { listClosedStreams, listFences, listUploadsOfPlainRestores } from './jobs/journal/closedStreams';
+export { findFence, heartbeatOf, isKnownAbandoned, type FoundFence } from './jobs/journal/fenceState';
+export { restoredNamesOf, type RunStep } from './jobs/journal/runSteps';
+export {
+  listFinishingSteps,
+  outlineMissingStreams,
+  type MissingStreamRestore,
+} from './jobs/restore/missingStreamRestore';
+export { hasExited, identifyProcess, type Owner } from './disk/owner';
 export type { InterruptedWork, Proposal } from './jobs/recovery/finishInterrupted';
 export type { ReopeningStep } from './jobs/recovery/interrupted/reopenStreams';
 export { createFinishedWork, listStillReserved, type FinishedWork } from './jobs/recovery/interrupted/finishedWork';
@@ -360,7 +368,7 @@ export {
 export { connectServer } from './nats/connection/connect';
 export { readOnlyContextError } from './nats/connection/readOnly';
 export { ServerConnection, type ConnectionStatus } from './nats/connection/serverConnection';
-export { collectSteps, createRepairStep, type NextStep, type RestoreStep } from './nextStep';
+export { collectSteps, createRepairStep, type NextStep, type RestoreStep, type RunOptions } from './nextStep';
 export { RateLimiter, type Emit, type Phase, type RunProgress, type Wait } from './progress';
 export type {
   BucketComparison,

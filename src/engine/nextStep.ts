@@ -11,7 +11,15 @@ export type NextStep = StepAction & {
 
 type StepAction =
   /** Plans and runs the repair of lost streams. Without `streams`, the plan selects them. */
-  | { kind: 'repair'; streams?: string[]; exclude?: string[]; existing?: 'replace'; config?: string; replicas?: 1 }
+  | {
+      kind: 'repair';
+      streams?: string[];
+      exclude?: string[];
+      existing?: 'replace';
+      config?: string;
+      replicas?: 1;
+      options?: RunOptions;
+    }
   /** Creates or updates streams from the configuration files in a folder or a backup. */
   | { kind: 'applyConfiguration'; source: string; streams: string[] }
   /** Shows the state of the servers, and the steps that recover them. */
@@ -77,6 +85,24 @@ export interface RestoreStep {
   replicas?: 1;
   /** True if the step is an alternative to the restore that returned it, and keeps its selection and other options. */
   isAlternative?: true;
+  /** Present if the step continues an interrupted run. It then takes no option from the operation that returned it. */
+  options?: RunOptions;
+}
+
+/** The options of a restore or repair, as a user enters them. */
+export interface RunOptions {
+  /** JSON text with the stream configuration fields to change. */
+  config?: string;
+  replicas?: string;
+  cluster?: string;
+  tags?: string[];
+  /** The last sequence or time to restore, and the subjects to restore. */
+  until?: string;
+  subjects?: string[];
+  /** `auto` or a sequence. Empty if the streams keep the sequences of their backups. */
+  nextSequence: string;
+  /** Default: inactive only in a copy next to its original. */
+  outputs?: 'active' | 'inactive';
 }
 
 export interface RestoreConsumerStep {

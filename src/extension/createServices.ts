@@ -43,6 +43,7 @@ import { MessagePageReader } from './services/runs/messagePageReader';
 import { Operations } from './services/runs/operations';
 import { Promotions } from './services/runs/promotions';
 import { Runner } from './services/runs/runner';
+import { RunningRestores } from './services/runs/runningRestores';
 import { Transfers } from './services/runs/transfers';
 import { BackupDestinations } from './services/runs/undoFolders';
 import { Schedules } from './services/schedules/schedules';
@@ -57,6 +58,7 @@ import { Notifier } from './ui/notify';
 
 /** All services that live as long as the window. Each command, view and editor picks those that it needs. */
 export interface Services {
+  runningRestores: RunningRestores;
   backupSets: BackupSets;
   buckets: Buckets;
   bucketView: BucketViewState;
@@ -138,8 +140,18 @@ export function createServices(context: ExtensionContext): Services {
   const backupSets = new BackupSets(settings, openedFolders, requests);
   const undoFolders = new BackupDestinations(settings, backupSets, context.globalStorageUri.fsPath);
   const failedRestores = new FailedRestores(context.globalState);
-  const transfers = new Transfers(settings, runner, requests, settingsOf, version, undoFolders, failedRestores);
-  const operations = new Operations(transfers, runner, requests, settingsOf, undoFolders);
+  const runningRestores = new RunningRestores(context.workspaceState);
+  const transfers = new Transfers(
+    settings,
+    runner,
+    requests,
+    settingsOf,
+    version,
+    undoFolders,
+    failedRestores,
+    runningRestores,
+  );
+  const operations = new Operations(transfers, runner, requests, settingsOf, undoFolders, connections);
   const verifier = new BackupVerifier(settings, runner, backupSets);
 
   const recoveries = new Recoveries(runner, settingsOf, backupSets, settings, failedRestores, transfers);
@@ -209,6 +221,7 @@ export function createServices(context: ExtensionContext): Services {
   context.subscriptions.push(buckets, entryLists, bucketView, entryDocuments, comparisons, losses);
   context.subscriptions.push(configurationFolders);
   return {
+    runningRestores,
     buckets,
     entryLists,
     bucketView,

@@ -1,5 +1,5 @@
 // Identifiers that `package.json` and the code share.
-import type { Bucket, NextStep } from '../engine';
+import type { Bucket, NextStep, RunStep } from '../engine';
 import type { RowAction } from '../webview/protocol/restoreReview';
 import type { JetStreamVerbs } from './api';
 import type { CommandName } from './commandSpecs';
@@ -72,6 +72,8 @@ export interface CommandTarget {
   readonly restoreAction?: RowAction;
   /** The advice that a button follows. The command applies those of its fields that select no item. */
   readonly step?: NextStep;
+  /** The steps that continue an interrupted restore. They select its backups, streams and options. */
+  readonly runSteps?: readonly RunStep[];
   /** Set for a row that groups the backups of a context. It is never selected together with other kinds of rows. */
   readonly isGroup?: true;
   /** URI of a plan document. */

@@ -80,6 +80,7 @@ export function wire(context: ExtensionContext): RunningExtension {
   return {
     api,
     shutDown: async () => {
+      services.runningRestores.close();
       // VS Code disposes of the subscriptions without waiting, but a canceled run still needs its bucket.
       await Promise.all([services.runner.cancelAllAndWait(), services.drafts.waitUntilPersisted()]);
       configureStorage(undefined);

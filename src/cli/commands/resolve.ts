@@ -77,12 +77,13 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
     assessResolution(settings.context, result),
   );
   const resolvedCount = results.filter(({ isResolved }) => isResolved).length;
+  const { unreached } = results.find((each) => each.unreached) ?? {};
   const isComplete = problems.length === 0 && reports.every(({ status }) => status === 'ok');
   return {
     status: ctx.signal.aborted && !isComplete ? 'cancelled' : isComplete ? 'ok' : 'incomplete',
     details: [...reports.flatMap(({ details, summary }) => (summary ? [...details, summary] : details)), ...problems],
-    summary: `${resolution === 'finish' ? 'Finished' : 'Rolled back'} ${resolvedCount} of ${countOf(streamCount, 'operation')}.`,
-    steps: collectSteps([...reports, ...results]),
+    summary: `${resolution === 'finish' ? 'Finished' : 'Rolled back'} ${resolvedCount} of ${countOf(streamCount, 'operation')}.${unreached ? ` ${unreached.text}` : ''}`,
+    steps: collectSteps([...reports, ...results, unreached]),
     result: { operations: results },
   };
 }

@@ -1,6 +1,6 @@
 import { contextFolderIn } from '../backupSet/layout/names';
 import type { StreamInfo } from '../model';
-import type { StreamObservation } from './judgement/records';
+import type { StreamFinding, StreamObservation } from './judgement/records';
 import { appendToHistory } from './logs/historyLog';
 import { encodeLiveSample } from './streamSample';
 
@@ -24,15 +24,18 @@ export function createChangeObservations(
 }
 
 /**
- * Appends stream states to the history log of each location that has backups of the context. Never throws, because the
+ * Appends stream states and findings to the history log of each location that has backups of the context. Never throws, because the
  * operation being recorded has already happened.
  */
 export async function recordObservations(
   locations: readonly string[],
   context: string,
   observations: StreamObservation[],
+  findings: StreamFinding[] = [],
 ): Promise<void> {
   for (const location of new Set(locations)) {
-    await appendToHistory(contextFolderIn(location, context), context, { observations }).catch(() => undefined);
+    await appendToHistory(contextFolderIn(location, context), context, { observations, findings }).catch(
+      () => undefined,
+    );
   }
 }

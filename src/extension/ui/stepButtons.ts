@@ -45,6 +45,11 @@ const reviewActions = {
   merge: 'merge',
 } satisfies Record<NonNullable<RestoreStep['existing']>, RowAction | undefined>;
 
+/** Returns the action that the review preselects for the existing streams of a step. */
+export function actionOfStep({ existing = 'fail', renameTo }: RestoreStep): RowAction | undefined {
+  return renameTo === undefined ? reviewActions[existing] : 'rename';
+}
+
 /**
  * Renders steps as buttons. Of several steps with the same title, only the first gets a button.
  *
@@ -99,8 +104,8 @@ function toCommand(step: Exclude<NextStep, { kind: 'deleteKey' }>, context: stri
     case 'acceptLoss':
       return { id: 'acceptReset', targets: select(step.streams) };
     case 'restore': {
-      const { source, streams, existing = 'fail', renameTo } = step;
-      const restoreAction = renameTo === undefined ? reviewActions[existing] : 'rename';
+      const { source, streams } = step;
+      const restoreAction = actionOfStep(step);
       return {
         id: 'restoreStream',
         title: formatRestoreTitle(step),

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { AckPolicy, RetentionPolicy } from 'nats';
 import { isKnownAbandoned, parseFence } from '../../../src/engine/jobs/journal/fenceState';
+import { maxWaveStreams } from '../../../src/engine/jobs/restore/waves/selectWave';
 import { isFenceName } from '../../../src/engine/util/fenceName';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { readPayloads } from '../../support/engine/replaceRun';
@@ -62,7 +64,7 @@ describe('A window that is reloaded while streams are closed', () => {
       relay.dropConnections();
       await vscode.openContainer('JetStream');
     };
-    return { vscode, reloadDuring };
+    return { vscode, location, reloadDuring };
   }
 
   async function assertRestoredAndOpen(url: string, streams: string[]): Promise<void> {
@@ -112,7 +114,7 @@ describe('A window that is reloaded while streams are closed', () => {
     await assertRestoredAndOpen(url, streams);
   });
 
-  it('discards the upload of a plain restore, and offers that restore again', async () => {
+  it('finishes a plain restore with one confirmation, although its context is collapsed', async () => {
     // A standalone server restores an interest stream closed only from a V1 archive.
     const { url } = cleanUp(await startNatsServer({ version: newestV1Version }), (each) => each.stop());
     const { vscode, reloadDuring } = await openSite(url, ['EVENTS'], {
@@ -127,22 +129,86 @@ describe('A window that is reloaded while streams are closed', () => {
       (traffic) => traffic.includes('CONSUMER.LIST.EVENTS'),
     );
 
-    await vscode.expandTreeRow('Contexts', /^shop/);
-    const notification = /Publishers of EVENTS in shop may be rejected/;
+    const notification = /The restore into shop was interrupted\. Publishers of EVENTS are rejected/;
     await vscode.waitForNotification(notification);
-    await vscode.treeRow('Contexts', /^EVENTSrejects publishers/);
     await vscode.screenshot('reloaded-restore');
-    await vscode.clickNotification(notification, 'Resolve Unfinished Operation…');
+    await vscode.clickNotification(notification, 'Finish Restore…');
+    await vscode.review.press('Restore');
+    await vscode.waitForNotification(/Restored EVENTS into shop/);
+    await vscode.expandTreeRow('Contexts', /^shop/);
+    await vscode.treeRow('Contexts', /^EVENTS1 message/);
+    await vscode.screenshot('reloaded-restore-done');
+    await assertRestoredAndOpen(url, ['EVENTS']);
+  });
+
+  it("shows the tool's plain restore as in progress, and discards it once the tool is killed", async () => {
+    const { url } = cleanUp(await startNatsServer({ version: newestV1Version }), (each) => each.stop());
+    const { vscode, location } = await openSite(url, ['EVENTS'], {
+      retention: RetentionPolicy.Interest,
+      num_replicas: 1,
+    });
+    await deleteStream(url, 'EVENTS');
+    let isStopped = false;
+    const hold = (bytes: Buffer) => {
+      if (isStopped || !bytes.includes('CONSUMER.LIST.EVENTS')) return undefined;
+      isStopped = child.kill('SIGSTOP');
+      return new Promise(() => undefined);
+    };
+    const relay = cleanUp(await startRelay({ target: new URL(url).host, hold }), (each) => each.cut());
+    const { child } = tool.start('restore', '--yes', '--server', relay.url, '--name', 'shop', '--directory', location);
+    cleanUp(child, (each) => Promise.resolve(void each.kill('SIGKILL')));
+    await eventually(() => assert.ok(isStopped));
+
+    await vscode.expandTreeRow('Contexts', /^shop/);
+    await vscode.treeRow('Contexts', /^shop.*operation in progress/);
+    await vscode.screenshot('tool-restore-running');
+    assert.doesNotMatch(await vscode.view('Contexts').innerText(), /Resolve/);
+    // The process still exists, but its heartbeat has stopped.
+    await vscode.treeRow('Contexts', /^shop.*unfinished operation/);
+    child.kill('SIGKILL');
+    await once(child, 'close');
+    await (await vscode.treeRow('Contexts', /^Resolve/)).click();
     await vscode.waitForDialog(/The interrupted restore of EVENTS will be discarded/);
-    await vscode.screenshot('reloaded-restore-plan');
     await vscode.answerDialog('Resolve');
-    await vscode.waitForNotification(/Restore EVENTS again/);
-    await vscode.waitForTreeRowRemoval('Contexts', /^Resolve|unfinished operation/);
-    await vscode.screenshot('reloaded-restore-discarded');
     await vscode.clickNotification(/Restore EVENTS again/, 'Restore Again…');
     await vscode.pickNewestBackup();
     await vscode.review.press('Restore');
     await vscode.waitForNotification(/Restored EVENTS into shop/);
     await assertRestoredAndOpen(url, ['EVENTS']);
+  });
+
+  it('offers the streams that an interrupted replace had not reached', async function () {
+    this.timeout(2 * this.timeout());
+    const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    const streams = Array.from({ length: 20 }, (_, index) => `S${index + 10}`);
+    const { vscode, reloadDuring } = await openSite(url, streams, {
+      retention: RetentionPolicy.Limits,
+      num_replicas: 1,
+    });
+    for (const stream of streams) await publish(url, stream, 'new');
+    await vscode.runCommand('NATS JetStream: Restore Streams…');
+    await vscode.pickNewestBackup();
+    for (const stream of streams) await vscode.review.choose(stream, 'Replace');
+    const uploads = new Set<string>();
+    await reloadDuring(
+      () => vscode.review.repair('Delete and Replace', 'shop'),
+      (traffic) => {
+        for (const [, stream = ''] of traffic.matchAll(/STREAM\.RESTORE\.(\w+) \S+ [1-9]/g)) uploads.add(stream);
+        return uploads.size >= maxWaveStreams;
+      },
+    );
+
+    await vscode.clickNotification(/may be rejected until you resolve/, 'Finish…');
+    await vscode.waitForDialog(/Finish .* in shop\?/);
+    await vscode.answerDialog('Finish');
+    const notification = /The interrupted run had not reached/;
+    await vscode.waitForNotification(notification);
+    await vscode.screenshot('reloaded-waves');
+    await vscode.clickNotification(notification, 'Restore Remaining Streams…');
+    await vscode.review.repair('Delete and Replace', 'shop');
+    await vscode.waitForNotification(/Restored \d+ streams into shop(?!.*had not reached)/);
+    await eventually(async () => assert.deepEqual(await readPayloads(url, streams.at(-1)!), ['old']));
+    await eventually(async () => assert.deepEqual(await readFences(url), []));
+    await assertRestoredAndOpen(url, streams);
   });
 });

@@ -12,7 +12,7 @@ import { isLogNeeded } from '../../../src/engine/catalog/retention/isLogNeeded';
 import type { RetentionRule } from '../../../src/engine/catalog/retention/retentionSlots';
 import { decodeSample } from '../../../src/engine/catalog/streamSample';
 import { isBackupError } from '../../../src/engine/errors';
-import { planRepair } from '../../../src/engine/jobs/repairPlan/planRepair';
+import { planRepairWithLosses } from '../../../src/engine/jobs/repairPlan/planRepair';
 import { exitCodes } from '../../../src/engine/jobs/run/exitCodes';
 import { listForgottenDeletions } from '../../../src/engine/jobs/sets/prune/pruneSets';
 import { assessLocation } from '../../../src/engine/jobs/unattended/status/readStatus';
@@ -63,6 +63,8 @@ export class MemoryDriver implements HistoryDriver {
   skipsComparison = () => false;
   /** The streams that backups fail to save. */
   readonly failingStreams = new Set<string>();
+  /** The stream and the kind of each finding that the last backup has reported. */
+  lastRevealed: string[] = [];
   private now = Date.UTC(2026, 0, 1);
   private serverStarts = 0;
   private readonly streams = new Map<string, MemoryStream>();
@@ -171,6 +173,7 @@ export class MemoryDriver implements HistoryDriver {
     const { verdict, streams, revealed } = this.skipsComparison()
       ? deferJudgement(evidence)
       : await judgeRun(await this.readCatalog('main'), evidence);
+    this.lastRevealed = revealed.map(({ stream, kind }) => `${stream} ${kind}`);
     if (selected.length === 0) {
       main.log.findings.push(...revealed.map((finding) => ({ ...finding, deployment })));
       return undefined;
@@ -300,7 +303,11 @@ export class MemoryDriver implements HistoryDriver {
     this.observe(stream, { isConfirmed: true });
   }
 
-  async repair(streams?: string[]): Promise<StreamRepair[]> {
+  /** Plans a repair and records its losses, as the product does before its first change. */
+  async beginRepair({
+    streams,
+    target = 'production',
+  }: { streams?: string[] | undefined; target?: 'production' | 'scratch' } = {}): Promise<StreamRepair[]> {
     const infos = [...this.streams].map(([name, stream]) => {
       const reply = {
         config: { name, ...stream.config },
@@ -311,11 +318,23 @@ export class MemoryDriver implements HistoryDriver {
     });
     const live = {
       time: this.tick(),
-      deployment: this.identify('production'),
+      deployment: this.identify(target),
       streams: new Map(infos),
       isComplete: true,
     };
-    const plan = await planRepair(await this.readCatalog('main'), live, { streams });
+    const { plan, unrecordedLosses } = await planRepairWithLosses(await this.readCatalog('main'), live, { streams });
+    const isRepaired = ({ stream }: { stream: string }) =>
+      plan.some(({ name, action }) => name === stream && action !== 'none');
+    const { observations, findings } = this.locations.main.log;
+    observations.push(
+      ...unrecordedLosses.observations.filter(isRepaired).map((each) => ({ ...each, target: live.deployment })),
+    );
+    findings.push(...unrecordedLosses.findings.filter(isRepaired));
+    return plan;
+  }
+
+  async repair(streams?: string[]): Promise<StreamRepair[]> {
+    const plan = await this.beginRepair({ streams });
     for (const { name, action, backup } of plan.filter((each) => each.action !== 'none')) {
       const set = basename(backup!.directory);
       const existing = this.streams.get(name);

@@ -9,7 +9,7 @@ import { SeededRandom } from '../mutation/seededRandom';
 import { natsServerVersions } from '../servers/tools';
 import { readStream, withClient } from '../streams/sampleStreams';
 import { assertQuiet, SweepSite, sweepFaults, type SweepFault, type SweepServers, type ToolRun } from './sweepSite';
-import { createAccount, sweptJobs, sweptStreams, workedStreams, type SweptJob } from './sweptJobs';
+import { createAccount, crowdStreams, sweptJobs, sweptStreams, workedStreams, type SweptJob } from './sweptJobs';
 
 const seed = Number(process.env['JETSTREAM_TEST_SEED'] ?? 1);
 /** The numbers of the requests to use instead of a sample. */
@@ -31,16 +31,21 @@ interface SweepOptions {
   sampleSize: number;
   /** Whether to try two more in a cluster. Default: false. */
   usesCluster?: boolean;
+  /** Default: all. */
+  faults?: readonly SweepFault[];
 }
 
 /** Defines the tests that disturb a job at its requests, follow its advice, and expect the result of an undisturbed run. */
-export function describeSweep(name: keyof typeof sweptJobs, { sampleSize, usesCluster }: SweepOptions): void {
+export function describeSweep(
+  name: keyof typeof sweptJobs,
+  { sampleSize, usesCluster, faults = sweepFaults }: SweepOptions,
+): void {
   const job: SweptJob = sweptJobs[name];
   const version = natsServerVersions.at(-1) ?? '';
 
   describe(`the sweep of the job "${name}" on ${describeServers(version, 1)}`, () => {
     const sweep = useSweep({ version, replicas: 1 }, job);
-    for (const fault of sweepFaults) {
+    for (const fault of faults) {
       it(`ends like an undisturbed run after ${fault} in a sample of requests`, () =>
         sweep(fault, (count) => chosenPositions ?? samplePositions(count, sampleSize, fault)));
 
@@ -134,7 +139,9 @@ async function runDisturbed(
     assert.equal(run.code, 0, 'The job has not survived.');
     assertQuiet(run);
   }
-  await followAdvice(site, job, run, position % 2 === 0 ? 'finish' : 'roll-back');
+  await job.continueWork?.(site);
+  const last = run.code === null && job.afterKill ? await site.run(approve(job.afterKill)) : run;
+  await followAdvice(site, job, last, position % 2 === 0 ? 'finish' : 'roll-back');
   await site.assertNoRecord();
   await job.load?.(site);
   assert.deepEqual(await readAccount(site), reference.account);
@@ -187,7 +194,7 @@ function listAdvisedCommands({ code, out, log }: ToolRun): string[][] {
 
 function approve(command: readonly string[]): readonly string[] {
   if (!['restore', 'repair', 'apply'].includes(command[0] ?? '')) return command;
-  return [...command, '--yes', ...sweptStreams.flatMap((name) => ['--confirm', name])];
+  return [...command, '--yes', ...[...sweptStreams, ...crowdStreams].flatMap((name) => ['--confirm', name])];
 }
 
 /** Reads the configurations, messages and backlogs of all streams, including any fence or probe. */

@@ -13,6 +13,8 @@ export const workedStreams = {
   EVENTS: RetentionPolicy.Interest,
 };
 export const sweptStreams = [...Object.keys(workedStreams), 'KV_STATE'];
+/** The further streams with which a replace needs more than one wave. */
+export const crowdStreams = Array.from({ length: 20 }, (_, index) => `CROWD${index}`);
 
 export interface SweptJob {
   command: string[];
@@ -20,6 +22,10 @@ export interface SweptJob {
   arrange(site: SweepSite): Promise<void>;
   /** Brings a result into the account that the job has left elsewhere. */
   load?(site: SweepSite): Promise<void>;
+  /** Runs after a fault, before the user follows any advice. */
+  continueWork?(site: SweepSite): Promise<void>;
+  /** The command that the user runs after a kill. Default: the job's own. */
+  afterKill?: string[];
   /** Whether the job must succeed by itself after a dropped link. */
   isUnattended?: true;
 }
@@ -70,6 +76,17 @@ async function deleteStreams(_: NatsConnection, jsm: JetStreamManager): Promise<
   for (const name of sweptStreams) await jsm.streams.delete(name);
 }
 
+/** Passes jobs through the work queue without touching its backlog. A closed or missing queue rejects them. */
+async function finishJobs(nc: NatsConnection, jsm: JetStreamManager, count: number): Promise<void> {
+  for (const payload of numbered('quick', count)) {
+    const ack = await nc
+      .jetstream()
+      .publish('JOBS.job', payload)
+      .catch(() => undefined);
+    if (ack !== undefined) await jsm.streams.deleteMessage('JOBS', ack.seq, false);
+  }
+}
+
 function editFile(path: string, changes: object): void {
   writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), ...changes }));
 }
@@ -102,6 +119,39 @@ export const sweptJobs = {
         await publish(nc, 'ORDERS', numbered('new', 2));
         await putKeys(nc, replicas, numbered('new', 2));
       }),
+  },
+  busyRepair: {
+    command: ['repair'],
+    // The applications have recreated everything, and the queue has not reached its earlier sequences yet.
+    arrange: ({ url, replicas }) =>
+      withClient(url, async (nc, jsm) => {
+        await deleteStreams(nc, jsm);
+        for (const name of ['ORDERS', 'JOBS'] as const) {
+          await jsm.streams.add({
+            name,
+            subjects: [`${name}.*`],
+            retention: workedStreams[name],
+            num_replicas: replicas,
+          });
+          await jsm.consumers.add(name, worker);
+        }
+        await publish(nc, 'ORDERS', numbered('new', 2));
+        await finishJobs(nc, jsm, 1);
+      }),
+    continueWork: ({ url }) => withClient(url, (nc, jsm) => finishJobs(nc, jsm, 10)),
+  },
+  waves: {
+    command: ['restore', '--existing', 'replace', '--next-sequence', 'auto'],
+    afterKill: ['restore', '--resolve', 'finish'],
+    arrange: async (site) => {
+      await withClient(site.url, async (nc, jsm) => {
+        for (const name of crowdStreams) await jsm.streams.add({ name, subjects: [`${name}.*`] });
+        for (const name of crowdStreams) await publish(nc, name, ['old']);
+        await site.succeed('backup');
+        await site.succeed('export', 'nats');
+        for (const name of crowdStreams) await publish(nc, name, ['new']);
+      });
+    },
   },
   apply: {
     command: ['apply', 'nats', '--update-streams', '--recreate'],

@@ -43,6 +43,14 @@ describe('the command line of a next step', () => {
     }
   });
 
+  it('continues an interrupted run with the options of that run only', async () => {
+    const options = { config: '{"max_age":0}', tags: ['ssd'], until: '7', nextSequence: '' };
+    const step: NextStep = { kind: 'restore', source: '/set', streams: ['A'], existing: 'replace', options };
+    const line = await format(step, 'restore', '--resolve', 'finish', '--next-sequence', '900');
+    const expected = `restore /set --stream A --existing replace --until 7 --tag ssd --config '{"max_age":0}' `;
+    assert.ok(line.startsWith(`jetstream-backup ${expected}`), line);
+  });
+
   it('removes a server through the system context, or a placeholder for it', async () => {
     const step: NextStep = { kind: 'removeServer', server: 'n3' };
     const command = 'nats server cluster peer-remove n3 --context';

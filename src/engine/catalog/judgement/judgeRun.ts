@@ -36,7 +36,7 @@ export interface RunVerdicts {
   verdict: SetVerdict;
   /** The verdict for each restore point of the run, by stream name. */
   streams: Map<string, StreamVerdict>;
-  /** The findings that this run is the first to make, except for precautions. */
+  /** The findings that this run is the first backup to make or to record, except for precautions. */
   revealed: StreamFinding[];
   /** The resets that this run revealed and accepted, because they were expected. */
   expected: StreamFinding[];
@@ -69,6 +69,8 @@ export async function judgeRun(catalog: KnownHistory, evidence: RunEvidence): Pr
     isRevealed(finding) && expectsResets(run, finding.stream) && !alarmedRuns.has(started);
   const findings = ledgers.flatMap((ledger) => ledger.listFindings(started, isExpectedPartialLoss));
 
+  const unreported = new Set(ledgers.flatMap((ledger) => ledger.unreported));
+
   const since = Math.min(catalog.evidence.since, started);
   const verdict: SetVerdict = {
     ...deferJudgement(evidence).verdict,
@@ -83,7 +85,7 @@ export async function judgeRun(catalog: KnownHistory, evidence: RunEvidence): Pr
   return {
     verdict,
     streams,
-    revealed: findings.filter((finding) => isRevealed(finding) && !finding.isPrecaution),
+    revealed: findings.filter((finding) => (isRevealed(finding) || unreported.has(finding)) && !finding.isPrecaution),
     expected: [...expected].map(({ findings: [finding] }) => finding).filter(isRevealed),
   };
 }
@@ -109,6 +111,8 @@ function hasLaterPoint({ histories }: KnownHistory, stream: string, time = Infin
 
 /** The findings and decisions about one stream that still matter, in the form in which a new set repeats them. */
 class Ledger {
+  /** The open resets that no backup has recorded, such as those that an unfinished repair has found. */
+  readonly unreported: StreamFinding[] = [];
   private readonly acceptances: readonly ResetAcceptance[];
   private readonly resets: { finding: StreamFinding; isOpen: boolean; delimitsPoints: boolean }[] = [];
   /** Time until which every reset of the stream is closed. */
@@ -129,7 +133,9 @@ class Ledger {
       if (restoredAt !== undefined) finding.restoredAt = restoredAt;
       if (hasAcceptance) finding.isAccepted = true;
       const delimitsPoints = restoredAt === undefined ? era.points.length > 0 : oldestPointTime < restoredAt;
-      this.resets.push({ finding, isOpen: restoredAt === undefined && !hasAcceptance, delimitsPoints });
+      const isOpen = restoredAt === undefined && !hasAcceptance;
+      this.resets.push({ finding, isOpen, delimitsPoints });
+      if (isOpen && ending.seenBy !== undefined) this.unreported.push(finding);
     }
     const openSince = this.resets.find(({ isOpen }) => isOpen)?.finding.lastSeen ?? Infinity;
     this.closedUntil = [...this.resets.map(({ finding }) => finding), ...this.acceptances]

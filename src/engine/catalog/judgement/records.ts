@@ -63,7 +63,7 @@ export type StreamObservation = {
    * of its messages is now in the stream, was superseded or had expired. `hasSuperseded` is present if any was superseded.
    */
   merge?: { backup?: JsonObject; hasSuperseded?: true };
-  /** Present if a repair had found a loss in this state that no backup had recorded. The state alone may not show it. */
+  /** Present if a repair has found a loss in this state that no backup had recorded. The state alone may not show it. */
   loss?: Pick<StreamFinding, 'seenAt' | 'reason'>;
   /** The deployment that was changed. If absent, the observation is about the deployment that was backed up. */
   target?: Deployment;
@@ -77,6 +77,9 @@ export interface HistoryLog {
   acceptances: ResetAcceptance[];
   findings: StreamFinding[];
 }
+
+/** The entries of a history log with which a repair records the losses that it has found. */
+export type LossRecords = Omit<HistoryLog, 'acceptances'>;
 
 /** The findings and decisions that a set repeats, so that a copy of the set reaches the same judgement. */
 export type SetVerdict = {

@@ -117,6 +117,8 @@ export class StreamReplay {
   deployment: Deployment | undefined;
   /** Observations of other deployments, about which the next run decides. */
   private pending: StreamObservation[] = [];
+  /** Time of the last restore or merge in the deployment that is backed up. */
+  private repairedAt = -Infinity;
 
   constructor(
     readonly stream: string,
@@ -164,9 +166,10 @@ export class StreamReplay {
     point,
   }: Step & { kind: 'sighting' }): void {
     const state = sample === undefined || isConfigurationOnly === true ? undefined : { sample, time, isDeferred };
-    if (sample !== undefined) this.decidePending(run, sample, state);
+    const untiedLoss = sample && this.decidePending(run, sample, state);
     if (!this.isJudged(run, this.tip?.time ?? this.lastSeen)) {
       if (state !== undefined) this.compare(state, run);
+      if (state !== undefined && untiedLoss !== undefined) this.keepBackupBefore(untiedLoss, state);
       const ending = this.endings.at(-1);
       if (this.missingSince !== undefined && ending?.findings[0].kind === 'lost' && this.hasReturned(ending, state))
         this.resume(ending, time);
@@ -196,6 +199,14 @@ export class StreamReplay {
     }
     this.current.points.push(point);
     for (const ending of this.endings) if (ending.findings[0].seenAt === time) ending.after = point;
+  }
+
+  /** Protects the last backup from before the loss that an unfinished repair has found, possibly on another server. */
+  private keepBackupBefore({ time }: StreamObservation, state: TimedState): void {
+    const point = this.current.points.filter(isDataRestorePoint).findLast((each) => each.time < time);
+    if (point === undefined) return;
+    const doubt = { lastSeen: point.time, seenAt: state.time, reason: untiedReason, isEstimate: true } as const;
+    this.tracker.add(hasSurvived(point, state.sample) ? { ...doubt, isPrecaution: true } : doubt);
   }
 
   /** Returns whether a lost stream is back as it was. One that had no message to lose is back as soon as it exists. */
@@ -241,6 +252,7 @@ export class StreamReplay {
     }
     if (isAccepted) this.current.isWrittenOff ||= stored === undefined || this.hasNoEarlierMessage(state);
     if (isRestored) this.current.isWrittenOff = false;
+    if (isRepair(observation)) this.repairedAt = time;
     if (merge === undefined) this.trackChange(observation, state);
     const expected = findExpectedMessage(observation, state.sample, this.tip?.sample, this.findLastDataPoint()?.sample);
     const sample = { ...state.sample, lastMessage: expected };
@@ -318,9 +330,17 @@ export class StreamReplay {
     return !hasMessageOf(last, sample) && findLoss(this.stream, last, state)?.kind === 'reset';
   }
 
-  /** Applies the pending observations that a run shows to be about the deployment that is backed up, and drops the others. */
-  private decidePending(run: Run, sample: StreamSample | undefined, state: TimedState | undefined): void {
-    if (this.pending.length === 0) return;
+  /**
+   * Applies the pending observations that a run shows to be about the deployment that is backed up, and drops the others.
+   *
+   * @returns A dropped loss whose repair has not finished.
+   */
+  private decidePending(
+    run: Run,
+    sample: StreamSample | undefined,
+    state: TimedState | undefined,
+  ): StreamObservation | undefined {
+    if (this.pending.length === 0) return undefined;
     const groups = groupBy(this.pending, ({ target }) => target?.serverId);
     const { sample: { created } = {}, time: seenAt = Infinity } = this.witness ?? {};
     const hasNewCreationTime =
@@ -330,14 +350,18 @@ export class StreamReplay {
     if (this.pending.some(mayBeRestoredHere)) this.witness = undefined;
     const isJudged = this.isJudged(run, this.tip?.time ?? this.lastSeen);
     const undecided: StreamObservation[] = [];
+    const dropped: StreamObservation[] = [];
     for (const group of groups.values()) {
       const last = group.at(-1);
       if (last?.target === undefined) continue;
       if (isSameDeployment(last.target, run.deployment) || (state && this.continuesResult(group, state)))
         for (const observation of group) this.applyObservation(observation, isJudged);
-      else if (sample !== undefined && state === undefined) undecided.push(...group);
+      else (sample !== undefined && state === undefined ? undecided : dropped).push(...group);
     }
     this.pending = undecided;
+    const isRepairedElsewhere = ({ time, target }: StreamObservation) =>
+      dropped.some((each) => isRepair(each) && each.time >= time && target && mayBeSameDeployment(target, each.target));
+    return dropped.find((each) => each.loss && each.time > this.repairedAt && !isRepairedElsewhere(each));
   }
 
   /** Returns whether a state continues the result of some operations instead of the last known state. */
@@ -391,7 +415,7 @@ export class StreamReplay {
       else if (loss.kind === 'partialLoss')
         this.tracker.add({ lastSeen: point?.time ?? tip.time, seenAt: time, reason });
       else if (this.current.hadMessages || tip.sample.messages > 0)
-        this.end(this.createFinding('reset', tip.time, time, reason), run);
+        this.end(this.createFinding(change.isMissing && change.loss ? 'lost' : 'reset', tip.time, time, reason), run);
     } else if (point !== undefined && (hasUnreadMessage(sample) || sample.needsPrecaution)) {
       const doubt = { lastSeen: point.time, seenAt: time, reason: unreadReason, isEstimate: true } as const;
       this.tracker.add(hasUnreadMessage(sample) ? doubt : { ...doubt, isPrecaution: true });
@@ -499,11 +523,16 @@ function findReportedLoss({ loss }: Change, previous: TimedState): Loss | undefi
   return loss && previous.time < loss.seenAt ? { kind: 'reset', reason: loss.reason } : undefined;
 }
 
+function isRepair({ isRestored, merge }: StreamObservation): boolean {
+  return isRestored === true || merge?.backup !== undefined;
+}
+
 /** Returns whether release 0.2.0 or an earlier one recorded a state, so that the rules of that release apply to it. */
 function isLegacy({ deployment }: Run): boolean {
   return deployment === undefined;
 }
 
 const expiredReason = 'this memory stream started again, but its backed-up messages had expired anyway';
+const untiedReason = 'a repair did not finish, possibly on another server';
 const unreadReason = 'it could not be checked for a rewind';
 export const missingReason = 'it no longer exists';

@@ -218,14 +218,15 @@ function describeJudgement(
 
 function toFoundReset(
   catalog: Catalog,
-  { stream, kind, lastSeen, reason, isEstimate }: StreamFinding,
+  { stream, kind, lastSeen, seenAt, reason, isEstimate }: StreamFinding,
   deployment: Deployment,
   sighting: Sighting | undefined,
 ): FoundReset | undefined {
   const replay = catalog.replay(stream);
   // The restore point before a partial loss can be on the other side of a reset that this backup finds repaired.
   const earlier = catalog.histories.get(stream)?.points.filter(({ set, time }) => !set.safety && time <= lastSeen);
-  const points = kind === 'partialLoss' ? (earlier ?? []) : replay.current.points;
+  const era = replay.endings.find(({ findings }) => findings[0].seenAt === seenAt)?.era ?? replay.current;
+  const points = kind === 'partialLoss' ? (earlier ?? []) : era.points;
   const good = replay.findLastGoodPoint({ points });
   const point = good ?? points.findLast(isDataRestorePoint) ?? points.at(-1);
   if (point === undefined || (kind === 'partialLoss' && isStrayPoint(point, points, deployment, sighting?.sample)))

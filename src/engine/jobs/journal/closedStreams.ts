@@ -1,11 +1,18 @@
 /** A swap deletes a stream before it uploads the successor. These functions keep readers from taking that for a loss. */
-import { hasPlaceholderSubject } from '../../config/names/pausedSubject';
+import { hasPlaceholderSubject, isClosedUpload } from '../../config/names/pausedSubject';
 import { hostnameOf } from '../../disk/owner';
 import { BackupError, skipUnlessCanceled } from '../../errors';
 import type { StreamConfig, StreamInfo, StreamListing } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { NextStep } from '../../nextStep';
-import { describeSafetyBackup, findFence, isKnownAbandoned, tryParseFence, type FoundFence } from './fenceState';
+import {
+  describeSafetyBackup,
+  findFence,
+  guardsPlainRestore,
+  isKnownAbandoned,
+  tryParseFence,
+  type FoundFence,
+} from './fenceState';
 
 /** Returns an error for each stream that is missing or paused behind a fence, by its name. */
 export function listClosedStreams(listing: StreamListing): Map<string, BackupError> {
@@ -18,12 +25,12 @@ export function listClosedStreams(listing: StreamListing): Map<string, BackupErr
   return errors;
 }
 
-/** Returns the streams of {@link listClosedStreams} whose operation is known to have ended. */
-export function listAbandonedStreams(listing: StreamListing): string[] {
-  const closed = listClosedStreams(listing);
-  return listFences(listing)
-    .filter((fence) => closed.has(fence.state.stream) && isKnownAbandoned(fence))
-    .map(({ state }) => state.stream);
+/** Returns the streams whose closed upload a plain restore has left. A restore treats them as missing. */
+export function listUploadsOfPlainRestores(listing: StreamListing): string[] {
+  const fenced = listFences(listing).flatMap((fence) => (guardsPlainRestore(fence) ? fence.state.stream : []));
+  return listing.streams.flatMap((info) =>
+    fenced.includes(info.config.name) && isClosedUpload(info) ? info.config.name : [],
+  );
 }
 
 /**

@@ -9,6 +9,7 @@ import { traitsOf } from '../../storage/address';
 import { isInsideFolder } from '../../util/paths';
 import { parseRecord, type OperationRecord, type OriginalStream } from './operationRecord';
 import { isRecordTakenOver, recordFileName, removeRecord } from './recordedOperation';
+import { removeEndedRuns } from './recordedRun';
 
 /** An operation that has a record in a backup location. */
 export interface UnfinishedOperation extends OperationRecord {
@@ -55,6 +56,7 @@ function withParts(record: UnfinishedOperation, records: readonly UnfinishedOper
   return {
     ...current,
     folder: record.folder,
+    ...(record.run !== undefined && { run: record.run }),
     isRunning: parts.some(({ isRunning }) => isRunning),
     ...(attempts.length > 0 && { attempts }),
     ...(limits && { limits, uploads }),
@@ -75,6 +77,12 @@ export function listPausedStreams(operation: UnfinishedOperation): OriginalStrea
 /** Removes the records of an operation. Its own is last, so that no attempt remains alone. @throws BackupError `fileAccess` */
 export async function closeOperation(operation: UnfinishedOperation): Promise<void> {
   for (const { folder } of [...(operation.attempts ?? []), operation]) await removeRecord(folder);
+  await removeUnrecordedRuns(dirname(dirname(operation.folder)), operation.run);
+}
+
+/** Removes the files of the runs that have ended and have no record. See `removeEndedRuns`. Never throws. */
+export async function removeUnrecordedRuns(location: string, ended?: string): Promise<void> {
+  await removeEndedRuns(location, async () => (await readRecords(location)).operations.map(({ run }) => run), ended);
 }
 
 /** Returns the records of a context's interrupted uploads, including those of unfinished replaces. Never throws. */

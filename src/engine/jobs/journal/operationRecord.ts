@@ -40,6 +40,8 @@ export interface OperationRecord {
   isRecreation?: true;
   /** An ID that the operations share which ran concurrently. */
   wave?: string | undefined;
+  /** Name of the folder of the run that started the operation, if that run has several streams. */
+  run?: string | undefined;
   /** Present once the replacement has passed its checks, and only needs its subjects and its records in the catalog. */
   verified?: { closed: ClosedStream; created: string; observations: StreamObservation[] } | undefined;
   /** True once the server has confirmed the deletion. A stream of this name is then no longer the original. */

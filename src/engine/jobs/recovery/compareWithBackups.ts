@@ -1,4 +1,5 @@
 import type { Catalog } from '../../catalog/catalog';
+import type { LossRecords } from '../../catalog/judgement/records';
 import type { LiveAccount } from '../../catalog/liveState';
 import { describeIgnoredSets } from '../../catalog/queries/explainRestorePoints';
 import type { ContextBackups } from '../../catalog/readLocation';
@@ -8,7 +9,7 @@ import type { RepairResult } from '../../results/repairResults';
 import { isStreamSelected } from '../../util/streamSelection';
 import { findOperationWarnings } from '../journal/operationWarnings';
 import type { RepairOptions } from '../repairPlan/decideRepair';
-import { planRepair } from '../repairPlan/planRepair';
+import { planRepairWithLosses } from '../repairPlan/planRepair';
 import type { OperationContext } from '../run/operationContext';
 import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import { readLiveAccount } from '../server/knownServer';
@@ -31,6 +32,8 @@ export interface ComparisonRequest extends RepairOptions {
 export interface RepairComparison extends Pick<RepairResult, 'plan' | 'gaps' | 'unfinished' | 'absences'> {
   /** The backups that the server was compared with. */
   catalog: Catalog;
+  /** The losses that no backup has recorded. Pass them to the restore that repairs them. */
+  unrecordedLosses: LossRecords;
 }
 
 /**
@@ -55,7 +58,7 @@ export async function compareWithBackups(request: ComparisonRequest, ctx: Operat
     reportUnmatchedSelection({ exclude }, known, ctx.emit);
 
     const consumers = new MissingConsumers(api, catalog, live, selection);
-    const plan = await planRepair(catalog, live, {
+    const { plan, unrecordedLosses } = await planRepairWithLosses(catalog, live, {
       ...request,
       ...selection,
       lostConsumers: await consumers.findLost(),
@@ -73,6 +76,7 @@ export async function compareWithBackups(request: ComparisonRequest, ctx: Operat
     return {
       catalog,
       plan,
+      unrecordedLosses,
       gaps: [...doubts, ...describeIgnoredSets(backups, request, points), ...describeUnsaved(catalog, live, request)],
       unfinished: [...operations.flatMap(([, advice]) => advice), ...obstacles.values()],
       ...(absences.length > 0 && { absences }),

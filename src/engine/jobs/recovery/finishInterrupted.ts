@@ -91,10 +91,12 @@ async function finishApproved(
   const outcomes = await resolveOperations({ ...request, confirmed: listDeletedStreams(plans) }, plans, ctx);
   if (plans.length > 0) work.seconds += (performance.now() - startTime) / 1000;
   for (const { stream, result } of outcomes.filter((each) => 'result' in each)) {
-    const { isResolved, restore, warnings = [] } = result;
+    const { isResolved, restore, warnings = [], unreached } = result;
     work.streams.push(...(restore?.streams ?? []));
     if (isResolved)
       work.finished.push([`Resolved the interrupted operation on stream ${stream}.`, ...warnings].join(' '));
+    // A repair continues with the streams of an interrupted repair, but not with those of a merge.
+    if (unreached?.steps.some(({ kind }) => kind !== 'repair')) work.finished.push(unreached.text);
   }
   for (const { stream, error } of outcomes.filter((each) => 'error' in each)) addObstacle(work, stream, error);
 }

@@ -108,7 +108,7 @@ export async function repair(options: RepairRequest, ctx: OperationContext): Pro
 }
 
 async function repairLosses(request: RepairRun, ctx: OperationContext): Promise<RepairResult> {
-  const comparison = await compare(request, ctx);
+  const { unrecordedLosses, ...comparison } = await compare(request, ctx);
   const remaining = selectRemaining(
     comparison.plan.filter((each) => isLeftOut(each) || hasOtherLoss(each)),
     request,
@@ -118,7 +118,7 @@ async function repairLosses(request: RepairRun, ctx: OperationContext): Promise<
   if (comparison.plan.every(isLeftOut)) return result;
   if (request.dryRun) return { ...result, ...(await preview(comparison, request, ctx)) };
 
-  Object.assign(result, await approveAndRestore(comparison, request, ctx));
+  Object.assign(result, await approveAndRestore({ ...comparison, unrecordedLosses }, request, ctx));
   const repaired = new Set(result.streams.flatMap(({ name, error }) => (error === undefined ? name : [])));
   const unrepaired = result.plan.filter((each) => !repaired.has(each.name) || hasOtherLoss(each));
   result.remaining = selectRemaining(unrepaired, request, result.streams);
@@ -137,8 +137,8 @@ async function compare(request: RepairRun, ctx: OperationContext): Promise<Omit<
     const backups = await request.readBackups();
     return { ...backups, catalog: await withOwnChanges(backups.catalog, request) };
   };
-  const { plan, gaps, unfinished, absences } = await compareWithBackups({ ...request, readBackups }, ctx);
-  return { plan, gaps, unfinished, ...(absences && { absences }) };
+  const { catalog: _catalog, ...comparison } = await compareWithBackups({ ...request, readBackups }, ctx);
+  return comparison;
 }
 
 /** Adds the records that a read-only location could not store. Only its record shows that a bucket has been merged. */
@@ -163,7 +163,11 @@ async function preview(comparison: Comparison, request: RepairRun, ctx: Operatio
   };
 }
 
-async function approveAndRestore(comparison: Comparison, request: RepairRun, ctx: OperationContext) {
+async function approveAndRestore(
+  comparison: Comparison & Pick<RepairComparison, 'unrecordedLosses'>,
+  request: RepairRun,
+  ctx: OperationContext,
+) {
   const { settings, overrides, parallel, safetyFolder, otherLocations = [], toolVersion, recordedChanges } = request;
   const restorePlan = await planRepairRestore(comparison.plan, request, ctx);
   const toConfirm = restorePlan.streams.filter(needsConfirmation).map(({ name }) => name);
@@ -191,6 +195,7 @@ async function approveAndRestore(comparison: Comparison, request: RepairRun, ctx
     {
       ...target,
       repairStarted: request.repairStarted,
+      unrecordedLosses: comparison.unrecordedLosses,
       source: restorePlan.source,
       existing: 'fail',
       confirmedDeletions: toConfirm,
@@ -202,7 +207,7 @@ async function approveAndRestore(comparison: Comparison, request: RepairRun, ctx
 
 /** Adds the losses that remain to a result, and repairs the streams that an application created or used first. */
 async function followUp(result: RepairResult, request: RepairRun, ctx: OperationContext): Promise<void> {
-  const { plan, gaps, unfinished } = await compare({ ...request, isFollowUp: true }, ctx);
+  const { plan, gaps, unfinished, unrecordedLosses } = await compare({ ...request, isFollowUp: true }, ctx);
   result.gaps = [...new Set([...result.gaps, ...gaps])];
   result.unfinished = unfinished;
   // A stream can still look unused, because it takes a while to reconnect to a repaired origin.
@@ -214,7 +219,7 @@ async function followUp(result: RepairResult, request: RepairRun, ctx: Operation
   );
   const overtaken = plan.filter((current) => names.includes(current.name) && !isLeftOut(current));
   if (overtaken.length === 0) return;
-  const { streams, seconds } = await approveAndRestore({ plan: overtaken, gaps: [] }, request, ctx);
+  const { streams, seconds } = await approveAndRestore({ plan: overtaken, gaps: [], unrecordedLosses }, request, ctx);
   result.plan = replaceByName(result.plan, overtaken);
   result.streams = replaceByName(result.streams, streams);
   result.seconds += seconds;

@@ -1,6 +1,7 @@
 import type { Catalog } from '../../catalog/catalog';
 import { findOverlap, hasSurvived } from '../../catalog/judgement/compareStates';
 import { selectPartialLoss, supersededReason } from '../../catalog/judgement/partialLosses';
+import type { StreamFinding } from '../../catalog/judgement/records';
 import type { StreamHistory } from '../../catalog/judgement/streamHistory';
 import { expectsResets, liveSampleOf, type LiveAccount } from '../../catalog/liveState';
 import { isSalvaged } from '../../catalog/restorePoint';
@@ -59,6 +60,8 @@ export interface Decision {
   choice: RepairChoice;
   remedy: Remedy;
   loss?: OpenLoss | undefined;
+  /** A certain loss that no backup has recorded. */
+  unrecordedLoss?: Pick<StreamFinding, 'seenAt' | 'reason'> | undefined;
   /** The sentence that states what the stream has lost. */
   evidence?: string | undefined;
   /** The reason why the stream is left out unless the user names it. */
@@ -120,10 +123,13 @@ function decideByLoss(name: string, history: StreamHistory, input: RepairInput):
     info?.config['allow_msg_schedules'] === true &&
     canConfirm?.(name) === false;
   const isExpected = loss && sample && choice.base && expectsResets(name, history) && hasSurvived(choice.base, sample);
+  // A missing stream that had no messages stays lost without a record.
+  const needsRecord = loss?.isUnrecorded && !isExpected && (isAvailable || choice.point?.sample.messages !== 0);
   return {
     ...stream,
     choice,
     loss,
+    unrecordedLoss: needsRecord ? { seenAt: Date.parse(loss.seenAt), reason: loss.reason } : undefined,
     remedy: chooseRemedy(presence, choice.point !== undefined, existing),
     evidence: loss && `The stream lost data: ${loss.reason}${loss.isUnrecorded ? '' : ` (as of ${loss.seenAt})`}.`,
     restraint: isExpected
@@ -142,7 +148,7 @@ const expectedPurge: Restraint = { reason: 'expectedReset', why: 'It was purged,
 /** Returns the repair of a fresh stream that raises no alarm, if it has lost a backlog or durable consumers. */
 function decideFreshStart(
   stream: Pick<Decision, 'name' | 'history' | 'presence'>,
-  { point, isCertain }: FreshStart,
+  { point, isCertain, seenAt }: FreshStart,
   { lostConsumers, existing, canConfirm }: RepairInput,
 ): Decision | undefined {
   const { name, history, presence } = stream;
@@ -159,7 +165,12 @@ function decideFreshStart(
   }
   const evidence = `It was created again, and has lost ${lost}.`;
   const isUnconfirmed = remedy.action === 'merge' && canConfirm?.(name) === false;
-  return { ...decision, evidence, ...(isUnconfirmed && { restraint: { reason: 'unconfirmed', why: evidence } }) };
+  return {
+    ...decision,
+    evidence,
+    unrecordedLoss: backlog > 0 ? { seenAt, reason: `it was created again without ${lost}` } : undefined,
+    restraint: isUnconfirmed ? { reason: 'unconfirmed', why: evidence } : undefined,
+  };
 }
 
 function findLivePresence(stream: string, { streams, isComplete, keptOffline = {} }: LiveAccount): Presence {

@@ -22,6 +22,8 @@ export interface FreshStart {
   point: DataRestorePoint;
   /** False if a restore with another program, or a move, would look the same. */
   isCertain: boolean;
+  /** Time of the first backup of the new stream, or else that of the live state, in milliseconds since 1970. */
+  seenAt: number;
 }
 
 /** Returns whether a stream has started again without the messages of an earlier state. A restore keeps their times. */
@@ -60,13 +62,14 @@ export function findFreshStart(catalog: Catalog, stream: string, live: LiveAccou
       const decisions = listDecisions(catalog, stream, live);
       const settledAt = findLastDecisionTime(history, decisions);
       const created = Date.parse(next.sample.created ?? '');
+      const found = { point, seenAt: next.time };
       const isDrained = point.sample.messages === 0;
-      if (isDrained && isRewoundSince(decisions.at(-1), next)) return { point, isCertain: true };
+      if (isDrained && isRewoundSince(decisions.at(-1), next)) return { ...found, isCertain: true };
       // The restore itself may have given the stream its creation time, and the backlog may be finished by now.
       const mayBeRestored = !isDrained && decisions.some(({ isRestored, time }) => isRestored && time > point.time);
-      if (wasWiped(catalog, live, point, { created, settledAt })) return { point, isCertain: !mayBeRestored };
+      if (wasWiped(catalog, live, point, { created, settledAt })) return { ...found, isCertain: !mayBeRestored };
       const isCertain = next.sample.lastSeq === '0' || hasRewound(point.sample, next.sample);
-      return settledAt > point.time ? undefined : { point, isCertain };
+      return settledAt > point.time ? undefined : { ...found, isCertain };
     }
     next = point;
   }

@@ -1,4 +1,5 @@
 import type { Catalog } from '../../catalog/catalog';
+import type { LossRecords } from '../../catalog/judgement/records';
 import { listRegularPoints, type StreamHistory } from '../../catalog/judgement/streamHistory';
 import { addLiveFindings, liveSampleOf, type LiveAccount } from '../../catalog/liveState';
 import {
@@ -8,6 +9,7 @@ import {
 } from '../../catalog/queries/describeServerChange';
 import { findMismatches } from '../../catalog/queries/findMismatches';
 import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from '../../catalog/restorePoint';
+import { encodeLiveSample } from '../../catalog/streamSample';
 import { mirrorAndSourcesOf, originStreamNamesOf } from '../../config/names/origins';
 import { compareNames } from '../../nats/api/jetstreamApi';
 import type { RepairAction, RepairCaution, StreamRepair } from '../../results/recoveryResults';
@@ -22,6 +24,8 @@ import { listKeptPoints, listOffers, toKeptOffer } from './listOffers';
 import type { RepairChoice } from './selectRepairPoint';
 import { canFetchAgain, markUsedFollowers } from './usedFollowers';
 
+type PlanOptions = RepairOptions & Pick<RepairInput, 'lostConsumers'>;
+
 /**
  * Decides which backup and which action each stream needs. Lists the selected streams that are lost, deleted,
  * unresponsive or named, sorted by name. The result depends only on the arguments.
@@ -31,8 +35,17 @@ import { canFetchAgain, markUsedFollowers } from './usedFollowers';
 export async function planRepair(
   recorded: Catalog,
   live?: LiveAccount,
-  options: RepairOptions & Pick<RepairInput, 'lostConsumers'> = {},
+  options: PlanOptions = {},
 ): Promise<StreamRepair[]> {
+  return (await planRepairWithLosses(recorded, live, options)).plan;
+}
+
+/** Like {@link planRepair}, and also returns the records that a repair writes before its first change. */
+export async function planRepairWithLosses(
+  recorded: Catalog,
+  live: LiveAccount | undefined,
+  options: PlanOptions,
+): Promise<{ plan: StreamRepair[]; unrecordedLosses: LossRecords }> {
   const catalog = live === undefined ? recorded : await addLiveFindings(recorded, live);
   const latestLoss = catalog.findLatestResetTime(catalog.histories.keys()) ?? Infinity;
   const mismatches = await findMismatches(
@@ -77,7 +90,22 @@ export async function planRepair(
       ? (live?.streams.get(name)?.config ?? [])
       : [],
   );
-  return markUsedFollowers(revised, used, input);
+  return {
+    plan: markUsedFollowers(revised, used, input),
+    unrecordedLosses: live === undefined ? { observations: [], findings: [] } : toRecords(decisions, live),
+  };
+}
+
+function toRecords(decisions: readonly Decision[], { streams, time }: LiveAccount): LossRecords {
+  const records: LossRecords = { observations: [], findings: [] };
+  for (const { name: stream, choice, unrecordedLoss: loss } of decisions) {
+    const info = streams.get(stream);
+    const state = info && { sample: encodeLiveSample(info) };
+    if (loss?.seenAt === time) records.observations.push({ stream, time, ...state, isConfirmed: false, loss });
+    // A backup has saved the new stream without an alarm, so the loss precedes that backup.
+    else if (loss && choice.base) records.findings.push({ stream, kind: 'reset', lastSeen: choice.base.time, ...loss });
+  }
+  return records;
 }
 
 function toStreamRepair(

@@ -34,6 +34,7 @@ import { runMerge } from './runMerge';
 import { uploadStreams } from './upload/uploadStreams';
 import { runWave } from './waves/runWave';
 import { selectWave } from './waves/selectWave';
+import { hasOperationRecord, withRecordedRun } from './withRecordedRun';
 
 /**
  * Runs a restore plan. Each stream that the plan replaces is backed up, verified, deleted and then
@@ -58,8 +59,12 @@ export async function restore(
   const { disk = { hasStalled: false } } = request;
   try {
     // Hold the read locks throughout, because a backup may be the only copy of a stream that this run deletes.
-    const run = async () =>
-      await executePlan({ ...request, repairStarted, disk }, await withCurrentCopies({ ...plan, server }, ctx), ctx);
+    const run = async () => {
+      const current = await withCurrentCopies({ ...plan, server }, ctx);
+      return await withRecordedRun({ ...request, repairStarted, disk }, current, (recorded) =>
+        executePlan(recorded, current, ctx),
+      );
+    };
     return await whileReading(plan.backups, run, ctx.signal);
   } finally {
     for (const backup of plan.backups) await backup.close();
@@ -152,6 +157,7 @@ class PlanRun {
     const work = async (tracked: OperationContext) => {
       // Take the time before the restore. These streams do not exist yet, so every backup of the restored streams will be newer.
       const time = Date.now();
+      await request.run?.mark(streams.map(({ name }) => name));
       const { streams: results } = await uploadStreams(request, plan, tracked).catch(async (error: unknown) => {
         // Nothing was sent. A server that is down at the start of the run is not awaited.
         this.mayBeUnreachable = this.results.length > 0 && isOutage(toBackupError(error));
@@ -231,13 +237,15 @@ class PlanRun {
     ctx: OperationContext,
   ): Promise<StreamRestoreResult> {
     const plan = { ...this.plan, server };
-    const work = (tracked: OperationContext) => {
+    const work = async (tracked: OperationContext) => {
+      // Any other stream is marked with its record, so that none is marked and then left unchanged.
+      if (!hasOperationRecord(planned)) await request.run?.mark([planned.name]);
       if (planned.keptBackups) {
         const run = async (part: RestorePlan) => (await restore(request, part, tracked)).streams[0]!;
-        return mergeKeptBackups(request, plan, planned, run, tracked);
+        return await mergeKeptBackups(request, plan, planned, run, tracked);
       }
-      if (planned.merge) return runMerge(request, plan, planned, planned.merge, tracked);
-      return (planned.isClosed ? restoreMissingStream : replaceStream)(request, plan, planned, tracked);
+      if (planned.merge) return await runMerge(request, plan, planned, planned.merge, tracked);
+      return await (planned.isClosed ? restoreMissingStream : replaceStream)(request, plan, planned, tracked);
     };
     return this.meter?.track([planned], ctx, work) ?? work(ctx);
   }

@@ -1,6 +1,6 @@
 import { isPartial } from '../../backupSet/manifest/manifest';
 import { removeSet } from '../../backupSet/write/removeSet';
-import type { StreamObservation } from '../../catalog/judgement/records';
+import type { StreamFinding, StreamObservation } from '../../catalog/judgement/records';
 import { recordObservations } from '../../catalog/recordObservations';
 import { BackupError, fromPlainError, isDamageCode } from '../../errors';
 import { isSnapshotInProgress } from '../../nats/api/serverTexts';
@@ -9,6 +9,7 @@ import { backup } from '../backup/backup';
 import type { BackupRequest } from '../backup/backupRequest';
 import { isRetryableSnapshotError } from '../backup/snapshot/snapshotErrors';
 import type { OperationRecord } from '../journal/operationRecord';
+import type { RecordedRun } from '../journal/recordedRun';
 import type { OperationContext } from '../run/operationContext';
 import { deploymentOf, type KnownServer } from '../server/knownServer';
 import type { ServerTarget } from '../server/withApi';
@@ -37,6 +38,8 @@ export interface SafetyBackupRequest
   recordedChanges?: StreamObservation[];
   /** Other streams that the caller replaces after the plan, so that their creation times do not identify the server. */
   changingStreams?: readonly string[];
+  /** The file of the run, if it has several streams. */
+  run?: RecordedRun | undefined;
   toolVersion: string;
 }
 
@@ -48,9 +51,10 @@ export async function recordStreamChanges(
   request: Omit<SafetyBackupRequest, 'server'>,
   { server, source, backups = [] }: { server: KnownServer; source?: string; backups?: readonly OpenedBackup[] },
   observations: StreamObservation[],
+  findings: StreamFinding[] = [],
 ): Promise<void> {
   const { safetyFolder, otherLocations = [], settings } = request;
-  if (observations.length === 0) return;
+  if (observations.length + findings.length === 0) return;
   const target = deploymentOf(server);
   const targeted = observations.map((observation) => ({ ...observation, target }));
   for (const observation of targeted) request.recordedChanges?.push(observation);
@@ -58,7 +62,7 @@ export async function recordStreamChanges(
   const opened = source === undefined ? undefined : openBackup(backups.find(({ path }) => path === source) ?? source);
   const sourceContext = await opened?.findBackedUpContext().catch(() => undefined);
   for (const context of new Set([settings.context, sourceContext ?? settings.context]))
-    await recordObservations([safetyFolder, ...otherLocations], context, targeted);
+    await recordObservations([safetyFolder, ...otherLocations], context, targeted, findings);
 }
 
 /**

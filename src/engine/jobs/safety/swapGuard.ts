@@ -62,14 +62,16 @@ export class SwapGuard {
   async beginRecord(
     details: Pick<OperationRecord, 'kind' | 'server' | 'original' | 'replacement' | 'isRepair' | 'isRecreation'>,
   ): Promise<void> {
-    const { safetyFolder, settings, resolves } = this.target;
+    const { safetyFolder, settings, resolves, run } = this.target;
     this.record = await RecordedOperation.begin(safetyFolder, {
       ...details,
       context: settings.context,
       stream: this.stream,
       ...(resolves && { resolves }),
       wave: this.ctx.wave?.id,
+      run: run?.id,
     });
+    await run?.mark([this.stream]);
   }
 
   /**

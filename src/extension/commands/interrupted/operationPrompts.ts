@@ -24,6 +24,7 @@ import { getSingleContext, type Selection } from '../options/selection';
 import { createRestoreAgainAction, promptToFinish, type FinishServices } from '../restore/promptToFinish';
 import { buildResolutionDialog } from '../../ui/texts/buildResolutionDialog';
 import { confirmResolution, createResolveAction } from '../restore/confirmResolution';
+import { createContinueActions, reportInterruptedRestores } from './reportInterruptedRestores';
 import { summarizeResolutions } from './summarizeResolutions';
 
 /** Maximum number of streams that a notification or a prompt names. */
@@ -37,7 +38,9 @@ export class OperationPrompts {
   private readonly writes: WritePrompts;
   private readonly notifier: Notifier;
 
-  constructor(private readonly services: FinishServices & Pick<Services, 'operations'>) {
+  constructor(
+    private readonly services: FinishServices & Pick<Services, 'operations' | 'runningRestores' | 'connections'>,
+  ) {
     this.operations = services.operations;
     this.writes = new WritePrompts(services.guard);
     this.notifier = services.notifier;
@@ -49,6 +52,9 @@ export class OperationPrompts {
     const records = new Set<string>();
     /** The announced streams of each context. The listing of a fence can outlast its record. */
     const streams = new Map<string, string[]>();
+    // An interrupted restore of this window gets a notification of its own.
+    for (const { context, lastSequences } of this.services.runningRestores.interrupted)
+      streams.set(context, [...(streams.get(context) ?? []), ...Object.keys(lastSequences)]);
     const announceNew = () => {
       // Ignore the operation records of an untrusted workspace, because they could be forged.
       if (!workspace.isTrusted) return;
@@ -66,6 +72,7 @@ export class OperationPrompts {
       streams.set(context, streams.get(context)?.filter((stream) => closed.has(stream)) ?? []);
     };
     void operations.reload();
+    void reportInterruptedRestores(this.services);
     return Disposable.from(operations.onDidChange(announceNew), operations.onDidChangeClosedStreams(forgetReopened));
   }
 
@@ -202,6 +209,17 @@ export class OperationPrompts {
     await this.operations.reload();
     const summary = summarizeResolutions(context, planned.plans, { results, seconds, resolution }, formatPath);
     const remaining = this.operations.abandoned.get(context);
+    const { unreached } = results.find((each) => each.unreached) ?? {};
+    if (unreached !== undefined) {
+      const rest = t('The interrupted run had not reached {0}.', joinFirstStreams(unreached.streams, maxNames));
+      const headline = summary.needsAttention ? summary.headline : `${splitSentences(summary.headline)[0]} ${rest}`;
+      const title = t('Restore Remaining Streams…');
+      return this.notifier.warn(
+        { text: `${unreached.text} ${summary.text}`, headline },
+        ...createContinueActions(title, context, unreached.steps),
+        ...(remaining ? [createResolveAction(context)] : []),
+      );
+    }
     if (remaining === undefined) return this.notifier.report(summary);
     const count = remaining.operations.length + remaining.unrecorded.length;
     const rest = t('{0} still has {1}.', context, countOf(count, 'unfinished operation'));

@@ -32,6 +32,7 @@ type ClickedField =
   | 'server'
   | 'restoreAction'
   | 'step'
+  | 'runSteps'
   | 'plan'
   | 'draft'
   | 'messages'
@@ -102,6 +103,7 @@ export function parseSelection(args: readonly unknown[]): Selection {
     ...(target.server === undefined ? {} : { server: target.server }),
     ...(target.restoreAction === undefined ? {} : { restoreAction: target.restoreAction }),
     ...(target.step === undefined ? {} : { step: target.step }),
+    ...(target.runSteps === undefined ? {} : { runSteps: target.runSteps }),
     ...(target.plan === undefined ? {} : { plan: target.plan }),
     ...(target.draft === undefined ? {} : { draft: target.draft }),
     ...(target.messages === undefined ? {} : { messages: target.messages }),

@@ -5,6 +5,7 @@ import {
   openBackup,
   selectDefaultRestorePoints,
   type RestoreStep,
+  type RunStep,
   type SourceStream,
 } from '../../../engine';
 import { formatBytes, groupBy, isStreamSelected } from '../../../engine/helpers';
@@ -85,6 +86,16 @@ export async function chooseRestoreSources(
     chosen && [
       { source, backup, name, streams: chosen.filter((each) => isStreamSelected(each, { exclude: advice?.exclude })) },
     ]
+  );
+}
+
+/** Returns the backups and streams of the steps that continue an interrupted restore. */
+export async function readStepSources(steps: readonly RunStep[]): Promise<RestoreSource[]> {
+  const groups = groupBy(steps, (step) => (step.kind === 'restore' && step.source) || '');
+  return await Promise.all(
+    [...groups].map(([source, group]) =>
+      readSelectedSource({ source, streams: group.flatMap(({ streams }) => streams).map((name) => ({ name })) }),
+    ),
   );
 }
 

@@ -10,6 +10,7 @@ import {
   type RepairComparison,
   type RepairRequest,
   type RepairResult,
+  type RunOptions,
   type StreamRepair,
 } from '../../../engine';
 import type { Services } from '../../createServices';
@@ -48,7 +49,11 @@ async function reviewRepair(
   services: RepairServices,
   restores: RestorePrompts,
   context: string,
-  { config, ...options }: Pick<RepairRequest, 'streams' | 'exclude' | 'existing'> & { config?: string },
+  {
+    config,
+    options: runOptions,
+    ...options
+  }: Pick<RepairRequest, 'streams' | 'exclude' | 'existing'> & { config?: string; options?: RunOptions },
 ): Promise<void> {
   const { losses, backupSets, transfers, notifier } = services;
   const work = await promptToFinish(services, context, options);
@@ -90,7 +95,9 @@ async function reviewRepair(
     warnings: [...mismatches, ...[...unfinished, ...absences].map(({ text }) => text), ...unrestorable],
     catalog,
     config,
+    steps: runOptions && [{ kind: 'repair', streams: plan.map(({ name }) => name), options: runOptions }],
     retry: () => reviewRepair(services, restores, context, { ...options, ...(config && { config }) }),
+    listUnrecordedLosses: () => reviewed.unrecordedLosses,
     findRemainder: (restored) =>
       compare(true).then(
         (afterward) =>

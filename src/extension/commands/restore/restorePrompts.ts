@@ -13,6 +13,7 @@ import {
   type NextStep,
   type PlannedStream,
   type RestorePlan,
+  type RestoreRequest,
   type RestoreResult,
   type ServerComparison,
 } from '../../../engine';
@@ -29,7 +30,7 @@ import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { Confirmation, WritePrompts } from '../contexts/writePrompts';
 import { getSingleContext, type Selection } from '../options/selection';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
-import { chooseRestoreSources } from './chooseSources';
+import { chooseRestoreSources, readStepSources } from './chooseSources';
 import { confirmAssumedLost } from './confirmAssumedLost';
 import type { RestoreSource } from './restoreSource';
 import type { ReviewOptions, ReviewScreen } from './review/reviewScreen';
@@ -48,6 +49,8 @@ export interface Remainder {
 interface RestoreOptions extends ReviewOptions {
   /** Starts the command again. It is offered after a rollback. */
   retry?: () => Promise<void>;
+  /** Returns the losses that the latest repair plan has found. */
+  listUnrecordedLosses?: () => RestoreRequest['unrecordedLosses'];
   /** Checks the server before the result is reported. It must not throw. */
   findRemainder?: (result: RestoreResult) => Promise<Remainder>;
 }
@@ -68,6 +71,10 @@ export class RestorePrompts {
   async restore(selection: Selection): Promise<void> {
     const selected = getSingleContext(selection);
     if (selected !== undefined) this.writes.assertWritable(selected);
+    if (selected !== undefined && selection.runSteps !== undefined) {
+      const steps = selection.runSteps;
+      return void (await this.restoreInto(selected, await readStepSources(steps), { steps }));
+    }
     const sources = await chooseRestoreSources(selection, this.services.backupSets);
     const [first] = sources ?? [];
     if (sources === undefined || first === undefined) return;
@@ -210,7 +217,12 @@ export class RestorePrompts {
     const request = { context, source: plan.source, existing: 'fail' as const, overrides: {}, confirmedDeletions };
     const result = await this.services.transfers.restore(
       permit,
-      { ...request, assumeLost: confirmedDeletions, confirmDamaged: confirmDamagedReplacement },
+      {
+        ...request,
+        assumeLost: confirmedDeletions,
+        confirmDamaged: confirmDamagedReplacement,
+        unrecordedLosses: options.listUnrecordedLosses?.(),
+      },
       plan,
     );
     await this.reportResult(context, joinNames(sourceNames), result, options);

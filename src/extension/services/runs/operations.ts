@@ -1,12 +1,10 @@
 import { dirname } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import { EventEmitter, type Disposable, type Event } from 'vscode';
 import {
   autoNextSequence,
   compareNames,
   describeOperation,
   dismissOperation,
-  listAbandonedStreams,
   listClosedStreams,
   mayHaveLeftStreamClosed,
   planResolutions,
@@ -23,21 +21,16 @@ import {
 } from '../../../engine';
 import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import type { Connections } from '../contexts/connections';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { RefreshRequests } from '../refreshRequests';
+import { FencedStreams } from './fencedStreams';
 import type { Runner } from './runner';
 import type { ResolveSettings, Transfers } from './transfers';
 import type { BackupDestinations } from './undoFolders';
 
 /** Interval in milliseconds between checks of a running operation, to detect when its process exits. */
 const pollIntervalMs = 5000;
-
-/** A stream that the latest listing of its context showed closed behind a fence. */
-interface FencedStream {
-  description: string;
-  /** Whether its operation is known to have ended. */
-  isAbandoned: boolean;
-}
 
 /** The operations of a context that wait for the user. */
 export interface AbandonedWork {
@@ -63,8 +56,7 @@ export class Operations implements Disposable {
   private readonly closedEmitter = new EventEmitter<string>();
   /** Fires with the name of a context whose {@link closedStreamsOf} may have changed. */
   readonly onDidChangeClosedStreams: Event<string> = this.closedEmitter.event;
-  /** The streams behind a fence, by context and then by stream. */
-  private readonly fenced = new Map<string, Map<string, FencedStream>>();
+  private readonly fenced: FencedStreams;
   private readonly subscription: Disposable;
   private timer: NodeJS.Timeout | undefined;
   private pendingRead: Promise<void> = Promise.resolve();
@@ -76,7 +68,14 @@ export class Operations implements Disposable {
     private readonly requests: RefreshRequests,
     private readonly resolveContext: ResolveSettings,
     private readonly undoFolders: BackupDestinations,
+    connections: Connections,
   ) {
+    this.fenced = new FencedStreams(connections);
+    this.fenced.onDidChange((context) => {
+      this.closedEmitter.fire(context);
+      // The tool may have written or removed a record in this workspace.
+      void this.reload();
+    });
     this.subscription = requests.onDidRequest(() => void this.reload());
   }
 
@@ -87,7 +86,7 @@ export class Operations implements Disposable {
 
   /** Returns the streams that an operation of any machine may have left missing or closed, each with its description, sorted by name. */
   closedStreamsOf(context: string): ReadonlyMap<string, string> {
-    const closed = new Map([...(this.fenced.get(context) ?? [])].map(([name, { description }]) => [name, description]));
+    const closed = new Map([...this.fenced.of(context)].map(([name, { description }]) => [name, description]));
     for (const operation of this.interrupted)
       if (operation.context === context && mayHaveLeftStreamClosed(operation))
         closed.set(operation.stream, describeOperation(operation));
@@ -102,37 +101,26 @@ export class Operations implements Disposable {
 
   /** Returns whether a process is known to be working on a stream. */
   isRunning(context: string, stream: string): boolean {
-    return this.running.some((each) => each.context === context && each.stream === stream);
+    const isRecord = (each: UnfinishedOperation) => each.context === context && each.stream === stream;
+    if (this.running.some(isRecord)) return true;
+    return !this.interrupted.some(isRecord) && this.fenced.of(context).get(stream)?.state === 'running';
   }
 
   /** Returns the streams behind a fence whose operation has no record here, whether or not it is known to have ended. */
   listUnrecordedStreams(context: string): string[] {
     const records = [...this.interrupted, ...this.running].filter((each) => each.context === context);
-    return [...(this.fenced.get(context)?.keys() ?? [])].filter(
-      (name) => !records.some(({ stream }) => stream === name),
-    );
+    return [...this.fenced.of(context).keys()].filter((name) => !records.some(({ stream }) => stream === name));
   }
 
   /** Records the fences of a listing that the tree has read, unless they may belong to a run of this window. */
   recordListing(context: string, listing: StreamListing): void {
-    const abandoned = listAbandonedStreams(listing);
-    const closed = new Map(
-      [...listClosedStreams(listing)].map(([name, { message }]) => [
-        name,
-        { description: message, isAbandoned: abandoned.includes(name) },
-      ]),
-    );
-    if (closed.size > 0 && this.transfers.listPendingChanges(context).length > 0) return;
-    if (isDeepStrictEqual(closed, this.fenced.get(context) ?? new Map())) return;
-    this.fenced.set(context, closed);
-    this.closedEmitter.fire(context);
-    // The tool may have written or removed a record in this workspace.
-    void this.reload();
+    if (listClosedStreams(listing).size === 0 || this.transfers.listPendingChanges(context).length === 0)
+      this.fenced.recordListing(context, listing);
   }
 
   /** Forgets the fences of streams that have been reopened, because the tree does not list a collapsed context again. */
   recordReopening(context: string, streams: readonly string[]): void {
-    for (const stream of streams) this.fenced.get(context)?.delete(stream);
+    this.fenced.forget(context, streams);
     this.closedEmitter.fire(context);
     void this.reload();
   }
@@ -201,6 +189,7 @@ export class Operations implements Disposable {
     this.isDisposed = true;
     clearTimeout(this.timer);
     this.subscription.dispose();
+    this.fenced.dispose();
     this.changeEmitter.dispose();
     this.closedEmitter.dispose();
   }
@@ -225,11 +214,11 @@ export class Operations implements Disposable {
   private findAbandonedWork(records: readonly UnfinishedOperation[]): Map<string, AbandonedWork> {
     const runningWaves = new Set(records.flatMap(({ isRunning, wave }) => (isRunning && wave) || []));
     const work = new Map<string, AbandonedWork>();
-    for (const context of new Set([...records.map((each) => each.context), ...this.fenced.keys()])) {
+    for (const context of new Set([...records.map((each) => each.context), ...this.fenced.contexts])) {
       const own = records.filter((each) => each.context === context);
       const operations = own.filter(({ isRunning, wave = '' }) => !isRunning && !runningWaves.has(wave));
       const unrecorded = this.listUnrecordedStreams(context).filter(
-        (name) => this.fenced.get(context)?.get(name)?.isAbandoned,
+        (name) => this.fenced.of(context).get(name)?.state === 'abandoned',
       );
       if (operations.length + unrecorded.length > 0) work.set(context, { operations, unrecorded });
     }

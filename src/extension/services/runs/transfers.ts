@@ -28,6 +28,7 @@ import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { RefreshRequests } from '../refreshRequests';
 import type { ContextRequest, Runner } from './runner';
+import type { RunningRestores } from './runningRestores';
 import { createRemoteFolderError, pathBaseOf, type Settings } from '../settings';
 import { resolveRemotePath } from '../storage/locationSetting';
 import type { FailedRestores } from './failedRestores';
@@ -65,6 +66,7 @@ export class Transfers {
     private readonly toolVersion: string,
     private readonly undoFolders: BackupDestinations,
     private readonly failedRestores: FailedRestores,
+    private readonly runningRestores: RunningRestores,
   ) {}
 
   /**
@@ -167,7 +169,9 @@ export class Transfers {
       asOfTimeOf(source) === undefined || !isWithin(withAsOf(source, undefined), location);
     return await this.runRestore(permit, { title, token }, (target, ctx) => {
       const otherLocations = target.otherLocations?.filter(isWritable) ?? [];
-      return restore({ ...originalRequest, ...target, undoFolder, otherLocations }, plan, ctx);
+      return this.runningRestores.track(plan, () =>
+        restore({ ...originalRequest, ...target, undoFolder, otherLocations }, plan, ctx),
+      );
     });
   }
 

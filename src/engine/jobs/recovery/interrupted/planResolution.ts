@@ -48,6 +48,8 @@ export interface ResolutionRequest extends Omit<SafetyBackupRequest, 'server'>, 
 /** The steps needed to finish or roll back an operation, given the current state of its stream. */
 export interface ResolutionPlan {
   operation: UnfinishedOperation;
+  /** Present if the plan undoes the operation. */
+  isRollback?: true;
   /**
    * State of the original stream, if it still exists. If `isPaused` is true, it has a placeholder subject and its own
    * subjects are restored first.
@@ -88,10 +90,12 @@ export async function planResolution(request: ResolutionRequest, ctx: OperationC
     return { server, heartbeat, ...(await inspectUpload(api, recorded, fence, request.resolution, ctx.signal)) };
   });
   const operation = { ...recorded, server };
-  if (verified) return { operation, heartbeat, verified, isVacant: false, deletesStream: false, warnings: [] };
+  const choice = request.resolution === 'rollBack' && { isRollback: true as const };
+  if (verified)
+    return { operation, ...choice, heartbeat, verified, isVacant: false, deletesStream: false, warnings: [] };
   const steps = await planSteps(request, operation, state, ctx);
   const warnings = [...(state.hasUpload ? [discardedUploadWarning] : []), ...steps.warnings];
-  return { ...steps, warnings, heartbeat, isVacant: state.isVacant };
+  return { ...steps, ...choice, warnings, heartbeat, isVacant: state.isVacant };
 }
 
 const notRecreatedWarning = 'The stream keeps its previous configuration. Apply the new one again.';

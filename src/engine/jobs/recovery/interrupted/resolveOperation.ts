@@ -22,6 +22,7 @@ import { omitStreamFromIdentity } from '../../server/knownServer';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import { takeOverOperation } from './abandonedOperation';
 import { warnOfDeletedSequences } from '../../restore/plan/effects/deletedSequences';
+import type { UnreachedStreams } from './findUnreachedStreams';
 import { applyLimitReset } from './limitReset';
 import { resetLimitsBeforeMerge, runMerges } from './mergeResolution';
 import type { ResolutionPlan, ResolutionRequest } from './planResolution';
@@ -38,6 +39,8 @@ export interface ResolutionResult {
   /** Reused sequences of the deleted stream, and the safety backups of earlier attempts. Absent if there are none. */
   warnings?: string[];
   steps?: NextStep[];
+  /** Present in the last result of a _Finish_ if the interrupted run had not reached all its streams. */
+  unreached?: UnreachedStreams;
 }
 
 /**

@@ -7,6 +7,7 @@ import type { OperationContext } from '../../run/operationContext';
 import { TransferSlot } from '../../run/transferSlot';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import { awaitAbandonedOperation } from './abandonedOperation';
+import { findUnreachedStreams } from './findUnreachedStreams';
 import type { ResolutionPlan } from './planResolution';
 import type { ResolutionOutcome } from './resolutionOutcomes';
 import { resolveOperation } from './resolveOperation';
@@ -61,6 +62,8 @@ export async function resolveOperations(
       slot.release();
     }
   };
+  const finished = plans.flatMap(({ operation, isRollback }) => (isRollback ? [] : operation));
+  const unreached = await findUnreachedStreams(request.safetyFolder, finished);
   const outcomes: ResolutionOutcome[] = [];
   const waves = groupBy(plans, ({ operation }) => (request.parallel > 1 ? waveKeyOf(operation) : operation.folder));
   const resolveAll = async (shared: OperationContext) => {
@@ -68,5 +71,7 @@ export async function resolveOperations(
   };
   // A pool for each stream would keep a thread and a connection during each wait.
   await withWorkers(ctx, undefined, (pool) => pool.share(ctx, resolveAll));
+  const last = outcomes.findLast((each) => 'result' in each);
+  if (last !== undefined && unreached !== undefined) last.result = { ...last.result, unreached };
   return outcomes;
 }

@@ -17,6 +17,7 @@ export function mergeRestorePlans(plans: readonly RestorePlan[]): RestorePlan {
     backups: [...new Set(plans.flatMap(({ backups }) => backups))],
     streams: plans.flatMap(({ streams }) => streams),
     repeated: plans.flatMap(({ repeated = [] }) => repeated),
+    requests: new Map(plans.flatMap(({ requests = [] }) => [...requests])),
     ...(plans.some(({ isRepair }) => isRepair) && { isRepair: true }),
     nameChange: plans.find(({ nameChange }) => nameChange !== undefined)?.nameChange,
     ...(caution !== undefined && { caution }),

@@ -272,6 +272,7 @@ async function createPlan(
       server: { ...known, ...(found.isUnlisted && { isUnlisted: true }) },
       source: request.source,
       backups: [backup],
+      requests: new Map(restored.map((name) => [name, request])),
       nameChange: describeOwnNameChange(manifest, request.settings.context, identifyDeployment(api)),
       ...(request.isRepair && { isRepair: true }),
       streams: [...merges.finished, ...streams, ...(update?.planned ?? []), ...absent].map((each) =>

@@ -4,8 +4,10 @@ import { serverCodes } from '../../../nats/api/apiRequest';
 import { assertMayDelete } from '../../../nats/api/dryRun';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { isExcludedByTags } from '../../../nats/api/serverTexts';
+import type { Emit } from '../../../progress';
 import { countOf } from '../../../util/text/format';
 import type { PlannedStream } from './restorePlan';
+import { deleteProbe } from './space/deleteProbe';
 import { buildProbeStream } from './space/spaceProbe';
 
 /**
@@ -15,9 +17,9 @@ import { buildProbeStream } from './space/spaceProbe';
  *
  * @throws BackupError `serverError` with code 10005 if the cluster has too few suitable servers.
  */
-export async function probePlacement(api: JetStreamApi, { upload }: PlannedStream): Promise<void> {
+export async function probePlacement(api: JetStreamApi, { upload }: PlannedStream, emit: Emit): Promise<void> {
   if (upload !== undefined)
-    await placeProbe(api, upload.config, ({ serverCode }) => serverCode === serverCodes.noPeers);
+    await placeProbe(api, upload.config, ({ serverCode }) => serverCode === serverCodes.noPeers, emit);
 }
 
 /**
@@ -26,28 +28,31 @@ export async function probePlacement(api: JetStreamApi, { upload }: PlannedStrea
  *
  * @throws BackupError as {@link probePlacement}
  */
-export async function probeServerTags(api: JetStreamApi, config: StreamConfig): Promise<void> {
-  await placeProbe(api, config, isExcludedByTags);
+export async function probeServerTags(api: JetStreamApi, config: StreamConfig, emit: Emit): Promise<void> {
+  await placeProbe(api, config, isExcludedByTags, emit);
 }
 
 async function placeProbe(
   api: JetStreamApi,
   config: StreamConfig,
   isObstacle: (error: BackupError) => boolean,
+  emit: Emit,
 ): Promise<void> {
   if (!api.clustered) return;
   const { name, num_replicas: replicas = 1 } = config;
   // Some accounts require `max_bytes`. Use a small value, because the existing stream still reserves its own.
   const probe = buildProbeStream(config, 1024);
+  let wasRequested = false;
   try {
     await assertMayDelete(api, probe.name);
+    wasRequested = true;
     await api.createStream(probe);
   } catch (thrown) {
     const error = toBackupError(thrown);
     if (isObstacle(error)) throw placementError(name, replicas, error);
-    if (error.serverCode !== undefined || error.code === 'permissionDenied') return;
+    if (!wasRequested || error.serverCode !== undefined || error.code === 'permissionDenied') return;
   }
-  await api.deleteStream(probe.name).catch(() => undefined);
+  await deleteProbe(api, probe.name, emit);
 }
 
 function placementError(stream: string, replicas: number, cause: BackupError): BackupError {

@@ -1,5 +1,6 @@
 import type { DownloadedArchive } from '../../../backupSet/location/s3/downloadArchive';
 import type { SourceStream } from '../../../backupSet/read/source';
+import type { LossRecords } from '../../../catalog/judgement/records';
 import type { RestoreOverrides } from '../../../config/fields/overrides';
 import type { FileIdentity } from '../../../disk/archiveFile';
 import { BackupError, toPlainError, type PlainError } from '../../../errors';
@@ -108,11 +109,10 @@ export interface RestoreRequest {
   isRepair?: boolean;
   /** The findings of the repair plan for each stream, by its name. */
   repairs?:
-    | ReadonlyMap<
-        string,
-        Partial<Pick<StreamRepair, 'isRecreated' | 'holdsOnlyCopies' | 'keptBackups' | 'cautions' | 'loss'>>
-      >
+    | ReadonlyMap<string, Partial<Pick<StreamRepair, 'isRecreated' | 'holdsOnlyCopies' | 'keptBackups' | 'cautions'>>>
     | undefined;
+  /** The losses that a repair has found. The run records those of its streams before its first change. Default: none. */
+  unrecordedLosses?: LossRecords | undefined;
   /** Whether a stream is replaced with its own backup, only to change fields that no update can. Default: false. */
   isRecreation?: boolean;
   /** Consumer configurations for the only restored stream. See `ArchiveChanges.consumers`. */
@@ -396,6 +396,8 @@ export interface RestorePlan {
   backups: OpenedBackup[];
   /** The abandoned replaces that the plan repeats. Their records are removed once their streams are restored. */
   repeated?: UnfinishedOperation[];
+  /** The request that each stream was planned with, by the name that it is restored under. */
+  requests?: ReadonlyMap<string, RestoreRequest>;
 }
 
 /**

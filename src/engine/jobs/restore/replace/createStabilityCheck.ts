@@ -70,7 +70,7 @@ async function awaitStableReplicas(
   const replicas = last.kind === 'available' ? (last.info.cluster?.replicas ?? []) : [];
   const onlineCount = 1 + replicas.filter(({ offline }) => !offline).length;
   if (onlineCount <= replicas.length && onlineCount < (planned.upload?.config.num_replicas ?? 1))
-    await probePlacement(api, planned);
+    await probePlacement(api, planned, ctx.emit);
 }
 
 function listSilentServers(info: StreamInfo): string[] {

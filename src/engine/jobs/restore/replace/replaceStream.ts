@@ -119,7 +119,8 @@ async function swap(
   const awaitStableCluster = createStabilityCheck(target, ctx);
   const space = new ReplacementSpace(target, stream, ctx);
   const checkPlacement = async (planned: PlannedStream) => {
-    if (planned.needsPlacementProbe === true) await withApi(target, ctx.signal, (api) => probePlacement(api, planned));
+    if (planned.needsPlacementProbe === true)
+      await withApi(target, ctx.signal, (api) => probePlacement(api, planned, ctx.emit));
   };
   let archive = reviewed;
   const planReplacement = async (saved: SavedOriginal) => {

@@ -47,8 +47,9 @@ export class ReplacementSpace {
   async checkEstimate(planned?: PlannedStream): Promise<void> {
     if (planned?.unanswered === true) return;
     await this.withLiveStream(async (api, live) => {
-      if (planned?.needsPlacementProbe !== true) await probeServerTags(api, planned?.upload?.config ?? live.config);
-      const probe = new SpaceProbe(api);
+      if (planned?.needsPlacementProbe !== true)
+        await probeServerTags(api, planned?.upload?.config ?? live.config, this.ctx.emit);
+      const probe = new SpaceProbe(api, this.ctx.emit);
       const needs = listNeeds(planned, false);
       const variants =
         planned === undefined
@@ -74,7 +75,7 @@ export class ReplacementSpace {
   async checkSafetyBackup(planned: PlannedStream, rollback: PlannedStream | undefined): Promise<void> {
     const needs = [...listNeeds(planned, false), ...listNeeds(rollback, true)];
     if (needs.every((need) => this.isChecked(need))) return;
-    await this.withLiveStream((api, live) => this.assertFit(api, new SpaceProbe(api), live, needs));
+    await this.withLiveStream((api, live) => this.assertFit(api, new SpaceProbe(api, this.ctx.emit), live, needs));
   }
 
   /** Skips `work` for a stream that is missing or has no leader, because its deletion fails anyway. */

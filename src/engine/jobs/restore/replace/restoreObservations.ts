@@ -41,17 +41,15 @@ export function sampleOfUpload({ config, source, summary }: PlannedUpload): Json
  * @param change.isIntact Whether everything that was planned has returned.
  */
 export function buildMergeObservations(
-  { report, sample, options }: PlannedMerge,
+  { report, sample }: PlannedMerge,
   change: { before: StreamInfo; after: JsonObject; time: number; isIntact: boolean },
 ): StreamObservation[] {
   const { before, after, time, isIntact } = change;
   const stream = before.config.name;
   const superseded = countSuperseded(report) > 0 && ({ hasSuperseded: true } as const);
   const merge = isIntact && report.omitted.filtered === 0 ? { backup: sample, ...superseded } : {};
-  const { loss } = options.repairs?.get(stream) ?? {};
-  const finding = loss?.isUnrecorded && { loss: { seenAt: Date.parse(loss.seenAt), reason: loss.reason } };
   return [
-    { stream, time, sample: encodeLiveSample(before), isConfirmed: false, ...finding },
+    { stream, time, sample: encodeLiveSample(before), isConfirmed: false },
     { stream, time, sample: after, isConfirmed: true, merge },
   ];
 }

@@ -123,7 +123,7 @@ async function restoreAll(
       const onWait = () => reportProgress(ctx, waitProgress());
       const lock = locks.createHandle(`The restore of stream ${stream}`, onWait);
       const restoreStream = async () => {
-        const fitted = isTight ? await selectFittingVariant(api, planned) : planned;
+        const fitted = isTight ? await selectFittingVariant(api, planned, ctx.emit) : planned;
         return await restoreWithSourceStarts(server, api, fitted, (adjusted) =>
           restorer.restore(adjusted, { lock, slot }),
         );
@@ -142,7 +142,7 @@ async function restoreAll(
     // flight.
     const listing = api.clustered ? (ctx.wave?.listing ?? (await orDenial(api.listStreams()))) : undefined;
     if (listing !== undefined && !isBackupError(listing)) await api.detectLeaderVersions(listing.streams);
-    const isTight = await isSpaceTight(api, toRestore);
+    const isTight = await isSpaceTight(api, toRestore, ctx.emit);
     if (isTight || ctx.slot) for (const planned of toRestore) await restoreOne(planned, ctx.slot, isTight);
     else await new RestoreScheduler(request.parallel, api.requiresExclusiveRestore).runAll(toRestore, restoreOne);
   } finally {

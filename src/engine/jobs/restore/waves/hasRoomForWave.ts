@@ -2,6 +2,7 @@ import { tmpdir } from 'node:os';
 import { readFreeDiskBytes } from '../../../disk/freeSpace';
 import type { StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { Emit } from '../../../progress';
 import { maxSmallStreamBytes } from '../../run/inFlightLimiter';
 import { countFreeStreams } from '../../safety/swapObstacles';
 import { findQuota } from '../checks/checkQuota';
@@ -30,6 +31,7 @@ export async function hasRoomForWave(
   streams: readonly PlannedStream[],
   existing: readonly StreamInfo[],
   liveBytesOf: LiveBytesOf,
+  emit: Emit,
 ): Promise<boolean> {
   const totals = { file: 0, memory: 0 };
   const configs = new Map<string, StreamConfig>();
@@ -52,7 +54,7 @@ export async function hasRoomForWave(
   }
   if ((await readFreeDiskBytes(tmpdir())) < temporaryBytes) return false;
   const account = await api.accountInfo();
-  const probe = new SpaceProbe(api);
+  const probe = new SpaceProbe(api, emit);
   try {
     for (const config of configs.values()) {
       const bytes = totals[storageTypeOf(config)];

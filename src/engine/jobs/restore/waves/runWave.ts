@@ -1,5 +1,6 @@
 import type { StreamListing } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { Emit } from '../../../progress';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import { throwIfAborted } from '../../../util/async/abort';
 import { Semaphore } from '../../../util/async/semaphore';
@@ -57,7 +58,7 @@ export async function runWave(
       return await withApi(target, ctx.signal, async (api) => {
         lock = new ServerLock(api, ctx).createHandle(`The restore of stream ${first}`, () => undefined);
         await lock.acquire();
-        return await admitSwaps(api, pending);
+        return await admitSwaps(api, pending, ctx.emit);
       });
     };
     try {
@@ -70,7 +71,11 @@ export async function runWave(
   });
 }
 
-async function admitSwaps(api: JetStreamApi, pending: readonly PlannedStream[]): Promise<AdmittedSwaps | undefined> {
+async function admitSwaps(
+  api: JetStreamApi,
+  pending: readonly PlannedStream[],
+  emit: Emit,
+): Promise<AdmittedSwaps | undefined> {
   const listing = await api.listStreams();
   await api.detectLeaderVersions(listing.streams);
   // An overloaded 2.10.29 cluster rejected updates of fences during a wave, and reported an upload as empty.
@@ -86,7 +91,8 @@ async function admitSwaps(api: JetStreamApi, pending: readonly PlannedStream[]):
   ) {
     // The plan has checked the space in its own order, so the streams that the wave passes must still fit afterward.
     const counted = pending.slice(0, pending.findLastIndex((each) => streams.includes(each)) + 1).filter(isChanged);
-    if (await hasRoomForWave(api, counted, listing.streams, liveBytesOf)) return { streams, listing, liveBytesOf };
+    if (await hasRoomForWave(api, counted, listing.streams, liveBytesOf, emit))
+      return { streams, listing, liveBytesOf };
   }
   return undefined;
 }

@@ -3,10 +3,13 @@ import {
   discardRestorePlan,
   findUnchangedStreams,
   isBackupError,
+  listUploadsOfPlainRestores,
   type Catalog,
   type PlanRequest,
   type RestorePlan,
+  type RunStep,
   type SetEncryption,
+  type StreamListing,
   type StreamRepair,
 } from '../../../../engine';
 import { groupBy, onAbort, withOptionNames } from '../../../../engine/helpers';
@@ -22,6 +25,7 @@ import { t } from '../../../ui/l10n';
 import type { Notifier } from '../../../ui/notify';
 import { withWaitingIndicator } from '../../../ui/progress';
 import { endBackNavigation } from '../../../ui/questions/backNavigation';
+import { actionOfStep } from '../../../ui/stepButtons';
 import { openWebviewPanel } from '../../../ui/webviewPanel';
 import type { ContextPrompts } from '../../contexts/contextPrompts';
 import { ensurePrivateKey } from '../../storage/encryptionPrompts';
@@ -32,6 +36,7 @@ import { parseReviewMessage } from './parseReviewMessage';
 import { RestoreReview, type ApprovedRestore, type ReviewServices, type ReviewTarget } from './restoreReview';
 import { ReviewBackups, toReviewSource } from './reviewBackups';
 import type { ExistingStream, RestorePreset, ReviewRow, ReviewSource } from './reviewRow';
+import { toRowInput } from './toRowInput';
 
 /** Settings with which a command opens the review. */
 export interface ReviewOptions {
@@ -40,6 +45,8 @@ export interface ReviewOptions {
   config?: string | undefined;
   /** The repair plan, which determines the default actions. */
   repair?: { plan: readonly StreamRepair[]; planAgain(): Promise<readonly StreamRepair[]> };
+  /** The steps that continue an interrupted run. Their streams start with its actions and options. */
+  steps?: readonly RunStep[] | undefined;
   /** The action to preselect for the streams that offer it. */
   action?: RowAction | undefined;
   /** Whether the review starts as if the user had chosen _Replace_ for all streams. Default: false. */
@@ -228,11 +235,13 @@ export class ReviewScreen {
   }
 
   private async readTarget(context: string): Promise<ReviewTarget> {
-    const { streams, missing } = await this.contexts.readStreamListing(context).catch(ignoreDeniedListing);
+    const listing = await this.contexts.readStreamListing(context).catch(ignoreDeniedListing);
+    const uploads = listUploadsOfPlainRestores(listing);
+    const streams = listing.streams.filter(({ config }) => !uploads.includes(config.name));
     return {
       streams: new Map<string, ExistingStream>([
         ...streams.map(({ config, state }) => [config.name, { config, state }] as const),
-        ...missing.map((name) => [name, { isLost: true }] as const),
+        ...listing.missing.map((name) => [name, { isLost: true }] as const),
       ]),
       clusters: [...new Set(streams.flatMap(({ cluster }) => cluster?.name ?? []))].sort(),
       isStandalone: await this.contexts.isStandalone(context),
@@ -256,6 +265,7 @@ async function withToken<T>(signal: AbortSignal, run: (token: CancellationToken)
 async function readRows(request: ReviewOptions & Pick<ReviewRequest<never, never>, 'sources'>, backups: ReviewBackups) {
   const { preset = {}, action: chosenAction, config } = request;
   const repairs = new Map(request.repair?.plan.map((repair) => [repair.name, repair]));
+  const steps = new Map(request.steps?.flatMap((step) => step.streams.map((stream) => [stream, step] as const)));
   const rows: ReviewRow[] = [];
   const encryptions: SetEncryption[] = [];
   // A command that fills in a field shows it.
@@ -266,6 +276,8 @@ async function readRows(request: ReviewOptions & Pick<ReviewRequest<never, never
     for (const stream of from.streams) {
       const repair = repairs.get(stream);
       const backup = describe(stream, repair);
+      const step = steps.get(stream);
+      const restore = step?.kind === 'restore' ? step : undefined;
       const sources = [from, ...(backup.offers ?? []).map((offer) => toReviewSource(offer.backup))];
       rows.push({
         id: rows.length,
@@ -274,8 +286,8 @@ async function readRows(request: ReviewOptions & Pick<ReviewRequest<never, never
         sources,
         preset,
         repair,
-        chosenAction,
-        typed: config ? { config } : {},
+        chosenAction: restore ? actionOfStep(restore) : chosenAction,
+        typed: step?.options ? toRowInput(step.options, restore?.renameTo) : config ? { config } : {},
         isExpanded,
       });
     }
@@ -284,8 +296,8 @@ async function readRows(request: ReviewOptions & Pick<ReviewRequest<never, never
 }
 
 /** Returns an empty listing if the user may not list streams. The plan then finds each existing stream. */
-function ignoreDeniedListing(error: unknown): { streams: never[]; missing: string[] } {
-  if (isBackupError(error) && error.code === 'permissionDenied') return { streams: [], missing: [] };
+function ignoreDeniedListing(error: unknown): StreamListing {
+  if (isBackupError(error) && error.code === 'permissionDenied') return { streams: [], missing: [], offline: [] };
   throw error;
 }
 

@@ -7,7 +7,9 @@ import { assertMayDelete, dryRunReservation } from '../../../../nats/api/dryRun'
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { isTooLargeToPlace } from '../../../../nats/api/serverTexts';
 import { generateUnusedName } from '../../../../nats/connection/readOnly';
+import type { Emit } from '../../../../progress';
 import { describeStreamPlacement } from '../../checks/checkPlacement';
+import { deleteProbe } from './deleteProbe';
 
 /** Time until a cluster's placement reflects a deletion. A server reports its free storage at most once a second. */
 export const storageReportDelayMs = 1200;
@@ -27,7 +29,11 @@ export class SpaceProbe {
   /** Time on the `performance.now()` clock until which a cluster may still count a deleted stream. */
   private staleUntil = performance.now() + storageReportDelayMs;
 
-  constructor(private readonly api: JetStreamApi) {}
+  /** @param emit Receives the warning about a stream that remains in a cluster. */
+  constructor(
+    private readonly api: JetStreamApi,
+    private readonly emit: Emit = () => undefined,
+  ) {}
 
   /**
    * Tests whether a stream with the storage type, replicas and placement of `config` could reserve `bytes`. Never throws.
@@ -87,7 +93,7 @@ export class SpaceProbe {
   }
 
   private async delete(name: string): Promise<void> {
-    await this.api.deleteStream(name).catch(() => undefined);
+    await deleteProbe(this.api, name, this.emit);
     this.staleUntil = performance.now() + storageReportDelayMs;
   }
 }

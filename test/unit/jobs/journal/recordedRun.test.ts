@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import { appendFileSync, readdirSync } from 'node:fs';
+import { closeOperation, findOperations } from '../../../../src/engine/jobs/journal/findOperations';
+import { RecordedOperation } from '../../../../src/engine/jobs/journal/recordedOperation';
+import { markInEarlierRuns, RecordedRun } from '../../../../src/engine/jobs/journal/recordedRun';
+import { findUnreachedStreams } from '../../../../src/engine/jobs/recovery/interrupted/findUnreachedStreams';
+import { listFinishingSteps } from '../../../../src/engine/jobs/restore/missingStreamRestore';
+import { listRunSteps } from '../../../../src/engine/jobs/restore/plan/listRunSteps';
+import type { PlannedStream, RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
+import type { StreamInfo } from '../../../../src/engine/model';
+import { useTempDir } from '../../../support/disk/tempDir';
+
+const options = { nextSequence: 'auto' };
+const step = { kind: 'restore' as const, source: '/set', existing: 'replace' as const, options };
+
+describe('the file of a run with several streams', () => {
+  const temp = useTempDir();
+  let run: RecordedRun;
+  beforeEach(async () => {
+    run = (await RecordedRun.begin(temp(), 'prod', [{ ...step, streams: ['D', 'C', 'B', 'A'] }]))!;
+  });
+  afterEach(() => run.end());
+
+  const record = (stream: string) =>
+    RecordedOperation.begin(temp(), {
+      kind: 'replace',
+      context: 'prod',
+      stream,
+      server: { addresses: [], apiPrefix: '$JS.API', serverId: 'ID', created: new Map() } as never,
+      replacement: { source: '/set', stream, overrides: {} },
+      run: run.id,
+    });
+  const interrupt = async (stream: string) => await (await record(stream)).interrupt();
+  const listInterrupted = async () => (await findOperations(temp())).operations.filter(({ isRunning }) => !isRunning);
+  const findUnreached = async () => await findUnreachedStreams(temp(), await listInterrupted());
+
+  it('offers only the streams that have neither a mark nor a record', async () => {
+    await run.mark(['A']);
+    await interrupt('B');
+    assert.deepEqual(await findUnreached(), {
+      streams: ['C', 'D'],
+      text: 'The interrupted restore had not reached 2 streams: C and D.',
+      steps: [{ ...step, streams: ['D', 'C'], goal: 'restore the remaining streams' }],
+    });
+  });
+
+  it('does not offer a stream that a later run of its context has changed', async () => {
+    await interrupt('A');
+    await markInEarlierRuns(temp(), 'prod', ['B']);
+    await markInEarlierRuns(temp(), 'staging', ['C']);
+    assert.deepEqual((await findUnreached())?.streams, ['C', 'D']);
+  });
+
+  it('offers nothing while another of its operations is running', async () => {
+    await interrupt('A');
+    const running = await record('B');
+    assert.equal(await findUnreached(), undefined);
+    await running.end();
+  });
+
+  it('offers nothing if a mark is damaged', async () => {
+    await interrupt('A');
+    appendFileSync(temp('.operations', run.id, 'run.jsonl'), '["B');
+    assert.equal(await findUnreached(), undefined);
+  });
+
+  it('is removed with its last record', async () => {
+    for (const stream of ['A', 'B']) await interrupt(stream);
+    const [first, second] = await listInterrupted();
+    await closeOperation(first!);
+    assert.ok(readdirSync(temp('.operations')).includes(run.id));
+    await closeOperation(second!);
+    assert.deepEqual(readdirSync(temp('.operations')), []);
+  });
+});
+
+describe('the steps that continue a run', () => {
+  it('group the changed streams by their backup and options', () => {
+    const request = { source: '/set', existing: 'replace', overrides: {} } as RestoreRequest;
+    const filtered = { ...request, overrides: { replicas: 1 }, filter: { until: { seq: 7n } } };
+    const streams = ['A', 'B', 'C', 'SKIPPED'].map((name) => ({ name, action: name[1] ? 'skip' : 'replace' }));
+    const requests = new Map(streams.map(({ name }) => [name, name === 'B' ? filtered : request]));
+    assert.deepEqual(listRunSteps({ streams: streams as PlannedStream[], requests }), [
+      { ...step, streams: ['A', 'C'], options: { nextSequence: '' } },
+      { ...step, streams: ['B'], options: { replicas: '1', until: '7', nextSequence: '' } },
+    ]);
+  });
+
+  it('leave out the complete streams of a plain restore, and merge a partial one', () => {
+    const plain = { ...step, existing: 'fail' as const };
+    const toInfo = (name: string, lastSeq: bigint) => ({ config: { name }, state: { lastSeq } }) as StreamInfo;
+    const restore = {
+      steps: [{ ...plain, streams: ['DONE', 'PARTIAL', 'MISSING'] }],
+      lastSequences: { DONE: '9', PARTIAL: '9', MISSING: '9' },
+    };
+    const listing = { streams: [toInfo('DONE', 12n), toInfo('PARTIAL', 4n)], missing: [], offline: [] };
+    assert.deepEqual(listFinishingSteps(restore, listing), [
+      { ...plain, streams: ['MISSING'] },
+      { ...plain, streams: ['PARTIAL'], existing: 'merge' },
+    ]);
+  });
+});
