@@ -99,7 +99,7 @@ describe('Replace operations whose process was killed', () => {
     await vscode.screenshot('unfinished-choices');
     await vscode.pickQuickPick('Finish…');
     await vscode.waitForDialog(
-      /Finish the operation on stream EVENTS in shop\?.*EVENTS will be deleted.*Up to 1 message will then/,
+      /Finish the operation on stream EVENTS in shop\?.*EVENTS will be deleted.*removes up to 1 message/,
     );
     await vscode.screenshot('unfinished-finish');
     await vscode.answerDialog('Delete and Replace');

@@ -22,6 +22,12 @@ export interface ResolutionDialog {
   report?: string | undefined;
 }
 
+/** A warning, with the streams that it concerns unless it concerns all of them. */
+interface SharedWarning {
+  text: string;
+  streams: string | undefined;
+}
+
 type FormatPath = (path: string) => string;
 
 const maxNames = 3;
@@ -189,12 +195,17 @@ function describeSource(plans: readonly ResolutionPlan[], resolution: Resolution
 function describeRemovals(plans: readonly ResolutionPlan[]): string[] {
   const countRemoved = ({ restore }: ResolutionPlan) => restore?.plan?.streams[0]?.replaces?.lostMessages ?? 0;
   const total = plans.reduce((sum, plan) => sum + countRemoved(plan), 0);
-  return total === 0 ? [] : [t('Up to {0} will then exist only in a safety backup.', countOf(total, 'message'))];
+  return total === 0
+    ? []
+    : [t('This removes up to {0} from the server, after a safety backup.', countOf(total, 'message'))];
 }
 
 /** Returns each warning once, starting with those that concern the most streams. */
-function summarizeWarnings(plans: readonly ResolutionPlan[]): string[] {
-  const uses = plans.flatMap((plan) => plan.warnings.map((warning) => ({ warning, stream: streamOf(plan) })));
+function summarizeWarnings(plans: readonly ResolutionPlan[]): SharedWarning[] {
+  const uses = plans.flatMap(({ operation: { kind, stream }, warnings }) =>
+    // The summaries are worded for a restore.
+    warnings.map((warning) => ({ warning: kind === 'delete' ? textOfWarning(warning) : warning, stream })),
+  );
   const summaries = [...groupBy(uses, ({ warning }) => summaryOf(warning))].flatMap(([summary, group]) => {
     if (summary === undefined) return [];
     const { warning } = group[0]!;
@@ -203,7 +214,10 @@ function summarizeWarnings(plans: readonly ResolutionPlan[]): string[] {
   });
   return summaries
     .sort((a, b) => b.streams.length - a.streams.length)
-    .map(({ text, streams }) => (streams.length === plans.length ? text : `${formatStreams(streams)}: ${text}`));
+    .map(({ text, streams }) => ({
+      text,
+      streams: streams.length === plans.length ? undefined : formatStreams(streams),
+    }));
 }
 
 /** Returns the sentence that stands for a warning. Undefined if the steps and the total of the removals cover it. */
@@ -213,10 +227,13 @@ function summaryOf(warning: PlanWarning): string | undefined {
 }
 
 /** Joins the required paragraphs and as many warnings as fit the dialog, and counts the other warnings. */
-function fitParagraphs(required: readonly string[], warnings: readonly string[]): string {
+function fitParagraphs(required: readonly string[], warnings: readonly SharedWarning[]): string {
   const arrange = (count: number) => [
     ...required,
-    ...warnings.slice(0, count),
+    ...[...groupBy(warnings.slice(0, count), ({ streams }) => streams ?? '')].flatMap(([streams, group]) => {
+      const texts = group.map(({ text }) => text);
+      return streams === '' ? texts : `${streams}: ${texts.join(' ')}`;
+    }),
     ...(count < warnings.length
       ? [t('Also read {0} in the details.', countOf(warnings.length - count, 'more warning'))]
       : []),

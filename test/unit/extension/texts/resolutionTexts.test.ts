@@ -45,7 +45,7 @@ describe('the dialog that confirms several resolutions', () => {
     const { detail, report = '' } = finish(['E', 'B', 'D', 'A', 'C'].map((stream) => replacePlanOf(stream)));
     assert.deepEqual(detail.split('\n\n'), [
       '5 streams (A, B, C and 2 more) will be deleted, and restored from set, with 10 messages.',
-      'Up to 35 messages will then exist only in a safety backup.',
+      'This removes up to 35 messages from the server, after a safety backup.',
     ]);
     assert.match(report, /## D\n\n- D will be deleted.*\n- D has newer messages\.\n\n## E/);
   });
@@ -66,12 +66,21 @@ describe('the dialog that confirms several resolutions', () => {
     assert.match(report, /S499 is late[^]*Other S499: Cannot finish/);
   });
 
+  it('does not call a deletion a restore', () => {
+    const warnings = [{ kind: 'pause', text: 'Publishers get errors.' }];
+    const plan = planOf('A', { operation: { stream: 'A', kind: 'delete' }, deletesStream: true, warnings });
+    assert.match(finish([plan]).detail, /\n\nPublishers get errors\.$/);
+  });
+
   it('has no report if it leaves nothing out', () => {
     assert.equal(finish([planOf('A', { warnings: ['It is late.'] })]).report, undefined);
   });
 
-  it('names the streams of a warning that not all of them have', () => {
-    assert.match(finish([planOf('A', { warnings: ['It is late.'] }), planOf('B')]).detail, /^A: It is late\.$/m);
+  it('names the streams once for the warnings that not all of them have', () => {
+    assert.match(
+      finish([planOf('A', { warnings: ['It is late.', 'It is dark.'] }), planOf('B')]).detail,
+      /^A: It is late\. It is dark\.$/m,
+    );
   });
 
   it('names the deletion on its button if any plan deletes a stream', () => {
