@@ -299,7 +299,6 @@ export {
 export { exitCodes, type RunStatus } from './jobs/run/exitCodes';
 export { runOperation, type OperationContext } from './jobs/run/operationContext';
 export { createKeyFile, proveKey, recipientsOf } from './jobs/safety/keys';
-export { clientRestartAdvice } from './jobs/server/clientRestart';
 export { describeSkippedEmptyStream, isUnusedStream } from './jobs/server/emptyStreams';
 export { hasNoConsumers } from './jobs/server/hasNoConsumers';
 export { describeKnownServer, identifyDeployment, readLiveAccount } from './jobs/server/knownServer';

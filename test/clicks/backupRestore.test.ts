@@ -57,7 +57,11 @@ describe('backup and restore in the workbench', () => {
     await withClient(url, (nc) => nc.jetstream().publish('events.late', 'after the backup'));
     await beginRestore();
     await vscode.pickQuickPick('local');
-    await vscode.review.replace('EVENTS', 'Replace', /Up to 1 message will then exist only in a safety backup/);
+    await vscode.review.replace(
+      'EVENTS',
+      'Replace',
+      /Up to 1.*This deletes EVENTS on the server, after a safety backup/s,
+    );
     await vscode.screenshot('replace-plan');
     await vscode.waitForInputPrompt(/EVENTS will be deleted and replaced\. Type its name to confirm/);
     await vscode.typeInput('EVENTS');

@@ -70,7 +70,7 @@ describe('a stream whose application is running', () => {
       await review.choose('ORDERS', 'Replace');
       await review.waitFor(/First stop the clients of .*ORDERS/);
       await review.toggleDetails('ORDERS');
-      await review.waitFor(/restart the clients.*New messages continue/s);
+      await review.waitFor(/New messages continue/);
       await review.field('ORDERS', 'Next sequence').fill('5');
       await review.waitFor(/cannot continue at sequence 5/);
       await review.field('ORDERS', 'Next sequence').fill('');

@@ -69,9 +69,7 @@ describe('The screens after a standalone server lost ten streams', () => {
       await vscode.waitForInputPrompt(/Type the name of the context/);
       await page.keyboard.press('Escape');
       await review.choose('All streams', 'Replace existing streams');
-      await review.waitFor(
-        /newer than the backup will be deleted.*Up to 65 messages will then exist only in a safety backup/,
-      );
+      await review.waitFor(/Up to 65 messages will then exist only in a safety backup/);
       await assertFits('replace');
       await review.toggleDetails('AUDIT');
       await review.waitFor(/worker0 is reset from ack floor 1 to 60/);

@@ -61,6 +61,7 @@ export function openReview(
         source: from.source,
         streams: planned,
         isRepair: request.isRepair,
+        caution: isStandalone ? 'Caution.' : undefined,
         server: { addresses: [], created: new Map() },
       } as unknown as RestorePlan;
     },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { noteSummaries } from '../../../src/engine/jobs/run/planNotes';
 import { setImmediate } from 'node:timers/promises';
-import { BackupError, type StreamRepair, type RestorePlan } from '../../../src/engine';
+import { BackupError, type PlannedStream, type StreamRepair, type RestorePlan } from '../../../src/engine';
 import { rememberSecrets } from '../../../src/engine/helpers';
 import { buildReviewView } from '../../../src/extension/commands/restore/review/buildReviewView';
 import { parseReviewMessage } from '../../../src/extension/commands/restore/review/parseReviewMessage';
@@ -337,6 +337,41 @@ describe('the restore review', () => {
     ]);
     review.apply({ kind: 'action', row: 1, value: 'skip' });
     assert.deepEqual(await readNotes(), ['', noteSummaries.pause, '', 'Data is lost.']);
+  });
+
+  describe('of a replace', () => {
+    const replace = async (names: string[], { bytes = 10, isExpanded = false } = {}) => {
+      const adjust = () =>
+        ({
+          expected: { messages: 1, bytes },
+          replaces: { state: { messages: 8, bytes }, lostMessages: 7, changedConsumers: 0, rewoundConsumers: 0 },
+          consumersInUse: [],
+          warnings: [{ kind: 'newerRemoved', text: 'Some are newer.' }],
+        }) as unknown as Partial<PlannedStream>;
+      const { review, settled } = openReview(names, { existing: names, adjust, isStandalone: true });
+      for (const row of review.rows) {
+        row.isExpanded = isExpanded;
+        review.apply({ kind: 'action', row: row.id, value: 'replace' });
+      }
+      const { notes, rows, status } = await settled();
+      const texts = [...notes, ...rows.flatMap((row) => [...row.cells, ...row.notes]), status].map(({ text }) => text);
+      return { notes: notes.map(({ text }) => text), removals: texts.join('\n').match(/Up to \d+|newer/g) };
+    };
+
+    it('states the removed messages once, and their total only for several streams', async () => {
+      assert.deepEqual((await replace(['A'])).removals, ['Up to 7']);
+      assert.deepEqual((await replace(['A', 'B'])).removals, ['Up to 7', 'Up to 7', 'Up to 14']);
+    });
+
+    it('has a caution above the table only if the restore is long, even with its details open', async () => {
+      assert.deepEqual((await replace(['A'], { isExpanded: true })).notes, []);
+      assert.deepEqual((await replace(['A'], { bytes: 2 ** 30 })).notes, ['Caution.']);
+    });
+  });
+
+  it('explains every action if all streams start as skipped', async () => {
+    const { notes } = await openReview(['A'], { existing: ['A'] }).settled();
+    assert.match(notes[0]?.text ?? '', /"Merge".*"Replace".*"Update configuration only"/);
   });
 
   it('redacts secrets and escapes invisible characters in every text', async () => {

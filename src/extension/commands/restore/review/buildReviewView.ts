@@ -1,6 +1,5 @@
 import {
   adviseStoppingClients,
-  clientRestartAdvice,
   describeKnownServer,
   describeOwnNameChange,
   isLongRestore,
@@ -46,9 +45,6 @@ export function buildReviewView(review: RestoreReview): ReviewView {
   );
   const { server, caution } = review.plannedTarget ?? {};
   const restorable = rows.flatMap((row) => review.planOf(row)?.planned ?? []).filter(isRestorable);
-  const showsDetails = rows.some(({ isExpanded }) => isExpanded);
-  const restart =
-    showsDetails && restorable.some(({ consumersInUse }) => consumersInUse) ? clientRestartAdvice : undefined;
   const chosen = review.choices.flatMap(({ action, row }) => (action === 'skip' ? [] : row));
   const stop = adviseStoppingClients(restorable);
   return {
@@ -71,9 +67,7 @@ export function buildReviewView(review: RestoreReview): ReviewView {
       ...(stop === undefined ? [] : [createNote('warning', stop)]),
       ...review.warnings.map((text) => createNote('warning', text)),
       ...shared.map(({ severity, text }) => createNote(severity, text)),
-      ...[restart, showsDetails || isLongRestore(restorable) ? caution : undefined].flatMap((text) =>
-        text === undefined ? [] : createNote('info', text),
-      ),
+      ...(caution !== undefined && isLongRestore(restorable) ? [createNote('info', caution)] : []),
       ...describeOtherStreams(review),
       ...explainActions(review),
       ...(unseen.length === 0
@@ -143,7 +137,7 @@ function explainActions({ choices, target }: RestoreReview): Note[] {
     return action === 'skip' && existing !== undefined && !existing.isLost && !isSkippedAsUnchanged(row);
   });
   const text = t(
-    '"Merge" adds the messages that a stream lacks. "Restore under a new name" keeps the existing stream. "Replace" backs it up first, and rolls it back if the restore fails.',
+    '"Merge" adds the messages that a stream lacks. "Restore under a new name" keeps the existing stream. "Replace" backs it up first, and rolls it back if the restore fails. "Update configuration only" changes its settings, and restores no messages.',
   );
   return isUndecided ? [createNote('info', text)] : [];
 }
@@ -231,7 +225,10 @@ function describePlan(review: RestoreReview): string {
   const namesWith = (wanted: string) =>
     review.choices.flatMap(({ row, action, name }) => (action === wanted && !isSkippedAsUnchanged(row) ? name : []));
   const replaced = restorable.filter(({ action }) => action === 'replace');
-  const lost = replaced.reduce((sum, { replaces }) => sum + (replaces?.lostMessages ?? 0), 0);
+  const removals = replaced.flatMap(({ replaces }) => replaces?.lostMessages || []);
+  const total = removals.reduce((sum, count) => sum + count, 0);
+  // The row of a single stream has the figure, unless the search or the paging can hide that row.
+  const needsTotal = removals.length > (review.rows.length > maxUnsearchedRows ? 0 : 1);
   const about = (streams: readonly (string | PlannedStream)[], describe: (names: string) => string) =>
     streams.length === 0
       ? []
@@ -254,7 +251,7 @@ function describePlan(review: RestoreReview): string {
       replaced.filter(({ unanswered, emptyOriginal }) => !unanswered && emptyOriginal === undefined),
       (names) => t('This deletes {0} on the server, after a safety backup.', names),
     ),
-    lost === 0 ? [] : t('Up to {0} will then exist only in a safety backup.', countOf(lost, 'message')),
+    needsTotal ? t('Up to {0} will then exist only in a safety backup.', countOf(total, 'message')) : [],
     about(
       planned.filter(({ action }) => action === 'refused'),
       (names) => t('{0} cannot be restored.', names),
