@@ -52,6 +52,14 @@ export interface EntryListTarget {
   refresh(force?: boolean): Promise<void>;
 }
 
+export interface ClickedStreamRow {
+  readonly context: string;
+  readonly stream: string;
+  expand(): void;
+  /** Returns the absolute path of the stream's configuration file, if the context has one. */
+  findFile(): string | undefined;
+}
+
 /**
  * The command target that a view row or an Explorer file specifies. Rows are class instances that implement this
  * interface, which distinguishes them from plain options objects. Other callers use `createCommandTarget`.
@@ -97,6 +105,8 @@ export interface CommandTarget {
   readonly selectedWith?: () => readonly CommandTarget[];
   /** Cancels the operation that the row represents. */
   readonly cancel?: () => void;
+  /** The row of a stream, if the user has clicked it instead of choosing an entry of its menu. */
+  readonly clickedRow?: ClickedStreamRow;
 }
 
 /** URI schemes of the documents that this extension provides. */
@@ -146,6 +156,8 @@ export const contextKeys = {
   storeFolders: 'jetstream.storeFolders',
   /** Paths of the workspace's folders that the NATS CLI has written a backup to. */
   natsCliFolders: 'jetstream.natsCliFolders',
+  /** Whether a usable context exists. */
+  hasContexts: 'jetstream.hasContexts',
   /** Whether the Backups view has a backup or a remote location. */
   hasBackups: 'jetstream.hasBackups',
   /** Whether the Backups view has an encrypted set or a remote location. */

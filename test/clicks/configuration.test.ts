@@ -65,9 +65,8 @@ describe('a draft of a stream change', () => {
     await vscode.openWithoutFolder();
     await vscode.openContainer('JetStream');
     await vscode.treeRow('Contexts', /^local/);
-    for (const name of ['Open Folder', 'Add Backup Location']) {
-      await vscode.view('Backups').getByRole('button', { name, exact: true }).waitFor();
-    }
+    const buttons = vscode.page.locator('.sidebar .monaco-button');
+    await eventually(async () => assert.deepEqual(await buttons.allInnerTexts(), ['Open Folder']));
     await vscode.screenshot('no-folder');
 
     await vscode.runCommand('NATS JetStream: Edit Stream Configuration…');

@@ -47,8 +47,8 @@ describe('configuration drift', () => {
     await vscode.runCommand('NATS JetStream: Export Configuration (Save as Files)…');
     await vscode.pickQuickPick('jetstream-backups/local/config');
     await vscode.waitForNotification(/Configuration of local: 5 files written/);
-    await vscode.treeRow('Backups', /^Configuration files3 streams/);
-    const menu = await vscode.readMenuEntries('Backups', /^Configuration files/);
+    await vscode.treeRow('Backups', /^Exported files3 streams/);
+    const menu = await vscode.readMenuEntries('Backups', /^Exported files/);
     for (const entry of [
       'Diff Configuration with Server',
       'Apply Configuration (Create or Update)…',
@@ -60,7 +60,7 @@ describe('configuration drift', () => {
   }
 
   async function compareFromBackupsView(): Promise<void> {
-    await vscode.expandTreeRow('Backups', /^Configuration files/);
+    await vscode.expandTreeRow('Backups', /^Exported files/);
     await (await vscode.treeRow('Backups', /^stream_ORDERS\.json/)).click();
     await eventually(async () => assert.match(await vscode.editorText(), /"ORDERS"/));
     await vscode.screenshotInBothThemes('backups-configuration');

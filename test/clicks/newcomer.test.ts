@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { AckPolicy } from 'nats';
 import { noteSummaries } from '../../src/engine/jobs/run/planNotes';
 import { createBackup } from '../support/disk/backupSetFixtures';
 import { useCleanUp } from '../support/disk/cleanUp';
@@ -62,9 +63,35 @@ describe('a user who has not read the manual', () => {
     await vscode.page.keyboard.press('Enter');
     await vscode.treeRow('Contexts', /^Configuration filesin sync/);
     await vscode.expandTreeRow('Contexts', /^Configuration files/);
-    await vscode.treeRow('Contexts', /^No differences/);
+    await vscode.treeRow('Contexts', /^stream_AUDIT\.json/);
+    await vscode.collapseTreeRow('Contexts', /^Configuration files/);
     await fill('RETURNS', 1);
     await vscode.treeRow('Contexts', /^Account5 of 6 backed up/);
+  });
+
+  it("reviews a stream's configuration with a click, which also expands its row", async () => {
+    await withClient(url, (_, jsm) =>
+      jsm.consumers.add('ORDERS', { durable_name: 'billing', ack_policy: AckPolicy.Explicit }),
+    );
+    const vscode = await openContext();
+    const { page } = vscode;
+    const click = async () => {
+      await (await vscode.treeRow('Contexts', /^ORDERS30/)).locator('.label-name').click();
+      await vscode.treeRow('Contexts', /^billing/);
+      await page.getByRole('tab', { name: /^stream_ORDERS\.json.*preview/, selected: true }).waitFor();
+      await eventually(async () => assert.match(await vscode.editorText(), /"name": "ORDERS"/));
+      assert.equal(await page.locator('.sidebar .monaco-list:focus-within').count(), 1);
+      await vscode.collapseTreeRow('Contexts', /^ORDERS30/);
+    };
+    await click();
+    assert.equal(await page.locator('.codelens-decoration a').filter({ hasText: 'Apply to shop' }).count(), 0);
+
+    await (await vscode.treeRow('Contexts', /^Configuration files/)).click();
+    await vscode.pickQuickPick('jetstream-backups/shop/config');
+    await vscode.treeRow('Contexts', /^Configuration filesin sync/);
+    await vscode.runCommand('View: Close All Editors');
+    await click();
+    await page.locator('.codelens-decoration a').filter({ hasText: 'Apply to shop' }).waitFor();
   });
 
   it('gets all messages back after deleting a stream', async () => {
@@ -147,7 +174,7 @@ describe('a user who has not read the manual', () => {
     const relay = cleanUp(await startRelay({ target: new URL(url).host, hold }), (each) => each.cut());
     const vscode = await openContext(relay.url);
     await vscode.runContextMenuEntry('Backups', /\d5 streams/, 'Restore Streams…');
-    await vscode.review.replace('ORDERS', 'Replace', /Up to 70 messages/);
+    await vscode.review.replace('ORDERS', 'Replace', /Up to 70/);
     await vscode.waitForInputPrompt(/ORDERS will be deleted/);
     shouldDrop = true;
     await vscode.typeInput('ORDERS');

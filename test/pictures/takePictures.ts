@@ -91,6 +91,7 @@ async function showRecovery(vscode: VscodePage, cluster: Cluster): Promise<void>
 
 /** Deletes every stream, recreates one as an application would, and opens the review of the restore. */
 async function showLoss(vscode: VscodePage, cluster: Cluster): Promise<void> {
+  await vscode.runCommand('NATS JetStream: Stop Simulation');
   await vscode.runCommand('View: Close All Editors');
   await vscode.page.setViewportSize({ width: 1280, height: 560 });
   await withClient(cluster.url, async (_, jsm) => {

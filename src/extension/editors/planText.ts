@@ -148,6 +148,7 @@ function describePlanState({ state, result }: PlanPage, entries: readonly PlanEn
   switch (state) {
     case 'open':
       if (result !== undefined) return t('Nothing was changed: {0}. Choose Apply to try again.', formatCounts(entries));
+      if (entries.length === 0) return t('There is nothing to apply.');
       return t('{0}. Nothing has been sent.', capitalize(formatCounts(entries)));
     case 'decided':
       return t('{0}. Waiting for confirmation. Nothing has been sent.', capitalize(formatCounts(entries)));

@@ -35,6 +35,8 @@ export function createRowView(
   view.onDidChangeSelection(({ selection }) => (tree.selected = selection));
   tree.getCurrentSelection = () => view.selection;
   tree.isVisible = () => view.visible;
+  // VS Code rejects the request if it is refreshing the row.
+  tree.expand = (row) => void view.reveal(row, { expand: true, select: false }).then(undefined, () => undefined);
   return view;
 }
 
@@ -54,6 +56,8 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
   private rootRequestTimer: NodeJS.Timeout | undefined;
   /** Returns whether the view is visible. VS Code requests no rows of a hidden view. */
   isVisible: () => boolean = () => false;
+  /** Expands a row, and changes neither the selection nor the focus. */
+  expand: (row: Row) => void = () => undefined;
   /** The rows that are selected in the view. */
   selected: readonly Row[] = [];
   /** Returns the selection as VS Code reports it, based on the rows that it currently has. */

@@ -138,9 +138,7 @@ describe('the Backups view in the workbench', () => {
 
   it('removes an abandoned set with its button, deletes a damaged set with Delete, and renames a set with F2', async () => {
     const vscode = await openBackupsView();
-    for (const name of ['Back Up Account', 'Add Backup Location']) {
-      await vscode.view('Backups').getByRole('button', { name, exact: true }).waitFor();
-    }
+    await vscode.view('Backups').getByText('Add a backup location').waitFor();
 
     const damaged = backdateSet(await createSampleSet(backups(), ['EVENTS']), '2026-01-02');
     truncateSync(join(damaged, 'data', 'EVENTS', 'stream.tar.s2'), 5);

@@ -80,6 +80,16 @@ describe("a workspace whose second root has a context's backups", () => {
     assert.ok(!existsSync(locationOf('website')));
   });
 
+  it('preselects that root for an export', async () => {
+    const vscode = await openWorkspace(url);
+    await vscode.runContextMenuEntry('Contexts', /^prod/, 'Export Configuration (Save as Files)…');
+    await vscode.quickInput.getByText('Configuration files of prod').waitFor();
+    await vscode.screenshot('roots-export');
+    await vscode.page.keyboard.press('Enter');
+    await vscode.waitForNotification(/Configuration of prod: 1 file written/);
+    assert.ok(existsSync(locationOf('ops', 'prod', 'config', 'stream_ORDERS.json')));
+  });
+
   it('resolves a record in the first root, and then stops writing there', async () => {
     const vscode = await openWorkspace(await killReplace('website'));
     await rollBack(vscode);

@@ -4,6 +4,7 @@ import { delimiter, join } from 'node:path';
 import type { ContextFile } from '../../../src/engine';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
+import { eventually } from '../../support/eventually';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { openVscode } from '../../support/vscode/servedVscode';
@@ -56,7 +57,10 @@ describe('the context form', () => {
 
   it('expands the first context after it is added with the welcome button', async () => {
     await vscode.openContainer('JetStream');
-    await vscode.view('Contexts').getByRole('button', { name: 'Add Context', exact: true }).click();
+    const buttons = vscode.page.locator('.sidebar .monaco-button');
+    await vscode.view('Backups').getByText('No backups yet.').waitFor();
+    await eventually(async () => assert.deepEqual(await buttons.allInnerTexts(), ['Add Context']));
+    await buttons.click();
     await answer(/^Server URLs/, server.url);
     await enterCredentials(password);
     await acceptSuggestedName();

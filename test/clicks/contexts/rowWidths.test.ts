@@ -116,7 +116,7 @@ describe('tree rows at the default width of the side bar', () => {
 
     await toggleView('Backups');
     await toggleView('Recovery');
-    await expand('Backups', anySetRow, /^ORDER_EVENTS/, /^KV_inventory/, /^Configuration files/);
+    await expand('Backups', anySetRow, /^ORDER_EVENTS/, /^KV_inventory/, /^Exported files/);
     await vscode.treeRow('Backups', /^stream_ORDER_EVENTS/);
     await assertRowsFit('rows-backups');
 

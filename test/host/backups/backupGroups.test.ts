@@ -26,17 +26,17 @@ describe('the context groups among the rows of the Backups view', () => {
     const { tree } = await createTestBackupsTree(disposables, temp('location'));
     const read = (...path: RegExp[]) => readRowTexts(tree, /^location/, ...path);
     assert.deepEqual(await read(), ['local | 1 backup', 'prod:eu']);
-    assert.deepEqual(await read(/^prod/), ['Configuration files | 2 streams']);
-    const files = row(await readRows(tree, /^location/, /^prod/), /^Configuration/);
+    assert.deepEqual(await read(/^prod/), ['Exported files | 2 streams']);
+    const files = row(await readRows(tree, /^location/, /^prod/), /^Exported files/);
     assert.match(tooltipOf(files), /Contents: 2 streams, 1 consumer/);
     assert.match(tooltipOf(row(await tree.getChildren(files), /^stream_A/)), /Size: 12 B/);
-    assert.deepEqual(await read(/^prod/, /^Configuration/), [
+    assert.deepEqual(await read(/^prod/, /^Exported files/), [
       'stream_A.json',
       'stream_A_consumer_C.json',
       'stream_B.json',
       'Previous configurations | 1',
     ]);
-    const undoPath = [/^prod/, /^Configuration/, /^Previous configurations/];
+    const undoPath = [/^prod/, /^Exported files/, /^Previous configurations/];
     assert.match((await read(...undoPath)).join(), /^Before 2026-11-2\d \d\d:\d\d:00$/);
     assert.deepEqual(await read(...undoPath, /^Before/), ['stream_A.json']);
     rmSync(join(context, 'config'), { recursive: true });

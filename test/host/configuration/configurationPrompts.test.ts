@@ -89,14 +89,15 @@ describe('interactive configuration commands', () => {
       await prompts.notification(/5 files written/);
     });
 
-    it('shows an error if a changed file was deleted before it is opened', async () => {
+    it('opens the other changed files in order if the first one was deleted', async () => {
       mkdirSync(sample.path('config'), { recursive: true });
       await prompts.run('backupConfiguration', { context });
       const summary = /Configuration of prompted: 5 files written/;
       await prompts.waitFor('notification', summary);
       rmSync(sample.path('config', 'stream_EVENTS.json'));
       await prompts.notification(summary, 'Open Changed Files');
-      await prompts.notification(/nonexistent file.*stream_EVENTS\.json/);
+      const others = readdirSync(sample.path('config')).filter((name) => name.startsWith('stream_'));
+      await eventually(() => assert.deepEqual(tabLabels(), ['stream_EVENTS.json', ...others.sort()]));
     });
 
     it('removes the file of a deleted stream only after confirmation', async () => {

@@ -9,6 +9,7 @@ import { parseJson } from '../../../src/engine/helpers';
 import { Disposables } from '../../../src/extension/services/disposables';
 import type { DriftTracker } from '../../../src/extension/services/configuration/drift';
 import type { ContextsTree } from '../../../src/extension/views/contexts/contextsView';
+import type { StreamRow } from '../../../src/extension/views/contexts/streamRow';
 import type { Row } from '../../../src/extension/views/row';
 import { eachServer } from '../../support/servers/eachServer';
 import { eventually } from '../../support/eventually';
@@ -106,9 +107,33 @@ describe('configuration drift in the Contexts tree', () => {
       'KV_settings',
       'ORDERS',
     ]);
-    assert.deepEqual(await tree.readDecoratedLabels('Configuration files'), ['No differences']);
+    assert.deepEqual(await tree.readDecoratedLabels('Configuration files'), [
+      'stream_EVENTS.json',
+      'stream_KV_settings.json',
+      'stream_ORDERS.json',
+      'stream_ORDERS_consumer_DISPATCH.json',
+      'stream_ORDERS_consumer_NEW.json',
+    ]);
     rmSync(config, { recursive: true });
     await eventually(assertOffersExport);
+  });
+
+  it("lists the differences before the other files, and finds each stream's file", async () => {
+    const findFile = async (stream: string) => ((await tree.row(stream)) as StreamRow).findFile();
+    assert.equal(await findFile('ORDERS'), undefined);
+    await backUp();
+    replaceInFile(join(config, 'stream_ORDERS.json'), '"max_msgs": -1', '"max_msgs": 5');
+    writeFileSync(join(config, 'stream_EVENTS.json'), '{');
+    await eventually(async () =>
+      assert.deepEqual((await tree.readDecoratedLabels('Configuration files')).slice(0, 3), [
+        'ORDERS differs',
+        'stream_EVENTS.json',
+        'stream_KV_settings.json',
+      ]),
+    );
+    for (const stream of ['EVENTS', 'ORDERS'])
+      assert.equal(await findFile(stream), join(config, `stream_${stream}.json`));
+    assert.equal((await tree.row('KV_settings')).item().command, undefined);
   });
 
   it('updates when files are changed, added or deleted, without querying the server', async () => {

@@ -15,7 +15,7 @@ export async function planOrdersLimitChange(vscode: VscodePage, workspace: strin
   await vscode.waitForNotification(/Configuration of shop/);
   const file = join(workspace, 'jetstream-backups', 'shop', 'config', 'stream_ORDERS.json');
   writeFileSync(file, readFileSync(file, 'utf8').replace('"max_msgs": -1', '"max_msgs": 1000'));
-  await vscode.expandTreeRow('Backups', /^Configuration files/);
+  await vscode.expandTreeRow('Backups', /^Exported files/);
   const row = await vscode.treeRow('Backups', 'stream_ORDERS.json');
   // Retry the click, because the file change re-renders the row.
   await retryInputUntil(

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { commands, extensions, Uri, window, workspace, type CancellationToken } from 'vscode';
+import { commands, extensions, Uri, workspace, type CancellationToken } from 'vscode';
 import {
   assessExport,
   configurationFolderOf,
@@ -342,10 +342,16 @@ function formatFirstFileNames(files: readonly GoneFile[]): string {
   return formatFirstNames(names, 3);
 }
 
+/**
+ * Shows the first file, and adds tabs for the others without loading them. Showing one after the other takes seconds, and
+ * ends at the first file that cannot be shown.
+ */
 async function openFiles(directory: string, names: readonly string[]): Promise<void> {
-  for (const name of names.slice(0, maxEditors)) {
-    await window.showTextDocument(Uri.file(join(directory, name)), { preview: false });
-  }
+  const open = (name: string, background: boolean) =>
+    commands.executeCommand('vscode.open', Uri.file(join(directory, name)), { preview: false, background });
+  const [first = '', ...others] = names.slice(0, maxEditors);
+  // VS Code inserts each tab directly after the active one.
+  await Promise.all([open(first, false), ...others.reverse().map((name) => open(name, true))]);
 }
 
 /** Returns whether VS Code's built-in Git extension has a repository open. */

@@ -16,7 +16,7 @@ import { resolveWorkspacePath } from '../options/pathOptions';
 import { getSingleContext, type Selection } from '../options/selection';
 import type { ContextMatchPrompts } from './contextMatchPrompts';
 
-export type FolderServices = Pick<Services, 'configurationFolders' | 'fileContexts' | 'notifier'>;
+export type FolderServices = Pick<Services, 'configurationFolders' | 'fileContexts' | 'notifier' | 'undoFolders'>;
 
 /** Prompts for the configuration folder of a context, and stores the answer in the workspace's settings. */
 export class FolderPrompts {
@@ -96,7 +96,7 @@ export class FolderPrompts {
     const folders = this.services.configurationFolders;
     const mapped = folders.isMapped(context) ? folders.of(context) : [];
     const missing = mapped.some((folder) => existsSync(folder)) ? undefined : mapped[0];
-    const known = this.listKnownFolders(context).map(({ folder, description }) => ({
+    const known = (await this.listKnownFolders(context)).map(({ folder, description }) => ({
       label: workspace.asRelativePath(folder),
       description: folder === missing ? t('create it') : description,
       value: () => Promise.resolve(folder),
@@ -116,10 +116,14 @@ export class FolderPrompts {
     return await choose?.();
   }
 
-  private listKnownFolders(context: string): { folder: string; description: string }[] {
-    const folders = this.services.configurationFolders;
+  /** Lists the mapped folders, and then the default ones, starting with the one next to the context's backups. */
+  private async listKnownFolders(context: string): Promise<{ folder: string; description: string }[]> {
+    const { configurationFolders: folders, undoFolders } = this.services;
+    const mapped = folders.isMapped(context) ? folders.of(context) : [];
     const defaults = folders.defaultsOf(context);
-    return [...new Set([...folders.of(context), ...defaults])].map((folder) => ({
+    const location = await undoFolders.findSafetyFolder(context);
+    const preferred = defaults.filter((folder) => isInsideFolder(location, folder));
+    return [...new Set([...mapped, ...preferred, ...defaults])].map((folder) => ({
       folder,
       description: defaults.includes(folder) ? t('default') : t('current'),
     }));

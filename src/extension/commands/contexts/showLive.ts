@@ -1,5 +1,6 @@
-import { window, workspace, type Uri } from 'vscode';
+import { commands, Uri, window, workspace } from 'vscode';
 import { BackupError } from '../../../engine';
+import type { ClickedStreamRow } from '../../ids';
 import { informationUri, liveUri, type LiveConfiguration } from '../../services/documents/uris';
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import { t } from '../../ui/l10n';
@@ -21,7 +22,7 @@ interface PromptTitles {
 
 /**
  * Creates the command that shows the live configuration of a stream or consumer in a document that updates with the
- * server.
+ * server. A click on a stream's row prefers its configuration file.
  */
 export function createShowConfigurationCommand(
   access: ContextAccess,
@@ -31,7 +32,22 @@ export function createShowConfigurationCommand(
     whichContext: t('Show stream configuration from which context?'),
     whichStreams: (context) => t('Show stream configuration in {0}', context),
   };
-  return createShowLiveCommand(access, prompts, titles, (target) => openDocument(liveUri(target)));
+  const command = createShowLiveCommand(access, prompts, titles, (target) => openDocument(liveUri(target)));
+  return {
+    ...command,
+    prompt: async (selection) => {
+      const { clickedRow } = selection;
+      await (clickedRow ? previewConfiguration(clickedRow) : command.prompt(selection));
+    },
+  };
+}
+
+async function previewConfiguration(row: ClickedStreamRow): Promise<void> {
+  // VS Code does not expand a row that has a command.
+  row.expand();
+  const file = row.findFile();
+  const uri = file === undefined ? liveUri({ context: row.context, stream: row.stream }) : Uri.file(file);
+  await commands.executeCommand('vscode.open', uri, { preview: true, preserveFocus: true });
 }
 
 /** Creates the command that shows everything the server reports about a stream or consumer in human-readable form. */

@@ -308,5 +308,5 @@ async function findChangedNames(
  * comparison usually has the same result as the previous one.
  */
 function isSameState(a: DriftState | undefined, b: DriftState | undefined): boolean {
-  return a?.kind === b?.kind && (a?.kind === 'same' || isDeepStrictEqual(a, b));
+  return a?.kind === 'same' && b?.kind === 'same' ? a.file === b.file : isDeepStrictEqual(a, b);
 }

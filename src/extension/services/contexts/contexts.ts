@@ -1,4 +1,4 @@
-import { EventEmitter, type Disposable, type Event } from 'vscode';
+import { commands, EventEmitter, type Disposable, type Event } from 'vscode';
 import {
   listCredentialCommands,
   messageOf,
@@ -9,6 +9,7 @@ import {
   type ContextStore,
 } from '../../../engine';
 import { stringifyJson } from '../../../engine/helpers';
+import { contextKeys } from '../../ids';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
@@ -152,7 +153,9 @@ export class Contexts implements Disposable {
     this.cachedList = undefined;
     const [entries, selected] = await Promise.all([this.store.list(), this.store.readSelectedName()]);
     this.cachedList = { entries, ...(selected === undefined ? {} : { selected }) };
-    if (entries.some(({ file }) => file !== undefined)) completeWalkthroughStep('context');
+    const hasContexts = entries.some(({ file }) => file !== undefined);
+    void commands.executeCommand('setContext', contextKeys.hasContexts, hasContexts);
+    if (hasContexts) completeWalkthroughStep('context');
     const names = findChangedNames(before?.entries ?? [], entries);
     if (before !== undefined && (names.size > 0 || before.selected !== selected)) {
       const present = new Set(entries.map((entry) => entry.name));

@@ -63,7 +63,7 @@ export class ConfigurationFolderRow extends Row {
   }
 
   private get label(): string {
-    return this.parent?.isGroup ? t('Configuration files') : nameOfConfigurationFolder(this.path);
+    return this.parent?.isGroup ? t('Exported files') : nameOfConfigurationFolder(this.path);
   }
 
   /** Summary of the contents, such as `4 streams, 6 consumers`. */

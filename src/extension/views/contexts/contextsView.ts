@@ -60,7 +60,11 @@ export class ContextsTree extends RowTree {
       this.forgetContext(name);
       this.rows.delete(name);
     }
-    const services = { ...this.services, redraw: (row: Row) => this.redraw(row) };
+    const services = {
+      ...this.services,
+      redraw: (row: Row) => this.redraw(row),
+      expand: (row: Row) => this.expand(row),
+    };
     return entries.map((entry) => {
       const row = this.rows.get(entry.name) ?? new ContextRow(entry, services);
       this.rows.set(entry.name, row);

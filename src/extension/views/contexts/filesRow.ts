@@ -1,6 +1,7 @@
-import { basename } from 'node:path';
+import { basename, dirname, relative } from 'node:path';
 import { Range, ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, Uri, type MarkdownString } from 'vscode';
 import {
+  compareNames,
   parseEntityKey,
   type ConfigurationProblem,
   type EntityName,
@@ -29,7 +30,7 @@ import { createLossMark } from './tooltips';
 
 type DifferingState = Extract<DriftState, { kind: 'differs' }>;
 
-/** The configuration files of a context. Shows the number of differences from the server and lists them as children. */
+/** The configuration files of a context. Its children are the differences from the server, and then the other files. */
 export class ConfigurationFilesRow extends Row {
   /** The configuration folder, or the first one if several workspace roots have one. */
   declare source?: string;
@@ -97,7 +98,8 @@ export class ConfigurationFilesRow extends Row {
       );
     if (report.unlistedStreamCount > 0)
       rows.push(new InfoRow(this, t('Consumers not compared'), 'info', describeUnlistedStreams(report)));
-    return rows.length > 0 ? rows : [new InfoRow(this, t('No differences'))];
+    const equal = listEqualFiles(report).map((path) => new EqualFileRow(this, path, report.folders));
+    return rows.length + equal.length > 0 ? [...rows, ...equal] : [new InfoRow(this, t('No files'))];
   }
 
   private get lost(): ReadonlyMap<string, StreamRepair> {
@@ -148,6 +150,37 @@ class DifferenceRow extends Row {
       [[t('Consumer of'), consumer && stream], ...formatDriftLines(state), [t('File'), state.file]],
       driftNoteOf(state),
     );
+  }
+}
+
+/** A file that equals the configuration on the server. It specifies no context, so that no command acts on all streams. */
+class EqualFileRow extends Row {
+  /** @param folders The context's configuration folders. */
+  constructor(
+    override readonly parent: ConfigurationFilesRow,
+    override readonly path: string,
+    private readonly folders: readonly string[],
+  ) {
+    super(parent);
+  }
+
+  override item(): TreeItem {
+    const { path } = this;
+    const item = new TreeItem(basename(path));
+    item.id = `${this.parent.context}//files/equal/${path}`;
+    const folder = this.folders.find((each) => isWithin(path, each));
+    if (folder !== undefined) item.description = relative(folder, dirname(path));
+    item.iconPath = new ThemeIcon('json');
+    item.contextValue = 'file equal';
+    item.command = { command: 'vscode.open', title: t('Open'), arguments: [Uri.file(path), { preview: true }] };
+    return item;
+  }
+
+  override tooltip(): MarkdownString {
+    return buildTooltip(basename(this.path), [
+      [t('State'), t('in sync')],
+      [t('File'), this.path],
+    ]);
   }
 }
 
@@ -295,6 +328,14 @@ function summarizeDrift(
 
 function describeUnlistedStreams({ unlistedStreamCount }: DriftReport): string {
   return t('consumers of {0} not compared', countOf(unlistedStreamCount, 'stream'));
+}
+
+/** Returns the sorted paths of the files that have no other row. One file can define a stream and its consumers. */
+function listEqualFiles({ states, onlyInFiles, problems }: DriftReport): string[] {
+  const filesOf = (kind: 'same' | 'differs') =>
+    [...states.values()].flatMap((state) => (state.kind === kind ? state.file : []));
+  const listed = new Set([...filesOf('differs'), ...[...onlyInFiles, ...problems].map(({ file }) => file)]);
+  return [...new Set(filesOf('same'))].filter((file) => !listed.has(file)).sort(compareNames);
 }
 
 /** Returns the configurations that exist only in files, omitting consumers whose stream is also in the result. */

@@ -25,8 +25,9 @@ export interface ContextsViewServices {
   entryLists?: EntryLists;
 }
 
-/** Services for the rows, including a callback to request rendering. */
+/** Services for the rows, including the callbacks of their view. */
 export interface RowServices extends ContextsViewServices {
   /** Renders a row again after its data has changed. */
   redraw(row: Row): void;
+  expand(row: Row): void;
 }

@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import {
   hasPlaceholderSubject,
@@ -11,6 +12,8 @@ import {
   type VerifiedBackup,
 } from '../../../engine';
 import { bucketOf, isLeaderless } from '../../../engine/helpers';
+import { commandId, type ClickedStreamRow } from '../../ids';
+import { createCommandTarget } from '../../ui/commandTarget';
 import { streamKindOf, streamKindNames, type StreamKind } from '../../ui/texts/describeAccount';
 import { abbreviateMessageCount, countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -44,7 +47,7 @@ const kindIcons: Readonly<Record<StreamKind, ThemeIcon>> = {
 const sealedIcon = new ThemeIcon('lock');
 
 /** A stream. No per-stream request is sent until the row is expanded. */
-export class StreamRow extends Row {
+export class StreamRow extends Row implements ClickedStreamRow {
   /** Child rows. Set once the row has been expanded and loaded successfully. */
   private childRows: ConsumerRows | undefined;
   private entriesRow: EntriesRow | undefined;
@@ -77,7 +80,23 @@ export class StreamRow extends Row {
     item.iconPath = info === undefined ? kindIcons.plain : iconOf(info);
     item.contextValue = info === undefined ? 'stream unanswered' : contextValueOf(info, isReset);
     if (mark !== undefined) item.resourceUri = createMarkUri(mark, item.id);
+    if (bucketOf(stream) === undefined) {
+      const target = createCommandTarget({ clickedRow: this });
+      item.command = { command: commandId('showConfiguration'), title: t('Show Configuration'), arguments: [target] };
+    }
     return item;
+  }
+
+  expand(): void {
+    this.services.expand(this);
+  }
+
+  findFile(): string | undefined {
+    const { drift } = this;
+    if (drift === undefined || drift.kind === 'withoutFile') return undefined;
+    if (drift.kind !== 'unreadable') return drift.file;
+    // The state of an unusable file has only its name.
+    return this.services.drift.reportOf(this.context)?.problems.find(({ file }) => basename(file) === drift.file)?.file;
   }
 
   override accessibleDetails() {

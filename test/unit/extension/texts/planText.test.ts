@@ -37,6 +37,10 @@ const renderShownLines = (shown: PlanPage) =>
 const renderLines = (shown: PlanPage) => renderShownLines(shown).map(({ text }) => text);
 
 describe('renderPlan', () => {
+  it('states once that a plan without changes has nothing to apply', () => {
+    assert.equal(renderLines(createPlanPage([]))[3], 'There is nothing to apply.');
+  });
+
   it('shows field values in human-readable form, and each reason on its own line', () => {
     const storage = { field: 'storage', from: 'file', to: 'memory', verdict: 'refused', reason: 'Never.' } as const;
     const shown = createPlanPage([
