@@ -162,7 +162,7 @@ async function followAdvice(site: SweepSite, job: SweptJob, first: ToolRun, choi
   for (let round = 1; ; round += 1) {
     const failed = runs.findLast(({ code }) => code !== 0);
     const advised = chooseResolution((failed ? [failed] : runs).flatMap(listAdvisedCommands), choice);
-    if (failed === undefined && advised.length === 0) return;
+    if (failed === undefined && (advised.length === 0 || job.trustsSuccess)) return;
     assert.ok(round <= maxRounds, 'The advice does not lead to a success.');
     // A resolution can be a rollback, and concerns only its own streams.
     const isRepeated = failed !== undefined && advised.every((each) => each.includes('--resolve'));

@@ -26,6 +26,8 @@ export interface SweptJob {
   continueWork?(site: SweepSite): Promise<void>;
   /** The command that the user runs after a kill. Default: the job's own. */
   afterKill?: string[];
+  /** Whether the user ignores the suggestions of a command that succeeds. */
+  trustsSuccess?: true;
   /** Whether the job must succeed by itself after a dropped link. */
   isUnattended?: true;
 }
@@ -122,6 +124,7 @@ export const sweptJobs = {
   },
   busyRepair: {
     command: ['repair'],
+    trustsSuccess: true,
     // The applications have recreated everything, and the queue has not reached its earlier sequences yet.
     arrange: ({ url, replicas }) =>
       withClient(url, async (nc, jsm) => {
