@@ -11,7 +11,7 @@ import { runDemoScenario } from './job.mjs';
 import { listenForDemoDriver } from './link.mjs';
 import { startNatsServer } from './natsServer.mjs';
 import { makeSampleData } from './sampleData.mjs';
-import { openVscode } from './vscode.mjs';
+import { fetchVscode, openVscode } from './vscode.mjs';
 
 const context = 'demo';
 /**
@@ -44,10 +44,10 @@ async function runDemo() {
   await runTimed('extension', 'bundling', () =>
     runProgramOrThrow(process.execPath, ['esbuild.mjs', '--production'], { cwd: root }),
   );
-  const { nc, url } = await startServer(folder);
+  const [{ nc, url }, desktop] = await Promise.all([startServer(folder), fetchVscode()]);
   const link = await listenForDemoDriver();
   cleanups.push(link.close);
-  const openedVscode = await openVscode({
+  const openedVscode = await openVscode(desktop, {
     folder,
     workspace: createWorkspace(folder),
     env: { XDG_CONFIG_HOME: createContext(folder, url), JETSTREAM_DEMO_LINK: link.address },

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
+import { getChromium } from '../tools/chromium.mjs';
 import { killGroup } from '../tools/processTree.mjs';
 import { killOnExit } from '../tools/runProgram.mjs';
 import { messageOf, logStatus } from '../tools/say.mjs';
@@ -23,19 +24,31 @@ import { linkExtension, writeUserSettings } from '../vscode/userData.mjs';
  */
 
 /**
- * Opens VS Code with this extension and the demo driver. Uses a desktop window if possible, otherwise VS Code Server.
+ * Downloads desktop VS Code if it can run, and otherwise VS Code Server and a browser.
+ * @returns {Promise<string | undefined>} The path of the desktop application.
+ */
+export async function fetchVscode() {
+  const desktop = await getDesktopVscode();
+  if (desktop.path !== undefined) return desktop.path;
+  logStatus('VS Code', `using VS Code Server, because ${desktop.why}`);
+  // Without a headless browser, the user can still open the page.
+  await Promise.all([getVscodeServer(), getChromium().catch(() => undefined)]);
+  return undefined;
+}
+
+/**
+ * Opens VS Code with this extension and the demo driver.
+ * @param {string | undefined} desktop The result of {@link fetchVscode}.
  * @param {Opening} opening
  * @returns {Promise<OpenedVscode>}
  */
-export async function openVscode(opening) {
+export async function openVscode(desktop, opening) {
   const userDataDir = join(opening.folder, 'user-data');
   const extensionsDir = join(opening.folder, 'extensions');
   writeUserSettings(userDataDir, { 'workbench.startupEditor': 'readme' });
   linkExtension(extensionsDir);
   linkExtension(extensionsDir, join(import.meta.dirname, 'driver'), 'jetstream-backup.demo-driver-0.0.0');
-  const desktop = await getDesktopVscode();
-  if (desktop.path !== undefined) return openDesktopWindow(desktop.path, { ...opening, userDataDir, extensionsDir });
-  logStatus('VS Code', `using VS Code Server, because ${desktop.why}`);
+  if (desktop !== undefined) return openDesktopWindow(desktop, { ...opening, userDataDir, extensionsDir });
   return await openVscodeServer({ ...opening, userDataDir, extensionsDir });
 }
 

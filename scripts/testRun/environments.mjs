@@ -18,6 +18,7 @@ export class Environments {
    */
   constructor(options, tally) {
     this.vscodeEnv = { JETSTREAM_TEST_VSIX: options.vsix, JETSTREAM_TEST_SCREENSHOTS: String(options.screenshots) };
+    this.mayRunFullTier = options.tier === 'full' || options.grep !== undefined;
     this.tally = tally;
   }
 
@@ -28,7 +29,7 @@ export class Environments {
    */
   async prepare(level) {
     if (level.name === 'unit') return {};
-    this.programs ??= getTestPrograms(this.tally);
+    this.programs ??= getTestPrograms(this.tally, this.mayRunFullTier);
     try {
       const [programs, others] = await Promise.all([this.programs, this.prepareOwnPrograms(level.name)]);
       return { ...programs, ...others };

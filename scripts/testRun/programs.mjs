@@ -8,9 +8,10 @@ import { getSeaweedFs } from '../tools/seaweedfs.mjs';
 /**
  * Fetches the programs for the tests concurrently.
  * @param {import('./tally.mjs').Tally} tally Records the binaries that are unavailable.
+ * @param {boolean} needsOldCli Whether a test of the full tier may run. No quick test uses the old NATS CLI.
  * @returns {Promise<NodeJS.ProcessEnv>} Environment variables with the paths. See test/support/servers/tools.ts.
  */
-export async function getTestPrograms(tally) {
+export async function getTestPrograms(tally, needsOldCli) {
   /** @type {NodeJS.ProcessEnv} */
   const env = {};
   /** @type {string[]} */
@@ -27,7 +28,7 @@ export async function getTestPrograms(tally) {
     (path) => (env['NATS_CLI'] = path),
     (error) => tally.recordMissingProgram(`tests that use nats ${versions.natsCli}, which will fail`, messageOf(error)),
   );
-  const oldCli = getOldNatsCli().then(
+  const oldCli = (needsOldCli ? getOldNatsCli() : undefined)?.then(
     (path) => (env['NATS_CLI_OLD'] = path),
     (error) =>
       tally.recordMissingProgram(`tests that use nats ${versions.natsCliOld}, which will fail`, messageOf(error)),

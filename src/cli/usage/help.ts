@@ -14,7 +14,7 @@ const flagColumnWidth = 28;
 const mainCommonFlags = ['context', 'directory', 'name'] as const;
 
 const exitCodeRows: Row[] = [
-  ['0    ok', 'The command completed and found no problems'],
+  ['0    ok', 'The command completed; run status to check for data loss'],
   ['1    failed', 'The command failed without a result'],
   ['2    invalid', 'An option or a confirmation is missing, unknown or invalid'],
   ['3    incomplete', 'Part of the result is missing or unverified'],

@@ -315,6 +315,20 @@ describe('the shell examples of the task pages', () => {
       .replace(/(?<=\.time >= ")[^"]+/, searchStartTime);
   }
 
+  it('print the lines that the README shows', async () => {
+    await setUp();
+    const [, session = ''] = /^```console\n([^]*?)^```/m.exec(readPage('README.md')) ?? [];
+    const examples = session.split(/^\$ /m).slice(1);
+    assert.equal(examples.length, 2);
+    for (const [command = '', ...lines] of examples.map((each) => each.trim().split('\n'))) {
+      const actual = maskMeasurements(await run(command));
+      for (const line of lines) assert.ok(actual.includes(maskMeasurements(line.replace('…', ''))), actual);
+      await withClient(prod.url, async (_, jsm) => {
+        for (const name of await jsm.streams.names().next()) await jsm.streams.delete(name);
+      });
+    }
+  });
+
   for (const page of listTaskPages()) {
     it(`give the results that ${page} shows`, async () => {
       await setUp();

@@ -81,7 +81,7 @@ export async function planRecreation(
     confirmedDeletions: [],
     parallel: 1,
   };
-  const plan = await planRestore({ ...request, existing: 'replace', isRollback: true, isRecreation: true }, ctx);
+  const plan = await planRestore({ ...request, existing: 'replace', hasCurrentSource: true, isRecreation: true }, ctx);
   const planned = plan.streams[0]!;
   const { upload, error, action } = planned;
   const obstacle = error?.message ?? (upload && findRecreationObstacle(recreation, upload, consumers, rules));

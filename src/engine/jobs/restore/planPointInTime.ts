@@ -88,7 +88,7 @@ export async function planCut(
     confirmedDeletions: [stream],
     filter,
     nextSequence: autoNextSequence,
-    isRollback: true,
+    hasCurrentSource: true,
   };
   const { safetyFolder, ...options } = request;
   const plan = await planRestore(isPaused ? options : { ...options, safetyFolder }, ctx);

@@ -1,6 +1,6 @@
 /** Exit codes for scripts. Node.js exits with 1 when it crashes, so 1 never represents a finding. */
 export const exitCodes = {
-  /** The run completed and found no problems. */
+  /** The run completed. A backup can still have found a data loss. */
   ok: 0,
   /** The run produced no result. */
   failed: 1,

@@ -18,11 +18,11 @@ export async function probeReplacements(
   api: JetStreamApi,
   streams: PlannedStream[],
   existing: ReadonlyMap<string, StreamInfo>,
-  { askServer, isTrial, isRollback }: RestoreRequest,
+  { askServer, isTrial, hasCurrentSource }: RestoreRequest,
 ): Promise<PlannedStream[]> {
   if (isTrial === true) return streams;
   // A rollback restores the consumers that the server has now.
-  const shouldProbeConsumers = askServer !== false && isRollback !== true && api.rules.supportsConsumerActions;
+  const shouldProbeConsumers = askServer !== false && hasCurrentSource !== true && api.rules.supportsConsumerActions;
   return await inParallel(streams, maxConcurrentApiRequests, async (planned) => {
     if (planned.action !== 'replace' && planned.action !== 'merge') return planned;
     const live = existing.get(planned.name);

@@ -64,7 +64,16 @@ export async function planReplacement(
   planned: PlannedStream,
   live: StreamInfo,
   listed: readonly StreamInfo[],
-  { askServer, safetyFolder, isRollback, liveBackup, nextSequence, repairs, isRecreation, isTrial }: RestoreRequest,
+  {
+    askServer,
+    safetyFolder,
+    hasCurrentSource,
+    liveBackup,
+    nextSequence,
+    repairs,
+    isRecreation,
+    isTrial,
+  }: RestoreRequest,
   { isEmpty, lookup }: { isEmpty: boolean; lookup: ArchiveLookup },
 ): Promise<PlannedStream> {
   const { upload } = planned;
@@ -72,7 +81,7 @@ export async function planReplacement(
   // Plans that check, cut or merge a safety backup, or resolve an interrupted operation, need no check for a placeholder
   // subject and no warnings about blocked publishers. Their callers handle both.
   const isInternal =
-    (askServer === false || isRollback === true || liveBackup !== undefined) && safetyFolder === undefined;
+    (askServer === false || hasCurrentSource === true || liveBackup !== undefined) && safetyFolder === undefined;
   if (!isInternal && hasPlaceholderSubject(live.config))
     return rejectPlannedStream(planned, createPlaceholderSubjectError(live.config.name));
   const isPlacementVerified = !api.clustered || fitsExistingPlacement(live, upload.config);
@@ -123,10 +132,10 @@ export async function planReplacement(
   const consumerChanges = describeConsumerChanges(lasting, upload, newerMessages.hasReusedSequences);
   const { state } = live;
   // The source of a rollback is a current backup of this stream.
-  const olderCount = isRollback ? 0 : await countOlderMessages(api, live, upload, newerMessages, lookup);
+  const olderCount = hasCurrentSource ? 0 : await countOlderMessages(api, live, upload, newerMessages, lookup);
   const lostMessages = Math.min(state.messages, newerMessages.count + olderCount + (planned.filtered?.dropped ?? 0));
   const isEndUnknown = newerMessages.hasReusedSequences && nextSequence?.isExact !== true && !upload.config.mirror;
-  const deletionWarnings = isRollback === true ? [] : [describeMessagesLost(live, newerMessages, olderCount)];
+  const deletionWarnings = hasCurrentSource === true ? [] : [describeMessagesLost(live, newerMessages, olderCount)];
   const sequenceWarnings = [...warnOfReusedSequences(live, upload), ...(isEndUnknown ? [describeUnknownEnd()] : [])];
   return {
     ...replacement,

@@ -99,7 +99,7 @@ export interface RestoreRequest {
    * Whether the source is a current backup of the streams that it replaces. The plan then has no warning about their
    * deletion, because the caller reports the messages that its filter drops. Default: false.
    */
-  isRollback?: boolean;
+  hasCurrentSource?: boolean;
   /**
    * Whether the restore brings back a stream that was deleted for it. It then lifts `max_bytes` even if setting it back
    * may fail, because the stream would otherwise be missing. Default: false.

@@ -50,15 +50,15 @@ function describeOmission(upload: PlannedUpload | undefined): string | undefined
 
 /** Reads the catalog of the source's location. The source of a rollback is temporary, so its safety location is read instead. */
 async function readOtherBackups(
-  { source, isRollback, safetyFolder }: RestoreRequest,
+  { source, hasCurrentSource, safetyFolder }: RestoreRequest,
   signal: AbortSignal,
 ): Promise<Catalog | undefined> {
   // A rollback passes no safety location while its stream is paused, and publishers must not wait for a catalog.
-  if (isRollback && safetyFolder === undefined) return undefined;
+  if (hasCurrentSource && safetyFolder === undefined) return undefined;
   const { set } = await identifySource(source);
   if (set === undefined) return undefined;
   const folder =
-    isRollback && safetyFolder !== undefined ? contextFolderIn(safetyFolder, set.context) : parentOf(set.path);
+    hasCurrentSource && safetyFolder !== undefined ? contextFolderIn(safetyFolder, set.context) : parentOf(set.path);
   return await new CatalogReader().read([folder], set.context, { signal });
 }
 
