@@ -75,22 +75,22 @@ describe('a user who has not read the manual', () => {
     );
     const vscode = await openContext();
     const { page } = vscode;
-    const click = async () => {
+    const click = async (tab: RegExp) => {
       await (await vscode.treeRow('Contexts', /^ORDERS30/)).locator('.label-name').click();
       await vscode.treeRow('Contexts', /^billing/);
-      await page.getByRole('tab', { name: /^stream_ORDERS\.json.*preview/, selected: true }).waitFor();
+      await page.getByRole('tab', { name: tab, selected: true }).waitFor();
       await eventually(async () => assert.match(await vscode.editorText(), /"name": "ORDERS"/));
       assert.equal(await page.locator('.sidebar .monaco-list:focus-within').count(), 1);
       await vscode.collapseTreeRow('Contexts', /^ORDERS30/);
     };
-    await click();
+    await click(/^stream_ORDERS \(live in shop\)\.json.*preview/);
     assert.equal(await page.locator('.codelens-decoration a').filter({ hasText: 'Apply to shop' }).count(), 0);
 
     await (await vscode.treeRow('Contexts', /^Configuration files/)).click();
     await vscode.pickQuickPick('jetstream-backups/shop/config');
     await vscode.treeRow('Contexts', /^Configuration filesin sync/);
     await vscode.runCommand('View: Close All Editors');
-    await click();
+    await click(/^stream_ORDERS\.json.*preview/);
     await page.locator('.codelens-decoration a').filter({ hasText: 'Apply to shop' }).waitFor();
   });
 

@@ -41,6 +41,15 @@ describe('compareDrift', () => {
   const compare = (source: LiveListing, ...folders: FolderConfigurations[]) =>
     compareDrift(source, folders, new WeakMap());
 
+  it('keeps the files of a stream that does not reply', async () => {
+    const live = createLiveListing([], { missing: new Set(['A']) });
+    const { uncompared } = await compare(
+      live,
+      folder([stream({ name: 'A' }), consumer('A', 'W'), stream({ name: 'Z' })]),
+    );
+    assert.deepEqual([...uncompared.values()], ['/config/stream_A.json', '/config/stream_A_consumer_W.json']);
+  });
+
   it('distinguishes streams that differ, have no file, have an unreadable file, or exist only in files', async () => {
     const streams = [{ name: 'A', max_msgs: 5 }, { name: 'B' }, { name: 'C' }, { name: 'D', subjects: ['d'] }];
     const files = [stream({ name: 'A', max_msgs: 6 }), stream({ name: 'D', subjects: ['d'] }), stream({ name: 'Z' })];

@@ -363,6 +363,10 @@ describe('the restore review', () => {
       assert.deepEqual((await replace(['A', 'B'])).removals, ['Up to 7', 'Up to 7', 'Up to 14']);
     });
 
+    it('also has a note about them if the table is long', async () => {
+      assert.deepEqual((await replace([...'ABCDEFGHIJK'])).notes, [noteSummaries.newerRemoved]);
+    });
+
     it('has a caution above the table only if the restore is long, even with its details open', async () => {
       assert.deepEqual((await replace(['A'], { isExpanded: true })).notes, []);
       assert.deepEqual((await replace(['A'], { bytes: 2 ** 30 })).notes, ['Caution.']);

@@ -1,5 +1,6 @@
+import { basename } from 'node:path';
 import { commands, Uri, window, workspace } from 'vscode';
-import { BackupError } from '../../../engine';
+import { BackupError, configurationFileName } from '../../../engine';
 import type { ClickedStreamRow } from '../../ids';
 import { informationUri, liveUri, type LiveConfiguration } from '../../services/documents/uris';
 import type { ContextAccess } from '../../services/runs/contextAccess';
@@ -46,7 +47,11 @@ async function previewConfiguration(row: ClickedStreamRow): Promise<void> {
   // VS Code does not expand a row that has a command.
   row.expand();
   const file = row.findFile();
-  const uri = file === undefined ? liveUri({ context: row.context, stream: row.stream }) : Uri.file(file);
+  const { context, stream } = row;
+  const side = t('live in {0}', context);
+  // The usual name would look like that of a file that the user can edit.
+  const name = `${basename(configurationFileName(stream), '.json')} (${side.replaceAll('/', '∕')}).json`;
+  const uri = file === undefined ? liveUri({ context, stream }, side, name) : Uri.file(file);
   await commands.executeCommand('vscode.open', uri, { preview: true, preserveFocus: true });
 }
 

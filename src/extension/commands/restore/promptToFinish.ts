@@ -27,18 +27,20 @@ export type FinishServices = Pick<Services, 'transfers' | 'guard' | 'requests' |
  * Finishes the interrupted merges and repairs of a context, and reopens the streams that another machine has left closed.
  * Prompts before each change, and reports the changes. The caller reports the obstacles.
  *
+ * @param retry The button that starts the caller again. Default: _Resolve Unfinished Operation…_.
  * @throws BackupError `cancelled` if the user declines.
  */
 export async function promptToFinish(
   services: FinishServices,
   context: string,
   { streams, exclude }: Pick<RepairRequest, 'streams' | 'exclude'>,
+  retry?: NotificationAction,
 ): Promise<FinishedWork> {
   const { transfers, requests, notifier } = services;
   const work = createFinishedWork();
   let wasApproved = false;
   const approve = async (proposal: Proposal, interrupted: InterruptedWork) => {
-    if (!(await confirmProposal(services, context, proposal, interrupted)))
+    if (!(await confirmProposal(services, context, proposal, interrupted, retry)))
       throw new BackupError('cancelled', t('The operation was left unfinished.'));
     wasApproved = true;
   };
@@ -80,6 +82,7 @@ async function confirmProposal(
   context: string,
   { toConfirm }: Proposal,
   interrupted: InterruptedWork,
+  retry: NotificationAction | undefined,
 ): Promise<boolean> {
   const writes = new WritePrompts(services.guard);
   writes.assertWritable(context);
@@ -90,7 +93,7 @@ async function confirmProposal(
       : buildResolutionDialog(context, { plans: [interrupted.plan], problems: [] }, 'finish', (path) =>
           workspace.asRelativePath(path),
         );
-  if (!(await confirmResolution(services, context, dialog))) return false;
+  if (!(await confirmResolution(services, context, dialog, retry))) return false;
   if ((await writes.requestPermit(context, title)) === undefined) return false;
   const steps = toConfirm.map((stream) =>
     createTypedConfirmationStep(

@@ -56,7 +56,8 @@ async function reviewRepair(
   }: Pick<RepairRequest, 'streams' | 'exclude' | 'existing'> & { config?: string; options?: RunOptions },
 ): Promise<void> {
   const { losses, backupSets, transfers, notifier } = services;
-  const work = await promptToFinish(services, context, options);
+  const retry = () => reviewRepair(services, restores, context, { ...options, ...(config && { config }) });
+  const work = await promptToFinish(services, context, options, { title: t('Restore Lost Streams…'), run: retry });
   const { obstacles } = work;
   const compare = async (isFollowUp: boolean) => {
     const request = { ...options, obstacles, isFollowUp, readBackups: () => backupSets.readForRestore(context) };
@@ -96,7 +97,7 @@ async function reviewRepair(
     catalog,
     config,
     steps: runOptions && [{ kind: 'repair', streams: plan.map(({ name }) => name), options: runOptions }],
-    retry: () => reviewRepair(services, restores, context, { ...options, ...(config && { config }) }),
+    retry,
     listUnrecordedLosses: () => reviewed.unrecordedLosses,
     findRemainder: (restored) =>
       compare(true).then(

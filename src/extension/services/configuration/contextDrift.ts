@@ -49,6 +49,8 @@ export interface DriftReport {
   states: ReadonlyMap<string, DriftState>;
   /** Files whose stream or consumer does not exist on the server. Streams come before their consumers. */
   onlyInFiles: readonly SourceConfiguration[];
+  /** Paths of the files that could not be compared, as for a stream that does not reply, keyed by {@link entityKey}. */
+  uncompared: ReadonlyMap<string, string>;
   problems: readonly ConfigurationProblem[];
   /** Names of the streams that have a file, or a consumer with a file. */
   streamsWithFiles: ReadonlySet<string>;
@@ -104,10 +106,12 @@ export async function compareDrift(
   const onlyInFiles = firstFilePerKey
     .filter((each) => isOnlyInFile(each, live))
     .sort((a, b) => compareNames(entityKey(a), entityKey(b)));
+  const uncompared = firstFilePerKey.filter((each) => !states.has(entityKey(each)) && !isOnlyInFile(each, live));
   const problems = folders.flatMap((each) => each.problems).filter((each) => !isExcludedProblem(each, exclusion));
   return {
     states,
     onlyInFiles,
+    uncompared: new Map(uncompared.map((each) => [entityKey(each), each.file])),
     problems,
     streamsWithFiles,
     unlistedStreamCount,

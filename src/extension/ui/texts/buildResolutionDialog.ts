@@ -56,7 +56,10 @@ export function buildResolutionDialog(
   const steps = [...groupBy(plans, stepKindOf).values()].map(describeGroup);
   const leftOut =
     problems.length > 1 ? [t('This leaves out {0}.', countOf(problems.length, 'other operation'))] : problems;
-  const detail = fitParagraphs([...steps, ...describeRemovals(plans), ...leftOut], summarizeWarnings(plans));
+  const detail = fitParagraphs(
+    [...steps, ...describeRemovals(plans, resolution), ...leftOut],
+    summarizeWarnings(plans),
+  );
   const sections = plans.map((plan) => ({
     title: streamOf(plan),
     texts: [describeGroup([plan]), ...plan.warnings.map(textOfWarning)],
@@ -84,7 +87,10 @@ export function buildReopeningDialog(context: string, unsorted: readonly Reopeni
     question,
     detail: fitParagraphs(describeReopenings(steps), []),
     button: t('Resolve'),
-    report: steps.length > maxNames ? formatReport(question, sections) : undefined,
+    report:
+      steps.length > maxNames || steps.some(({ hasSafetyBackup }) => hasSafetyBackup)
+        ? formatReport(question, sections)
+        : undefined,
   };
 }
 
@@ -150,7 +156,11 @@ function describeStep(plans: readonly ResolutionPlan[], resolution: Resolution, 
     case 'open':
       return t('{0} will accept messages again. The restore has been verified.', streams);
     case 'merge':
-      return t('{0} will be backed up again, and recreated with the messages of all parts.', streams);
+      return t(
+        '{0} will be backed up again, and recreated with the messages of {1}.',
+        streams,
+        describeParts(plans, formatPath),
+      );
     case 'restoreParts':
       return t('{0} will be restored.', streams);
     case 'resetLimits':
@@ -172,6 +182,12 @@ function describeStep(plans: readonly ResolutionPlan[], resolution: Resolution, 
   }
 }
 
+/** Names the backups that one stream's merge adds. */
+function describeParts([first, ...others]: readonly ResolutionPlan[], formatPath: FormatPath): string {
+  const sources = others.length > 0 ? [] : (first?.merges?.requests.map(({ source }) => formatPath(source)) ?? []);
+  return sources.length === 0 ? t('all parts') : joinNames(sources);
+}
+
 /** Lists the fields that are set back, with their values if there is only one stream. */
 function formatLimits(plans: readonly ResolutionPlan[]): string {
   const limits = plans.flatMap(({ limitReset }) => limitReset?.limits ?? []);
@@ -191,16 +207,21 @@ function describeSource(plans: readonly ResolutionPlan[], resolution: Resolution
   return counts.length < plans.length ? source : t('{0}, with {1}', source, countOf(total, 'message'));
 }
 
-/** States the total of the messages that the plans remove from the server. */
-function describeRemovals(plans: readonly ResolutionPlan[]): string[] {
+/** States the total of the messages that the plans remove from the server, and those that the operations have already removed. */
+function describeRemovals(plans: readonly ResolutionPlan[], resolution: Resolution): string[] {
   const countRemoved = ({ restore }: ResolutionPlan) => restore?.plan?.streams[0]?.replaces?.lostMessages ?? 0;
   const total = plans.reduce((sum, plan) => sum + countRemoved(plan), 0);
-  return total === 0
-    ? []
-    : [t('This removes up to {0} from the server, after a safety backup.', countOf(total, 'message'))];
+  const deleted = plans.filter((plan) => stepKindOf(plan) === 'restore' && plan.operation.original?.savedIn);
+  const sentences = [
+    total > 0 && t('This removes up to {0} from the server, after a safety backup.', countOf(total, 'message')),
+    resolution === 'finish' &&
+      deleted.length > 0 &&
+      t('Any newer messages of {0} stay only in a safety backup.', formatStreams(deleted.map(streamOf))),
+  ].filter(Boolean);
+  return sentences.length === 0 ? [] : [sentences.join(' ')];
 }
 
-/** Returns each warning once, starting with those that concern the most streams. */
+/** Returns each warning once. The routine ones come last, because the dialog may have no room for them. */
 function summarizeWarnings(plans: readonly ResolutionPlan[]): SharedWarning[] {
   const uses = plans.flatMap(({ operation: { kind, stream }, warnings }) =>
     // The summaries are worded for a restore.
@@ -210,10 +231,15 @@ function summarizeWarnings(plans: readonly ResolutionPlan[]): SharedWarning[] {
     if (summary === undefined) return [];
     const { warning } = group[0]!;
     const isOwn = group.length === 1 && typeof warning !== 'string' && isShownInFull(warning.kind);
-    return { text: isOwn ? warning.text : summary, streams: [...new Set(group.map(({ stream }) => stream))] };
+    const isRoutine = typeof warning !== 'string' && !isShownInFull(warning.kind);
+    return {
+      text: isOwn ? warning.text : summary,
+      isRoutine,
+      streams: [...new Set(group.map(({ stream }) => stream))],
+    };
   });
   return summaries
-    .sort((a, b) => b.streams.length - a.streams.length)
+    .sort((a, b) => Number(a.isRoutine) - Number(b.isRoutine) || a.streams.length - b.streams.length)
     .map(({ text, streams }) => ({
       text,
       streams: streams.length === plans.length ? undefined : formatStreams(streams),

@@ -98,8 +98,9 @@ export class ConfigurationFilesRow extends Row {
       );
     if (report.unlistedStreamCount > 0)
       rows.push(new InfoRow(this, t('Consumers not compared'), 'info', describeUnlistedStreams(report)));
-    const equal = listEqualFiles(report).map((path) => new EqualFileRow(this, path, report.folders));
-    return rows.length + equal.length > 0 ? [...rows, ...equal] : [new InfoRow(this, t('No files'))];
+    const uncompared = new Set(report.uncompared.values());
+    const others = listOtherFiles(report).map((path) => new FileRow(this, path, report.folders, !uncompared.has(path)));
+    return rows.length + others.length > 0 ? [...rows, ...others] : [new InfoRow(this, t('No files'))];
   }
 
   private get lost(): ReadonlyMap<string, StreamRepair> {
@@ -153,13 +154,14 @@ class DifferenceRow extends Row {
   }
 }
 
-/** A file that equals the configuration on the server. It specifies no context, so that no command acts on all streams. */
-class EqualFileRow extends Row {
+/** A file without a known difference from the server. It specifies no context, so that no command acts on all streams. */
+class FileRow extends Row {
   /** @param folders The context's configuration folders. */
   constructor(
     override readonly parent: ConfigurationFilesRow,
     override readonly path: string,
     private readonly folders: readonly string[],
+    private readonly isCompared: boolean,
   ) {
     super(parent);
   }
@@ -178,7 +180,7 @@ class EqualFileRow extends Row {
 
   override tooltip(): MarkdownString {
     return buildTooltip(basename(this.path), [
-      [t('State'), t('in sync')],
+      [t('State'), this.isCompared ? t('in sync') : t('not compared')],
       [t('File'), this.path],
     ]);
   }
@@ -331,11 +333,13 @@ function describeUnlistedStreams({ unlistedStreamCount }: DriftReport): string {
 }
 
 /** Returns the sorted paths of the files that have no other row. One file can define a stream and its consumers. */
-function listEqualFiles({ states, onlyInFiles, problems }: DriftReport): string[] {
+function listOtherFiles({ states, onlyInFiles, uncompared, problems }: DriftReport): string[] {
   const filesOf = (kind: 'same' | 'differs') =>
     [...states.values()].flatMap((state) => (state.kind === kind ? state.file : []));
   const listed = new Set([...filesOf('differs'), ...[...onlyInFiles, ...problems].map(({ file }) => file)]);
-  return [...new Set(filesOf('same'))].filter((file) => !listed.has(file)).sort(compareNames);
+  return [...new Set([...filesOf('same'), ...uncompared.values()])]
+    .filter((file) => !listed.has(file))
+    .sort(compareNames);
 }
 
 /** Returns the configurations that exist only in files, omitting consumers whose stream is also in the result. */

@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import {
+  entityKey,
   hasPlaceholderSubject,
   isProbeName,
   latestBackupOf,
@@ -93,10 +94,12 @@ export class StreamRow extends Row implements ClickedStreamRow {
 
   findFile(): string | undefined {
     const { drift } = this;
-    if (drift === undefined || drift.kind === 'withoutFile') return undefined;
+    const report = this.services.drift.reportOf(this.context);
+    if (drift === undefined) return report?.uncompared.get(entityKey({ stream: this.stream }));
+    if (drift.kind === 'withoutFile') return undefined;
     if (drift.kind !== 'unreadable') return drift.file;
     // The state of an unusable file has only its name.
-    return this.services.drift.reportOf(this.context)?.problems.find(({ file }) => basename(file) === drift.file)?.file;
+    return report?.problems.find(({ file }) => basename(file) === drift.file)?.file;
   }
 
   override accessibleDetails() {

@@ -61,9 +61,15 @@ describe('the dialog that confirms several resolutions', () => {
     const paragraphs = detail.split('\n\n');
     assert.ok(paragraphs.length <= 12, detail);
     assert.match(paragraphs[0] ?? '', /from 500 different backups, with 1,000 messages/);
-    assert.deepEqual(paragraphs.slice(2, 4), ['This leaves out 500 other operations.', noteSummaries.pause]);
-    assert.equal(paragraphs.at(-1), `Also read ${500 - (paragraphs.length - 5)} more warnings in the details.`);
+    assert.deepEqual(paragraphs.slice(2, 4), ['This leaves out 500 other operations.', 'S0: S0 is late.']);
+    assert.equal(paragraphs.at(-1), `Also read ${501 - (paragraphs.length - 4)} more warnings in the details.`);
     assert.match(report, /S499 is late[^]*Other S499: Cannot finish/);
+  });
+
+  it('says where the newer messages of a deleted stream stay', () => {
+    const deleted = restorePlanOf('A');
+    Object.assign(deleted.operation, { original: { savedIn: 'safety' } });
+    assert.match(finish([deleted]).detail, /^Any newer messages of A stay only in a safety backup\.$/m);
   });
 
   it('does not call a deletion a restore', () => {

@@ -58,6 +58,7 @@ export interface ReopeningStep extends Omit<Reopening, 'fence'> {
   stream: string;
   /** The description of the operation, which names any safety backup. */
   origin: string;
+  hasSafetyBackup?: boolean;
 }
 
 /**
@@ -98,7 +99,12 @@ export async function reopenStreams(request: ReopenRequest, ctx: OperationContex
   const isApproved = await request.approve(
     lines,
     plans.map(({ fence }) => fence.state.stream),
-    plans.map(({ fence, ...step }) => ({ ...step, stream: fence.state.stream, origin: describeFence(fence) })),
+    plans.map(({ fence, ...step }) => ({
+      ...step,
+      stream: fence.state.stream,
+      origin: describeFence(fence),
+      hasSafetyBackup: fence.state.safetyBackup !== undefined,
+    })),
   );
   for (const plan of plans) {
     const { fence } = plan;

@@ -121,8 +121,9 @@ function listNotes(review: RestoreReview, choice: RowChoice): RowNote[] {
     { severity: 'info', ...describeRepair(choice) },
     ...warnings.map((warning): RowNote => {
       if (typeof warning === 'string') return { severity: 'warning', text: warning };
-      // The table has a column for the removed messages.
-      const summary = warning.kind === 'newerRemoved' ? undefined : noteSummaries[warning.kind];
+      // The table has a column for the removed messages, but the rows of a long one can be out of view.
+      const isInTable = warning.kind === 'newerRemoved' && review.rows.length <= maxNames;
+      const summary = isInTable ? undefined : noteSummaries[warning.kind];
       const text = isShownInFull(warning.kind) ? warning.text : summary;
       return { severity: needsWarningSign(warning.kind) ? 'warning' : 'info', text, detail: warning.text };
     }),
