@@ -20,6 +20,8 @@ export interface RepairResult extends RestoreResult {
   absences?: Absence[];
   /** One sentence for each interrupted operation that the repair ended first. Absent if there was none. */
   finished?: string[];
+  /** The streams that an interrupted merge had not reached, with the steps that merge them. Absent if there are none. */
+  unreached?: Advice[];
   /** The lines of the plan. Present only after a dry run, in which `streams` has only the rejected streams. */
   preview?: string[];
 }

@@ -75,7 +75,9 @@ describe('the loss of a queue whose repair is interrupted', () => {
       await driver.restoreStream(original, 'ORDERS', 'production', true);
 
       assert.ok(await isKept());
-      assert.equal(await readExitCode(), 7);
+      const { exitCode, output } = await driver.readStatus('main');
+      assert.equal(exitCode, later === 'repair' ? 7 : 0);
+      assert.match(output, /created again without its backlog of 15 messages/);
       await driver.restoreStream(original, 'JOBS', 'production', true);
       await backUp();
       assert.equal(await readExitCode(), 0);

@@ -12,7 +12,7 @@ import { removeWithRetry } from '../../disk/retryWhileFileBusy';
 import { isObject } from '../../util/isObject';
 import { isRunStep, withoutStreams, type RunStep } from './runSteps';
 
-/** The first line has the context and the steps. Each further line lists streams whose change has begun. */
+/** The first line has the context and the steps. Each further line lists streams whose change has begun, or has been `undone`. */
 const runFileName = 'run.jsonl';
 const runFolderSuffix = '.run';
 const maxRunFileBytes = 16 * 1024 * 1024;
@@ -47,6 +47,11 @@ export class RecordedRun {
   /** Call this before the first change of the streams. */
   async mark(streams: readonly string[]): Promise<void> {
     await markStreams(this.folder, streams);
+  }
+
+  /** Call this once a stream is as it was before the run. */
+  async unmark(stream: string): Promise<void> {
+    await markStreams(this.folder, { undone: stream });
   }
 
   async end(): Promise<void> {
@@ -85,8 +90,8 @@ export async function removeEndedRuns(
 }
 
 /** Removes the run if that fails, because it would otherwise offer a stream that may have new messages. */
-async function markStreams(folder: string, streams: readonly string[]): Promise<void> {
-  await appendFile(join(folder, runFileName), `${JSON.stringify(streams)}\n`, { flush: true }).catch(() =>
+async function markStreams(folder: string, mark: readonly string[] | { undone: string }): Promise<void> {
+  await appendFile(join(folder, runFileName), `${JSON.stringify(mark)}\n`, { flush: true }).catch(() =>
     removeRunFolder(folder),
   );
 }
@@ -101,7 +106,11 @@ async function readRun(folder: string): Promise<{ context: unknown; unmarked: Ru
     if (!isObject(header) || header['format'] !== 1) return undefined;
     const steps: unknown = header['steps'];
     if (!Array.isArray(steps) || !steps.every(isRunStep)) return undefined;
-    return { context: header['context'], unmarked: withoutStreams(steps, new Set(marks.flat())) };
+    const marked = new Set<unknown>();
+    for (const mark of marks)
+      if (isObject(mark)) marked.delete(mark['undone']);
+      else for (const stream of [mark].flat()) marked.add(stream);
+    return { context: header['context'], unmarked: withoutStreams(steps, marked) };
   } catch {
     return undefined;
   }

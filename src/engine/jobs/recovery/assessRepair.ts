@@ -61,6 +61,11 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
       describeLeftOut(leftOut.filter(({ name, reason }) => reason !== 'intact' || !lacking.has(name))),
       { isPlanned: true },
     ),
+    ...(result.unreached ?? []).map(({ text, steps }): Finding => ({
+      severity: 'warning',
+      text,
+      ...(steps && { steps }),
+    })),
     ...findMismatch(mismatches),
     ...joinRepeatedRepairs(
       losses

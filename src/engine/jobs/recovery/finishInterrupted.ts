@@ -96,7 +96,7 @@ async function finishApproved(
     if (isResolved)
       work.finished.push([`Resolved the interrupted operation on stream ${stream}.`, ...warnings].join(' '));
     // A repair continues with the streams of an interrupted repair, but not with those of a merge.
-    if (unreached?.steps.some(({ kind }) => kind !== 'repair')) work.finished.push(unreached.text);
+    if (unreached?.steps.some(({ kind }) => kind !== 'repair')) work.unreached.push(unreached);
   }
   for (const { stream, error } of outcomes.filter((each) => 'error' in each)) addObstacle(work, stream, error);
 }

@@ -103,6 +103,7 @@ export async function repair(options: RepairRequest, ctx: OperationContext): Pro
     streams: [...result.streams, ...work.streams],
     seconds: result.seconds + work.seconds,
     ...(work.finished.length > 0 && { finished: work.finished }),
+    ...(work.unreached.length > 0 && { unreached: work.unreached }),
     ...(work.preview.length > 0 && { preview: [...work.preview, ...(result.preview ?? [])] }),
   };
 }

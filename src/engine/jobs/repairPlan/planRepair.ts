@@ -102,8 +102,9 @@ function toRecords(decisions: readonly Decision[], { streams, time }: LiveAccoun
     const info = streams.get(stream);
     const state = info && { sample: encodeLiveSample(info) };
     if (loss?.seenAt === time) records.observations.push({ stream, time, ...state, isConfirmed: false, loss });
-    // A backup has saved the new stream without an alarm, so the loss precedes that backup.
-    else if (loss && choice.base) records.findings.push({ stream, kind: 'reset', lastSeen: choice.base.time, ...loss });
+    // A backup has already saved the new stream without an alarm. A finding has no target, so it must raise none either.
+    else if (loss && choice.base)
+      records.findings.push({ stream, kind: 'partialLoss', lastSeen: choice.base.time, ...loss });
   }
   return records;
 }

@@ -230,7 +230,7 @@ class PlanRun {
     );
   }
 
-  private runStream(
+  private async runStream(
     request: ReplaceRequest,
     planned: PlannedStream,
     server: KnownServer,
@@ -247,7 +247,11 @@ class PlanRun {
       if (planned.merge) return await runMerge(request, plan, planned, planned.merge, tracked);
       return await (planned.isClosed ? restoreMissingStream : replaceStream)(request, plan, planned, tracked);
     };
-    return this.meter?.track([planned], ctx, work) ?? work(ctx);
+    const result = await (this.meter?.track([planned], ctx, work) ?? work(ctx));
+    // A reload cancels a run, and can end its process before all rollbacks have finished.
+    const isUndone = result.replaced?.now === 'asItWas' || result.replaced?.now === 'putBack';
+    if (isUndone && planned.keptBackups === undefined) await request.run?.unmark(planned.name);
+    return result;
   }
 
   private async collect(streams: readonly PlannedStream[], work: () => Promise<StreamRestoreResult[]>): Promise<void> {

@@ -49,7 +49,7 @@ async function previewConfiguration(row: ClickedStreamRow): Promise<void> {
   const file = row.findFile();
   const { context, stream } = row;
   const side = t('live in {0}', context);
-  // The usual name would look like that of a file that the user can edit.
+  // Not translated: a file name. The usual one would look like that of a file that the user can edit.
   const name = `${basename(configurationFileName(stream), '.json')} (${side.replaceAll('/', '∕')}).json`;
   const uri = file === undefined ? liveUri({ context, stream }, side, name) : Uri.file(file);
   await commands.executeCommand('vscode.open', uri, { preview: true, preserveFocus: true });

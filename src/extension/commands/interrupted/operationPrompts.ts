@@ -24,7 +24,8 @@ import { getSingleContext, type Selection } from '../options/selection';
 import { createRestoreAgainAction, promptToFinish, type FinishServices } from '../restore/promptToFinish';
 import { buildResolutionDialog } from '../../ui/texts/buildResolutionDialog';
 import { confirmResolution, createResolveAction } from '../restore/confirmResolution';
-import { createContinueActions, reportInterruptedRestores } from './reportInterruptedRestores';
+import { createContinueActions } from '../restore/createContinueActions';
+import { reportInterruptedRestores } from './reportInterruptedRestores';
 import { summarizeResolutions } from './summarizeResolutions';
 
 /** Maximum number of streams that a notification or a prompt names. */
@@ -72,7 +73,11 @@ export class OperationPrompts {
       streams.set(context, streams.get(context)?.filter((stream) => closed.has(stream)) ?? []);
     };
     void operations.reload();
-    void reportInterruptedRestores(this.services);
+    void reportInterruptedRestores(this.services, (context) => {
+      const recorded = this.listInterrupted(context).map(({ stream }) => stream);
+      streams.set(context, recorded);
+      announceNew();
+    });
     return Disposable.from(operations.onDidChange(announceNew), operations.onDidChangeClosedStreams(forgetReopened));
   }
 

@@ -1,10 +1,12 @@
+import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { hasExited, listClosedStreams, listFinishingSteps, type RunStep } from '../../../engine';
+import { traitsOf } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import type { RestoreNote } from '../../services/runs/runningRestores';
 import { joinFirstStreams } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createCommandAction, createStepActions, type NotificationAction } from '../../ui/notify';
+import { createContinueActions } from '../restore/createContinueActions';
 
 type RestoreServices = Pick<Services, 'runningRestores' | 'connections' | 'operations' | 'notifier'>;
 
@@ -13,42 +15,58 @@ const maxExitSeconds = 15;
 
 const maxNames = 3;
 
-/** Shows one notification for each restore that a reload has interrupted. Connects only to their contexts. */
-export async function reportInterruptedRestores(services: RestoreServices): Promise<void> {
-  await Promise.all(services.runningRestores.interrupted.map((note) => report(services, note)));
+/**
+ * Shows one notification for each restore that a reload has interrupted. Connects only to their contexts.
+ *
+ * @param onUnreported Called with the context of a restore whose closed streams no such notification names.
+ */
+export async function reportInterruptedRestores(
+  services: RestoreServices,
+  onUnreported: (context: string) => void,
+): Promise<void> {
+  const reportOne = async (note: RestoreNote) => {
+    if (!(await report(services, note))) onUnreported(note.context);
+  };
+  await Promise.all(services.runningRestores.interrupted.map(reportOne));
 }
 
+/** Returns whether the notification names closed streams. */
 async function report(
   { runningRestores, connections, operations, notifier }: RestoreServices,
   note: RestoreNote,
-): Promise<void> {
-  const { context } = note;
+): Promise<boolean> {
+  const { context, lastSequences } = note;
   for (let second = 0; second < maxExitSeconds && !hasExited(note.owner); second += 1)
     await delay(1000, undefined, { ref: false });
   const listing = await connections.useAutomatically(context, (api) => api.listStreams()).catch(() => undefined);
-  if (!runningRestores.has(note)) return;
+  if (!runningRestores.has(note)) return false;
   if (listing !== undefined) operations.recordListing(context, listing);
-  const steps = listing === undefined ? note.steps : listFinishingSteps(note, listing);
-  const closed = [...(listing ? listClosedStreams(listing).keys() : [])].filter((name) => name in note.lastSequences);
+  await operations.reload();
+  // _Finish_ offers the existing streams of a run that has left records.
+  const hasRecords = [...operations.interrupted, ...operations.running].some((each) => each.context === context);
+  const steps = [
+    ...(listing === undefined ? note.steps : listFinishingSteps(note, listing)),
+    ...(hasRecords ? [] : note.existingSteps),
+  ].filter(hasSource);
+  const closed = [...(listing ? listClosedStreams(listing).keys() : [])].filter((name) =>
+    Object.hasOwn(lastSequences, name),
+  );
   // Closed streams are reported at every start.
-  if (closed.length === 0) await runningRestores.forget(note);
-  if (steps.length === 0) return;
-  const text =
-    closed.length === 0
-      ? t('The restore into {0} was interrupted, and some of its streams may be missing.', context)
-      : t(
-          'The restore into {0} was interrupted. Publishers of {1} are rejected until you finish it.',
-          context,
-          joinFirstStreams(closed.sort(), maxNames),
-        );
-  notifier.prompt(text, ...createContinueActions(t('Finish Restore…'), context, steps));
+  if (closed.length === 0 || steps.length === 0) await runningRestores.forget(note);
+  if (steps.length === 0) return false;
+  const opening = t('The restore into {0} was interrupted.', context);
+  const effect =
+    closed.length > 0
+      ? t('Publishers of {0} are rejected until you finish it.', joinFirstStreams(closed.sort(), maxNames))
+      : listing === undefined
+        ? t('Some of its streams may be unfinished, and may reject publishers.')
+        : t('Some of its streams may not have been restored.');
+  notifier.prompt(`${opening} ${effect}`, ...createContinueActions(t('Finish Restore…'), context, steps));
+  return closed.length > 0;
 }
 
-/** Returns the button that opens one review with the backups and options of an interrupted run. */
-export function createContinueActions(title: string, context: string, steps: RunStep[]): NotificationAction[] {
-  const restores = steps.filter(({ kind }) => kind === 'restore');
-  return [
-    ...(restores.length === 0 ? [] : [createCommandAction(title, 'restoreStream', { context, runSteps: restores })]),
-    ...createStepActions([{ steps: steps.filter(({ kind }) => kind === 'repair') }], context),
-  ];
+/** The backup of a copy between contexts is temporary. */
+function hasSource(step: RunStep): boolean {
+  const source = step.kind === 'restore' ? step.source : undefined;
+  return source !== undefined && (!traitsOf(source).isOnDisk || existsSync(source));
 }

@@ -20,6 +20,7 @@ import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { WritePrompts } from '../contexts/writePrompts';
 import { buildReopeningDialog, buildResolutionDialog } from '../../ui/texts/buildResolutionDialog';
 import { confirmResolution } from './confirmResolution';
+import { createContinueActions } from './createContinueActions';
 
 export type FinishServices = Pick<Services, 'transfers' | 'guard' | 'requests' | 'notifier' | 'reports'>;
 
@@ -61,6 +62,8 @@ export async function promptToFinish(
       );
       notifier.warn(text, createRestoreAgainAction(context));
     }
+    for (const { text, steps } of work.unreached)
+      notifier.warn(text, ...createContinueActions(t('Restore Remaining Streams…'), context, steps));
     if (work.streams.length > 0) {
       const assessment = assessRestore(context, work);
       notifier.report(

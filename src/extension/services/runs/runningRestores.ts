@@ -1,17 +1,17 @@
 import type { Memento } from 'vscode';
 import {
   identifyProcess,
-  outlineMissingStreams,
+  outlineRestore,
   restoredNamesOf,
-  type MissingStreamRestore,
+  type RestoreOutline,
   type Owner,
   type RestorePlan,
 } from '../../../engine';
 
 const storageKey = 'jetstream.runningRestores';
 
-/** A restore of missing streams that a window has started. */
-export interface RestoreNote extends MissingStreamRestore {
+/** A restore that a window has started. */
+export interface RestoreNote extends RestoreOutline {
   id: string;
   context: string;
   owner: Owner;
@@ -29,7 +29,7 @@ export class RunningRestores {
 
   /** Runs the restore of a plan. */
   async track<T>(plan: RestorePlan, restore: () => Promise<T>): Promise<T> {
-    const outline = outlineMissingStreams(plan);
+    const outline = outlineRestore(plan);
     if (outline === undefined) return await restore();
     const note = { ...outline, id: crypto.randomUUID(), context: plan.context, owner: identifyProcess() };
     const isRepeated = ({ context, steps }: RestoreNote) =>

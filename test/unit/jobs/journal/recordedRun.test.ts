@@ -4,7 +4,7 @@ import { closeOperation, findOperations } from '../../../../src/engine/jobs/jour
 import { RecordedOperation } from '../../../../src/engine/jobs/journal/recordedOperation';
 import { markInEarlierRuns, RecordedRun } from '../../../../src/engine/jobs/journal/recordedRun';
 import { findUnreachedStreams } from '../../../../src/engine/jobs/recovery/interrupted/findUnreachedStreams';
-import { listFinishingSteps } from '../../../../src/engine/jobs/restore/missingStreamRestore';
+import { listFinishingSteps } from '../../../../src/engine/jobs/restore/restoreOutline';
 import { listRunSteps } from '../../../../src/engine/jobs/restore/plan/listRunSteps';
 import type { PlannedStream, RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { StreamInfo } from '../../../../src/engine/model';
@@ -49,6 +49,13 @@ describe('the file of a run with several streams', () => {
     await markInEarlierRuns(temp(), 'prod', ['B']);
     await markInEarlierRuns(temp(), 'staging', ['C']);
     assert.deepEqual((await findUnreached())?.streams, ['C', 'D']);
+  });
+
+  it('offers a stream again that has been rolled back', async () => {
+    await interrupt('A');
+    await run.mark(['B', 'C']);
+    await run.unmark('B');
+    assert.deepEqual((await findUnreached())?.streams, ['B', 'D']);
   });
 
   it('offers nothing while another of its operations is running', async () => {

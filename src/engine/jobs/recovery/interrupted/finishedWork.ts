@@ -1,5 +1,6 @@
 import type { Advice } from '../../../nextStep';
 import type { StreamRestoreResult } from '../../../results/runResults';
+import type { UnreachedStreams } from './findUnreachedStreams';
 
 /** The work that a repair does before it compares the server with its backups. */
 export interface FinishedWork {
@@ -14,6 +15,8 @@ export interface FinishedWork {
   obstacles: Map<string, Advice>;
   /** The reason why a missing stream stays closed unless the repair restores it, by its name. */
   reserved: Map<string, Advice>;
+  /** The streams that interrupted merges had not reached. */
+  unreached: UnreachedStreams[];
   /** The lines of the plans of a dry run. */
   preview: string[];
 }
@@ -26,6 +29,7 @@ export function createFinishedWork(): FinishedWork {
     discarded: [],
     obstacles: new Map(),
     reserved: new Map(),
+    unreached: [],
     preview: [],
   };
 }

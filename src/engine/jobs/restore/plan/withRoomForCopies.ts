@@ -19,10 +19,12 @@ export function withRoomForCopies(
   earlier: readonly PlannedUpload[],
 ): PreparedStream[] {
   const uploads = [...earlier, ...streams.flatMap((each) => ('upload' in each ? each.upload : []))];
-  const sizes = new Map<string, Size>([
-    ...existing.map(({ config, state }) => [config.name, state] as const),
-    ...uploads.map(({ config, summary }) => [config.name, summary] as const),
-  ]);
+  const sizes = new Map<string, Size>(existing.map(({ config, state }) => [config.name, state]));
+  // An existing stream may be skipped, so the larger size counts.
+  for (const { config, summary } of uploads) {
+    const { messages = 0, bytes = 0 } = sizes.get(config.name) ?? {};
+    sizes.set(config.name, { messages: Math.max(messages, summary.messages), bytes: Math.max(bytes, summary.bytes) });
+  }
   return streams.map((each) =>
     'upload' in each && hasRoomForCopies(each.upload.config, sizes)
       ? { ...each, upload: { ...each.upload, hasRoomForCopies: true } }
