@@ -9,7 +9,8 @@ import { explainEndings } from './judgement/explainEndings';
 import { findPointWithNewerMessages } from './judgement/findPointWithNewerMessages';
 import type { HistoryLog, SetVerdict } from './judgement/records';
 import { buildHistory, isAccepted, isDeleted, selectReset, type StreamHistory } from './judgement/streamHistory';
-import { StreamReplay, type Ending, type Step } from './judgement/streamReplay';
+import type { Step } from './judgement/replaySteps';
+import { StreamReplay, type Ending } from './judgement/streamReplay';
 import { mergeHistoryLogs } from './logs/historyLog';
 import {
   isDataRestorePoint,

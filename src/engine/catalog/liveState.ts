@@ -9,7 +9,7 @@ import { findLoss } from './judgement/compareStates';
 import type { Deployment } from './judgement/deployment';
 import { judgeRun } from './judgement/judgeRun';
 import type { StreamHistory } from './judgement/streamHistory';
-import type { Sighting } from './judgement/streamReplay';
+import type { Sighting } from './judgement/replaySteps';
 import { isDataRestorePoint } from './restorePoint';
 import { toLiveSample, type MessageTimes, type StreamSample } from './streamSample';
 

@@ -32,6 +32,7 @@ describe('a repair that is canceled before it has merged a queue whose workers a
 
   for (const [moment, request] of Object.entries({
     'its pause': /STREAM\.UPDATE\.JOBS [^]*"name":"JOBS"/,
+    'the end of its safety backup': /Received .* "JOBS"/,
     'its upload': /STREAM\.RESTORE\.JOBS \S+ [1-9]/,
   }))
     it(`keeps the loss open after a cancellation at ${moment}, until the next repair`, async () => {
@@ -57,8 +58,10 @@ describe('a repair that is canceled before it has merged a queue whose workers a
         cancel = undefined;
         child.kill('SIGINT');
       };
+      child.stderr.on('data', hold);
       const canceled = await ended;
       assert.notEqual(canceled.code, 0, canceled.out);
+      assert.doesNotMatch(canceled.out, /--existing replace/);
       await finishJobs(url, 30);
 
       assert.match((await tool.run(0, 'backup', ...target)).log, /JOBS/);

@@ -4,7 +4,7 @@ import { toAcceptance } from '../../../src/engine/catalog/acceptResets';
 import { Catalog } from '../../../src/engine/catalog/catalog';
 import { deferJudgement, judgeRun } from '../../../src/engine/catalog/judgement/judgeRun';
 import type { HistoryLog } from '../../../src/engine/catalog/judgement/records';
-import type { Sighting } from '../../../src/engine/catalog/judgement/streamReplay';
+import type { Sighting } from '../../../src/engine/catalog/judgement/replaySteps';
 import { selectDefaultRestorePoints } from '../../../src/engine/catalog/queries/selectDefaultRestorePoints';
 import type { CatalogSet, RestorePoint } from '../../../src/engine/catalog/restorePoint';
 import { applyRetention } from '../../../src/engine/catalog/retention/applyRetention';
@@ -30,30 +30,10 @@ import type {
   RestoreOutcome,
   ServerChange,
 } from './historyDriver';
+import { MemoryLocation } from './memoryLocation';
 import { configs, encodeArchive, encodeState, formatTime, merge, type MemoryStream } from './memoryStream';
 
 const dayMs = 24 * 60 * 60 * 1000;
-
-class MemoryLocation {
-  sets: CatalogSet[] = [];
-  log: HistoryLog = { observations: [], acceptances: [], findings: [] };
-  readonly damaged = new Set<RestorePoint>();
-
-  findPoint(set: string, stream: string): RestorePoint | undefined {
-    return this.sets
-      .find(({ directory }) => basename(directory) === set)
-      ?.points.find((point) => point.stream === stream);
-  }
-
-  findParent({ parent, stream }: RestorePoint): RestorePoint | undefined {
-    return parent && this.findPoint(parent.sha256, stream);
-  }
-
-  isIntact(point: RestorePoint | undefined): boolean {
-    if (point === undefined || this.damaged.has(point)) return false;
-    return point.parent === undefined || this.isIntact(this.findParent(point));
-  }
-}
 
 /** Plays a history on the catalog's pure functions, with a server and two locations that exist only in memory. */
 export class MemoryDriver implements HistoryDriver {

@@ -3,7 +3,7 @@ import { groupBy } from '../../util/groupBy';
 import { isStreamSelected } from '../../util/streamSelection';
 import { isSalvaged, type CatalogSet, type RestorePoint } from '../restorePoint';
 import type { StreamFinding, HistoryLog, ResetAcceptance, StreamObservation } from './records';
-import type { Run, Step } from './streamReplay';
+import type { Run, Step } from './replaySteps';
 
 /** Everything that the sets and the history log of a context record, indexed by stream. */
 export class Evidence {

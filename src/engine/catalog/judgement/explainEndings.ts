@@ -3,7 +3,8 @@ import { isStreamSelected } from '../../util/streamSelection';
 import { isDataRestorePoint } from '../restorePoint';
 import { existedSideBySide, hasSameCreationTime } from './compareStates';
 import { mayBeSameDeployment } from './deployment';
-import type { Ending, Run, StreamReplay } from './streamReplay';
+import type { Run } from './replaySteps';
+import type { Ending, StreamReplay } from './streamReplay';
 
 /** The endings that are not losses, among those that no backup has recorded yet. */
 interface Explanations {

@@ -6,7 +6,8 @@ import { expectsResets, explainEndings } from './explainEndings';
 import { selectCurrentFindings } from './partialLosses';
 import type { StreamFinding, ResetAcceptance, SetVerdict, StreamVerdict } from './records';
 import { isAccepted, type StreamHistory } from './streamHistory';
-import { missingReason, type Ending, type Run, type Sighting, type Step, type StreamReplay } from './streamReplay';
+import type { Run, Sighting, Step } from './replaySteps';
+import { missingReason, type Ending, type StreamReplay } from './streamReplay';
 
 /** The part of the catalog that a run is judged against. */
 interface KnownHistory {

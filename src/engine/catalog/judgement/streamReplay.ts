@@ -14,7 +14,6 @@ import {
   isExpiredCache,
   isRestoreOf,
   isSameStreamAgain,
-  type Loss,
   type TimedState,
 } from './compareStates';
 import { isSameDeployment, mayBeSameDeployment, type Deployment } from './deployment';
@@ -24,34 +23,8 @@ import { hasUnreadMessage } from './lastMessage';
 import { isStrayPoint } from './partialLosses';
 import { PartialLossTracker } from './partialLossTracker';
 import type { StreamFinding, StreamObservation, StreamVerdict } from './records';
-
-/** A backup, or a connected command that reads the live state. */
-export interface Run {
-  /** Start time in milliseconds since 1970. */
-  started: number;
-  /** Undefined for a set without a verdict. */
-  deployment: Deployment | undefined;
-  /** Patterns of the streams that applications routinely purge or recreate. */
-  expectResets?: readonly string[] | undefined;
-  /** Present if the run is being judged now, so that no recorded verdict applies to it. */
-  isNew?: true;
-}
-
-/** The state of a stream as a run saw it. */
-export interface Sighting extends Omit<TimedState, 'sample'> {
-  /** Undefined if the stream existed, but its state is unknown. */
-  sample: StreamSample | undefined;
-  /** Whether the state can only prove that the stream survived, because the run saved no messages. */
-  isConfigurationOnly?: boolean;
-}
-
-/** An event in the life of a stream. */
-export type Step =
-  | (Sighting & { kind: 'sighting'; run: Run; point?: RestorePoint })
-  | { kind: 'absence'; time: number; run: Run }
-  | { kind: 'lossySalvage'; time: number }
-  | { kind: 'observation'; time: number; observation: StreamObservation }
-  | { kind: 'finding' | 'restoration'; time: number; finding: StreamFinding };
+import { findReportedLoss, findUntiedLoss, isRepair, toPartialLoss } from './repairLosses';
+import { sortSteps, type Run, type Step } from './replaySteps';
 
 /** An unbroken run of a stream's restore points between two resets. A restore of the lost messages resumes it. */
 interface Era {
@@ -81,16 +54,6 @@ interface ReplayRules {
   /** Returns whether a recorded verdict covers the period between two times, which is then not judged again. */
   isJudged(from: number, to: number): boolean;
 }
-
-/** At the same time, a recorded reset precedes the state that revealed it. */
-const stepOrder: Readonly<Record<Step['kind'], number>> = {
-  finding: 0,
-  restoration: 1,
-  sighting: 2,
-  absence: 2,
-  observation: 2,
-  lossySalvage: 2,
-};
 
 /** Replays the steps of one stream in the order of their times, and splits its restore points into eras. */
 export class StreamReplay {
@@ -126,7 +89,7 @@ export class StreamReplay {
     private readonly rules: ReplayRules,
   ) {
     this.tracker = new PartialLossTracker(stream);
-    for (const step of steps.toSorted((a, b) => a.time - b.time || stepOrder[a.kind] - stepOrder[b.kind])) {
+    for (const step of sortSteps(steps)) {
       if (step.kind === 'sighting') this.applySighting(step);
       else if (step.kind === 'absence') this.applyAbsence(step.run);
       else if (step.kind === 'observation') this.applyOrDefer(step.observation);
@@ -166,10 +129,11 @@ export class StreamReplay {
     point,
   }: Step & { kind: 'sighting' }): void {
     const state = sample === undefined || isConfigurationOnly === true ? undefined : { sample, time, isDeferred };
-    const untiedLoss = sample && this.decidePending(run, sample, state);
+    const untiedLoss = sample && findUntiedLoss(this.decidePending(run, sample, state), this.repairedAt);
     if (!this.isJudged(run, this.tip?.time ?? this.lastSeen)) {
       if (state !== undefined) this.compare(state, run);
-      if (state !== undefined && untiedLoss !== undefined) this.keepBackupBefore(untiedLoss, state);
+      const doubt = state && untiedLoss && toPartialLoss(untiedLoss, this.current.points, state);
+      if (doubt !== undefined) this.tracker.add(doubt);
       const ending = this.endings.at(-1);
       if (this.missingSince !== undefined && ending?.findings[0].kind === 'lost' && this.hasReturned(ending, state))
         this.resume(ending, time);
@@ -199,14 +163,6 @@ export class StreamReplay {
     }
     this.current.points.push(point);
     for (const ending of this.endings) if (ending.findings[0].seenAt === time) ending.after = point;
-  }
-
-  /** Protects the last backup from before the loss that an unfinished repair has found, possibly on another server. */
-  private keepBackupBefore({ time }: StreamObservation, state: TimedState): void {
-    const point = this.current.points.filter(isDataRestorePoint).findLast((each) => each.time < time);
-    if (point === undefined) return;
-    const doubt = { lastSeen: point.time, seenAt: state.time, reason: untiedReason, isEstimate: true } as const;
-    this.tracker.add(hasSurvived(point, state.sample) ? { ...doubt, isPrecaution: true } : doubt);
   }
 
   /** Returns whether a lost stream is back as it was. One that had no message to lose is back as soon as it exists. */
@@ -333,14 +289,14 @@ export class StreamReplay {
   /**
    * Applies the pending observations that a run shows to be about the deployment that is backed up, and drops the others.
    *
-   * @returns A dropped loss whose repair has not finished.
+   * @returns The dropped observations.
    */
   private decidePending(
     run: Run,
     sample: StreamSample | undefined,
     state: TimedState | undefined,
-  ): StreamObservation | undefined {
-    if (this.pending.length === 0) return undefined;
+  ): StreamObservation[] {
+    if (this.pending.length === 0) return [];
     const groups = groupBy(this.pending, ({ target }) => target?.serverId);
     const { sample: { created } = {}, time: seenAt = Infinity } = this.witness ?? {};
     const hasNewCreationTime =
@@ -359,9 +315,7 @@ export class StreamReplay {
       else (sample !== undefined && state === undefined ? undecided : dropped).push(...group);
     }
     this.pending = undecided;
-    const isRepairedElsewhere = ({ time, target }: StreamObservation) =>
-      dropped.some((each) => isRepair(each) && each.time >= time && target && mayBeSameDeployment(target, each.target));
-    return dropped.find((each) => each.loss && each.time > this.repairedAt && !isRepairedElsewhere(each));
+    return dropped;
   }
 
   /** Returns whether a state continues the result of some operations instead of the last known state. */
@@ -403,7 +357,7 @@ export class StreamReplay {
     const loss =
       isIntended || hadNothingToLose || tip === undefined
         ? undefined
-        : (find(stream, tip.sample, state) ?? findReportedLoss(change, tip));
+        : (find(stream, tip.sample, state) ?? findReportedLoss(change.loss, tip));
     if (tip !== undefined && loss !== undefined) {
       const hasExpired = !change.isMissing && !isLegacy(run) && isExpiredCache(tip.sample, sample, time);
       const reason = change.isMissing ? missingReason : loss.reason;
@@ -518,21 +472,11 @@ interface Change {
   loss?: StreamObservation['loss'];
 }
 
-/** Returns the loss that a repair has found, unless a later state has been recorded since. */
-function findReportedLoss({ loss }: Change, previous: TimedState): Loss | undefined {
-  return loss && previous.time < loss.seenAt ? { kind: 'reset', reason: loss.reason } : undefined;
-}
-
-function isRepair({ isRestored, merge }: StreamObservation): boolean {
-  return isRestored === true || merge?.backup !== undefined;
-}
-
 /** Returns whether release 0.2.0 or an earlier one recorded a state, so that the rules of that release apply to it. */
 function isLegacy({ deployment }: Run): boolean {
   return deployment === undefined;
 }
 
 const expiredReason = 'this memory stream started again, but its backed-up messages had expired anyway';
-const untiedReason = 'a repair did not finish, possibly on another server';
 const unreadReason = 'it could not be checked for a rewind';
 export const missingReason = 'it no longer exists';

@@ -7,7 +7,7 @@ import type { Deployment } from '../../catalog/judgement/deployment';
 import { deferJudgement, judgeRun, type RunVerdicts } from '../../catalog/judgement/judgeRun';
 import { isStrayPoint } from '../../catalog/judgement/partialLosses';
 import type { StreamFinding } from '../../catalog/judgement/records';
-import type { Sighting } from '../../catalog/judgement/streamReplay';
+import type { Sighting } from '../../catalog/judgement/replaySteps';
 import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
 import { appendToHistory } from '../../catalog/logs/historyLog';
 import { describeServerChange } from '../../catalog/queries/describeServerChange';

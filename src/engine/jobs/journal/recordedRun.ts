@@ -10,12 +10,21 @@ import { claimFolder, isAbandoned, type Heartbeat } from '../../disk/owner';
 import { createPrivateFolder, writePrivateFile } from '../../disk/privateFile';
 import { removeWithRetry } from '../../disk/retryWhileFileBusy';
 import { isObject } from '../../util/isObject';
-import { isRunStep, withoutStreams, type RunStep } from './runSteps';
+import { parseJson } from '../../util/json/losslessJson';
+import { isRunStep, restoredNamesOf, withoutStreams, type RunStep } from './runSteps';
 
 /** The first line has the context and the steps. Each further line lists streams whose change has begun, or has been `undone`. */
 const runFileName = 'run.jsonl';
 const runFolderSuffix = '.run';
 const maxRunFileBytes = 16 * 1024 * 1024;
+
+interface StoredRun {
+  context: unknown;
+  /** The streams whose change has begun. */
+  marked: string[];
+  /** The steps that restore the other streams. */
+  unmarked: RunStep[];
+}
 
 /** The file of a run that this process is running. */
 export class RecordedRun {
@@ -66,10 +75,10 @@ export async function markInEarlierRuns(location: string, context: string, strea
     if ((await readRun(folder))?.context === context) await markStreams(folder, streams);
 }
 
-/** Returns the steps that restore the unmarked streams of a run. */
-export async function readUnmarkedSteps(location: string, id: string): Promise<RunStep[]> {
+/** Returns undefined if the run's file is missing or damaged. */
+export async function findRun(location: string, id: string): Promise<StoredRun | undefined> {
   const folder = (await listRunFolders(location)).find((each) => basename(each) === id);
-  return (folder === undefined ? undefined : (await readRun(folder))?.unmarked) ?? [];
+  return folder === undefined ? undefined : await readRun(folder);
 }
 
 /**
@@ -97,12 +106,12 @@ async function markStreams(folder: string, mark: readonly string[] | { undone: s
 }
 
 /** Returns undefined if any line is damaged. */
-async function readRun(folder: string): Promise<{ context: unknown; unmarked: RunStep[] } | undefined> {
+async function readRun(folder: string): Promise<StoredRun | undefined> {
   try {
     const file = join(folder, runFileName);
     if ((await stat(file)).size > maxRunFileBytes) return undefined;
     const lines = (await readFile(file, 'utf8')).trimEnd().split('\n');
-    const [header, ...marks] = lines.map((line): unknown => JSON.parse(line));
+    const [header, ...marks] = lines.map((line): unknown => parseJson(line));
     if (!isObject(header) || header['format'] !== 1) return undefined;
     const steps: unknown = header['steps'];
     if (!Array.isArray(steps) || !steps.every(isRunStep)) return undefined;
@@ -110,7 +119,11 @@ async function readRun(folder: string): Promise<{ context: unknown; unmarked: Ru
     for (const mark of marks)
       if (isObject(mark)) marked.delete(mark['undone']);
       else for (const stream of [mark].flat()) marked.add(stream);
-    return { context: header['context'], unmarked: withoutStreams(steps, marked) };
+    return {
+      context: header['context'],
+      marked: steps.flatMap(restoredNamesOf).filter((name) => marked.has(name)),
+      unmarked: withoutStreams(steps, marked),
+    };
   } catch {
     return undefined;
   }

@@ -138,8 +138,11 @@ async function compare(request: RepairRun, ctx: OperationContext): Promise<Omit<
     const backups = await request.readBackups();
     return { ...backups, catalog: await withOwnChanges(backups.catalog, request) };
   };
-  const { catalog: _catalog, ...comparison } = await compareWithBackups({ ...request, readBackups }, ctx);
-  return comparison;
+  const { plan, gaps, unfinished, absences, unrecordedLosses } = await compareWithBackups(
+    { ...request, readBackups },
+    ctx,
+  );
+  return { plan, gaps, unfinished, unrecordedLosses, ...(absences && { absences }) };
 }
 
 /** Adds the records that a read-only location could not store. Only its record shows that a bucket has been merged. */

@@ -5,6 +5,7 @@ import { recordObservations } from '../../catalog/recordObservations';
 import { BackupError, fromPlainError, isDamageCode } from '../../errors';
 import { isSnapshotInProgress } from '../../nats/api/serverTexts';
 import type { SafetyReason } from '../../results/recoveryResults';
+import { throwIfAborted } from '../../util/async/abort';
 import { backup } from '../backup/backup';
 import type { BackupRequest } from '../backup/backupRequest';
 import { isRetryableSnapshotError } from '../backup/snapshot/snapshotErrors';
@@ -119,5 +120,7 @@ export async function createSafetyBackup(
   if (saved?.compared === 'notCompared')
     throw unusableSafetyBackupError(stream, 'was not compared with the server', saved.notComparedBecause);
   if (directory !== undefined && saved?.outcome === 'backedUp' && saved.verified) return directory;
+  // A cancellation after the snapshot leaves no set, and no error of the stream.
+  throwIfAborted(ctx.signal, `The safety backup of stream ${stream}`);
   throw new BackupError('notSupported', `The messages of stream ${stream} cannot be backed up.`);
 }

@@ -3,7 +3,10 @@ import { appendFileSync, readdirSync } from 'node:fs';
 import { closeOperation, findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import { RecordedOperation } from '../../../../src/engine/jobs/journal/recordedOperation';
 import { markInEarlierRuns, RecordedRun } from '../../../../src/engine/jobs/journal/recordedRun';
-import { findUnreachedStreams } from '../../../../src/engine/jobs/recovery/interrupted/findUnreachedStreams';
+import {
+  findUnreachedStreams,
+  warnOfFinishedStreams,
+} from '../../../../src/engine/jobs/recovery/interrupted/findUnreachedStreams';
 import { listFinishingSteps } from '../../../../src/engine/jobs/restore/restoreOutline';
 import { listRunSteps } from '../../../../src/engine/jobs/restore/plan/listRunSteps';
 import type { PlannedStream, RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
@@ -26,7 +29,7 @@ describe('the file of a run with several streams', () => {
       kind: 'replace',
       context: 'prod',
       stream,
-      server: { addresses: [], apiPrefix: '$JS.API', serverId: 'ID', created: new Map() } as never,
+      server: { addresses: [], apiPrefix: '$JS.API', serverId: 'ID', created: new Map() },
       replacement: { source: '/set', stream, overrides: {} },
       run: run.id,
     });
@@ -56,6 +59,14 @@ describe('the file of a run with several streams', () => {
     await run.mark(['B', 'C']);
     await run.unmark('B');
     assert.deepEqual((await findUnreached())?.streams, ['B', 'D']);
+  });
+
+  it('names the finished streams that a rollback does not reach', async () => {
+    await interrupt('A');
+    await run.mark(['A', 'B']);
+    assert.deepEqual(await warnOfFinishedStreams(temp(), await listInterrupted()), [
+      'The interrupted run had also changed 1 stream, which this rollback does not undo: B.',
+    ]);
   });
 
   it('offers nothing while another of its operations is running', async () => {

@@ -58,7 +58,7 @@ describe('the temporary limits retention of an interest stream in a cluster', ()
     assert.equal(hasRoom({ mirror: { ...mirror, external: { api: 'other' } } }, small), false);
     assert.equal(hasRoom({}), false);
 
-    const summary = { format: 'v1', messages: 1, consumers: [filtered as ConsumerSnapshot] } as ArchiveSummary;
+    const summary = { format: 'v1', messages: 1, consumers: [filtered] } as unknown as ArchiveSummary;
     const stream = { config, summary, missingConsumers: [], hasRoomForCopies: true };
     assert.equal(findRelaxedLimits(stream, { rules: serverRules('2.14.11'), clustered: true }).length, 1);
   });

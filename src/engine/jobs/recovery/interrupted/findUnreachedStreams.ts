@@ -2,7 +2,7 @@ import { compareNames } from '../../../nats/api/jetstreamApi';
 import type { Advice } from '../../../nextStep';
 import { countOf, joinFirstNames } from '../../../util/text/format';
 import { findOperations, type UnfinishedOperation } from '../../journal/findOperations';
-import { readUnmarkedSteps } from '../../journal/recordedRun';
+import { findRun } from '../../journal/recordedRun';
 import { restoredNamesOf, withoutStreams, type RunStep } from '../../journal/runSteps';
 
 /** The streams that an interrupted run has not reached, and the steps that restore them with its options. */
@@ -31,7 +31,7 @@ export async function findUnreachedStreams(
     if (others.some((each) => each.run === run && each.isRunning)) continue;
     // A stream is marked just after its record has been written.
     const recorded = operations.flatMap((each) => (each.run === run ? each.stream : []));
-    found.push(...withoutStreams(await readUnmarkedSteps(location, run), new Set(recorded)));
+    found.push(...withoutStreams((await findRun(location, run))?.unmarked ?? [], new Set(recorded)));
   }
   const streams = found.flatMap(restoredNamesOf).sort(compareNames);
   if (streams.length === 0) return undefined;
@@ -41,4 +41,22 @@ export async function findUnreachedStreams(
     text: `The interrupted ${verb} had not reached ${countOf(streams.length, 'stream')}: ${joinFirstNames(streams, maxNames)}.`,
     steps: found.map((step) => ({ ...step, goal: `${verb} the remaining streams` })),
   };
+}
+
+/** Returns a warning if the runs of some operations have finished other streams, which a rollback does not reach. Never throws. */
+export async function warnOfFinishedStreams(
+  location: string,
+  rolledBack: readonly UnfinishedOperation[],
+): Promise<string[]> {
+  const marked: string[] = [];
+  for (const run of new Set(rolledBack.flatMap((each) => each.run ?? [])))
+    marked.push(...((await findRun(location, run))?.marked ?? []));
+  if (marked.length === 0) return [];
+  const recorded = new Set((await findOperations(location)).operations.map(({ stream }) => stream));
+  const streams = marked.filter((name) => !recorded.has(name)).sort(compareNames);
+  if (streams.length === 0) return [];
+  const names = joinFirstNames(streams, maxNames);
+  return [
+    `The interrupted run had also changed ${countOf(streams.length, 'stream')}, which this rollback does not undo: ${names}.`,
+  ];
 }

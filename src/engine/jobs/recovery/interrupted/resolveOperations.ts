@@ -7,7 +7,7 @@ import type { OperationContext } from '../../run/operationContext';
 import { TransferSlot } from '../../run/transferSlot';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import { awaitAbandonedOperation } from './abandonedOperation';
-import { findUnreachedStreams } from './findUnreachedStreams';
+import { findUnreachedStreams, warnOfFinishedStreams } from './findUnreachedStreams';
 import type { ResolutionPlan } from './planResolution';
 import type { ResolutionOutcome } from './resolutionOutcomes';
 import { resolveOperation } from './resolveOperation';
@@ -64,6 +64,8 @@ export async function resolveOperations(
   };
   const finished = plans.flatMap(({ operation, isRollback }) => (isRollback ? [] : operation));
   const unreached = await findUnreachedStreams(request.safetyFolder, finished);
+  const rolledBack = plans.flatMap(({ operation, isRollback }) => (isRollback ? operation : []));
+  const warnings = await warnOfFinishedStreams(request.safetyFolder, rolledBack);
   const outcomes: ResolutionOutcome[] = [];
   const waves = groupBy(plans, ({ operation }) => (request.parallel > 1 ? waveKeyOf(operation) : operation.folder));
   const resolveAll = async (shared: OperationContext) => {
@@ -73,5 +75,7 @@ export async function resolveOperations(
   await withWorkers(ctx, undefined, (pool) => pool.share(ctx, resolveAll));
   const last = outcomes.findLast((each) => 'result' in each);
   if (last !== undefined && unreached !== undefined) last.result = { ...last.result, unreached };
+  if (last !== undefined && warnings.length > 0)
+    last.result = { ...last.result, warnings: [...(last.result.warnings ?? []), ...warnings] };
   return outcomes;
 }

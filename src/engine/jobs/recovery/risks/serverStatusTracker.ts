@@ -40,9 +40,14 @@ export class ServerStatusTracker {
     private readonly at: number,
   ) {
     this.reports = new Map(reports.map((report) => [report.name, report]));
+    const hasLeaderReport = reports.some(({ name, meta }) => meta?.leader === name);
     for (const { name, meta } of reports) {
       this.markResponding(name);
-      if (meta !== undefined) this.recordGroup(meta, meta.leader === name);
+      // A new server knows a lost one only by its ID, which would count as a further server.
+      const isCounted = (each: ReplicaInfo) =>
+        !hasLeaderReport || meta?.leader === name || serverNameOf(each) === each.name;
+      if (meta !== undefined)
+        this.recordGroup({ ...meta, replicas: meta.replicas.filter(isCounted) }, meta.leader === name);
       // A server that was too busy to send its report in time is still in contact with the meta leader.
       const activePeers = meta?.leader === name ? meta.replicas.filter(isRecentlyActiveReplica) : [];
       for (const peer of activePeers) this.markResponding(peer.name);
