@@ -38,10 +38,19 @@ async function report(
   const { context, lastSequences } = note;
   for (let second = 0; second < maxExitSeconds && !hasExited(note.owner); second += 1)
     await delay(1000, undefined, { ref: false });
-  const listing = await connections.useAutomatically(context, (api) => api.listStreams()).catch(() => undefined);
+  const check = async () => {
+    const found = await connections.useAutomatically(context, (api) => api.listStreams()).catch(() => undefined);
+    if (found !== undefined) operations.recordListing(context, found);
+    await operations.reload();
+    return found;
+  };
+  let listing = await check();
+  // A remote extension host can outlive its window, and then continues the restore.
+  while (!hasExited(note.owner) && operations.isInProgress(context)) {
+    await delay(5000, undefined, { ref: false });
+    listing = await check();
+  }
   if (!runningRestores.has(note)) return false;
-  if (listing !== undefined) operations.recordListing(context, listing);
-  await operations.reload();
   // _Finish_ offers the existing streams of a run that has left records.
   const hasRecords = [...operations.interrupted, ...operations.running].some((each) => each.context === context);
   const steps = [
