@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { isDeepStrictEqual } from 'node:util';
 import { withoutServerMetadata } from '../../../src/engine/config/text/canonicalJson';
 import { messageOf } from '../../../src/engine/errors';
 import type { JsonObject } from '../../../src/engine/model';
@@ -144,7 +145,9 @@ async function runDisturbed(
   await followAdvice(site, job, last, position % 2 === 0 ? 'finish' : 'roll-back');
   await site.assertNoRecord();
   await job.load?.(site);
-  assert.deepEqual(await readAccount(site), reference.account);
+  const account = await readAccount(site);
+  if (!isDeepStrictEqual(account, reference.account)) site.transcript.push(...(await describeWorkers(site)));
+  assert.deepEqual(account, reference.account);
   // A killed restore cannot record that it has recreated the consumers. If they drain a queue before the next backup, that
   // backup has reason to doubt, and keeps the earlier one.
   if (fault === 'a kill') assertQuiet(await site.succeed('backup'));
@@ -214,6 +217,19 @@ async function readAccount({ url }: SweepSite): Promise<object> {
     }
     return account;
   });
+}
+
+/** Shows whether a wrong backlog is only a wrong count, or a loss. Consumes the messages. */
+async function describeWorkers({ url }: SweepSite): Promise<string[]> {
+  const describe = (name: string) =>
+    withClient(url, async (nc) => {
+      const consumer = await nc.jetstream().consumers.get(name, 'worker');
+      const { delivered, cluster } = await consumer.info();
+      const received: number[] = [];
+      for await (const { seq } of await consumer.fetch({ max_messages: 100, expires: 2000 })) received.push(seq);
+      return JSON.stringify({ name, delivered, cluster, received });
+    });
+  return await inParallel(Object.keys(workedStreams), 1, (name) => describe(name).catch(messageOf));
 }
 
 /** The server's own metadata depends on whether a stream was created, updated or restored. */
