@@ -14,11 +14,6 @@ describe(`a replace whose connection drops during the test of free storage in a 
 
   /** Returns the tool's output and the remaining probes, after an outage that starts once a probe exists. */
   async function replaceWithOutage(milliseconds: number | undefined) {
-    const { url } = cleanUp(await startCluster({ version: newestVersion }), (each) => each.stop());
-    await withClient(url, async (nc, jsm) => {
-      await jsm.streams.add({ name: 'ORDERS', num_replicas: 3 });
-      await eventually(() => nc.jetstream().publish('ORDERS', 'old', { msgID: 'old' }));
-    });
     let hasDropped = false;
     const hold = (bytes: Buffer) => {
       if (hasDropped || !/stream_create_response[^\n]*placement-check-/.test(bytes.toString())) return undefined;
@@ -26,7 +21,15 @@ describe(`a replace whose connection drops during the test of free storage in a 
       relay.resetFor(milliseconds);
       return new Promise(() => undefined);
     };
-    const relay = cleanUp(await startRelay({ target: new URL(url).host, hold }), (each) => each.cut());
+    const relay = cleanUp(await startRelay({ target: '', hold }), (each) => each.cut());
+    // The tool would otherwise reconnect to another server directly.
+    const config = `client_advertise: "${new URL(relay.url).host}"`;
+    const { url } = cleanUp(await startCluster({ version: newestVersion, config }), (each) => each.stop());
+    await withClient(url, async (nc, jsm) => {
+      await jsm.streams.add({ name: 'ORDERS', num_replicas: 3 });
+      await eventually(() => nc.jetstream().publish('ORDERS', 'old', { msgID: 'old' }));
+    });
+    relay.redirect(new URL(url).host);
     const target = ['--server', relay.url, '--name', 'test', '--directory', tool.folder('sets')];
     await tool.run(0, 'backup', ...target);
     const replace = ['restore', '--existing', 'replace', '--yes', '--confirm', 'ORDERS', ...target];
