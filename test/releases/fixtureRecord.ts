@@ -88,6 +88,24 @@ export interface StoredRewind {
   recordedAt: number;
 }
 
+/** A location whose catalog has the losses that a repair recorded before its first change. No backup followed. */
+export interface StoredInterruptedRepair {
+  path: string;
+  /** Folder names of the sets, oldest first. The first has the lost messages. */
+  sets: string[];
+  /** Time shortly after the interruption, in Unix milliseconds. */
+  recordedAt: number;
+}
+
+/** A location with two sets of the intact stream ORDERS. The manifest of the second has a finding with `isPrecaution`. */
+export interface StoredPrecaution {
+  path: string;
+  /** Folder names of the two sets, oldest first. */
+  sets: [string, string];
+  /** Time shortly after the last backup, in Unix milliseconds. */
+  recordedAt: number;
+}
+
 /** A location with a backup of the stream ORDERS and of COPY, whose source got a marked start when both were restored. */
 export interface StoredAddedStart {
   path: string;
@@ -121,6 +139,8 @@ export interface StoredOperation {
   fence?: Record<'config' | 'consumer', Configurations[string]>;
   /** Names of the streams that were replaced together, each with its own record. Absent for a single operation. */
   wave?: string[];
+  /** The other streams of the operation's run: one that it had restored, and one that it had not reached. */
+  run?: { restored: string; unreached: string };
   /** Contents of the server after each possible value of `--resolve`. */
   outcomes: Record<string, ServerContents>;
 }
@@ -137,6 +157,11 @@ export interface FixtureRecord extends ServerContents {
   loss?: StoredLoss;
   repair?: StoredRepair;
   rewind?: StoredRewind;
+  /** The repair found the queue JOBS recreated, and the queue MAILS missing. */
+  interruptedRepair?: StoredInterruptedRepair;
+  /** The repair found that the queue JOBS was recreated before the second set, which had only reported ORDERS. */
+  interruptedLateRepair?: StoredInterruptedRepair;
+  precaution?: StoredPrecaution;
   addedStart?: StoredAddedStart;
   salvage?: StoredSalvage;
   operations?: StoredOperation[];

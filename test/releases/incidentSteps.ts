@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import type { RestoreRequest } from '../../src/engine';
+import { RetentionPolicy } from 'nats';
+import type { RepairResult, RestoreRequest } from '../../src/engine';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runRestore } from '../support/engine/engineRun';
 import { withClient } from '../support/streams/sampleStreams';
 import type { Release } from './buildRelease';
@@ -11,6 +12,15 @@ export async function appendMessages(url: string, name: string, count: number): 
     const { state } = await jsm.streams.add({ name });
     for (let added = 1; added <= count; added += 1)
       await nc.jetstream().publish(name, `message ${state.last_seq + added}`);
+  });
+}
+
+/** Creates a work queue with a backlog, after a number of messages that it no longer has. */
+export async function createQueue(url: string, name: string, backlog: number, finished = 0): Promise<void> {
+  await withClient(url, async (nc, jsm) => {
+    await jsm.streams.add({ name, retention: RetentionPolicy.Workqueue });
+    for (let seq = 1; seq <= finished + backlog; seq += 1) await nc.jetstream().publish(name, `job ${seq}`);
+    if (finished > 0) await jsm.streams.purge(name, { seq: finished + 1 });
   });
 }
 
@@ -42,12 +52,16 @@ export async function restore(
 }
 
 /** Repairs an account, and checks how many messages the merge of its only stream has returned. */
-export async function repair(
+export async function repair(release: Release, url: string, location: string, lostMessages: number): Promise<void> {
+  assert.equal((await runRepair(release, url, location)).streams[0]?.merged?.returned, lostMessages);
+}
+
+/** Repairs every loss of an account. */
+export async function runRepair(
   { engine, toolVersion }: Release,
   url: string,
   location: string,
-  lostMessages: number,
-): Promise<void> {
+): Promise<RepairResult> {
   const request = {
     settings: plainSettings(url, incidentContext),
     safetyFolder: location,
@@ -57,8 +71,7 @@ export async function repair(
     readBackups: () => engine.readLocation!(location, incidentContext, {}),
     approve: () => Promise.resolve(),
   };
-  const { result } = await finishRun((ctx) => engine.repair!(request, ctx));
-  assert.equal(result.streams[0]?.merged?.returned, lostMessages);
+  return (await finishRun((ctx) => engine.repair!(request, ctx))).result;
 }
 
 /** Restores ORDERS from a set, and publishes three new messages. Records nothing in the catalog. */

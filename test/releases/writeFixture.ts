@@ -14,6 +14,7 @@ import { writeEncryptedSet, writeIncrement, writeSafetyBackup, writeSet, writeTg
 import { writeConfigurationFolder, writeUndoFolders } from './writeConfigurations';
 import { writeAcceptedReset, writeEncryptedChain } from './writeHistories';
 import { writeAddedStart, writeOpenLoss, writeRepairedLoss, writeRewind, writeSalvage } from './writeIncidents';
+import { writeInterruptedRepairs } from './writeInterruptedRepairs';
 import { writeOperations } from './writeOperations';
 import { writeScheduleState } from './writeScheduleState';
 
@@ -51,6 +52,7 @@ export async function writeFixture(release: Release, { url, version }: NatsServe
     salvage: await writeSalvage(run, version),
     ...(hasAllItems && { loss: await writeOpenLoss(run, version), operations: await writeOperations(run, version) }),
     ...(hasAllItems && { repair: await writeRepairedLoss(run, version), rewind: await writeRewind(run, version) }),
+    ...(hasAllItems && (await writeInterruptedRepairs(run, version))),
     ...(hasArchiveV2(version) && { addedStart: await writeAddedStart(run, version) }),
   };
 

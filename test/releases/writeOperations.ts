@@ -28,6 +28,8 @@ interface Scenario {
   request: RegExp;
   /** State of the stream after a wipe that followed its backup. Default: the stream has only received more messages. */
   afterWipe?: 'empty' | 'used';
+  /** Streams that are in the backup but missing on the server, so that the operation is part of a longer run. */
+  others?: StoredOperation['run'];
   run: (site: OperationSite) => Promise<void>;
 }
 
@@ -43,6 +45,12 @@ const scenarios: Scenario[] = [
   { name: 'replace-until', request: upload, run: restoreWith({ filter: { until: { seq: 2n } } }) },
   { name: 'replace-empty', request: upload, afterWipe: 'empty', run: restoreWith({ existing: 'replace-empty' }) },
   { name: 'replace-verified', request: opening, run: restoreWith({}) },
+  {
+    name: 'replace-run',
+    request: upload,
+    others: { restored: 'AUDIT', unreached: 'PAYMENTS' },
+    run: restoreWith({ parallel: 1 }),
+  },
   { name: 'merge', request: upload, afterWipe: 'used', run: restoreWith({ existing: 'merge' }) },
   { name: 'merge-paused', request: deletion, afterWipe: 'used', run: restoreWith({ existing: 'merge' }) },
   {
@@ -73,8 +81,10 @@ async function writeOperation(
 ): Promise<StoredOperation> {
   const path = `${incidentsFolderName}/${scenario.name}`;
   const location = join(folder, 'scratch');
-  await appendMessages(url, stream, 3);
+  const others = Object.values(scenario.others ?? {});
+  for (const name of [stream, ...others]) await appendMessages(url, name, 3);
   const source = await backUp(release, url, location);
+  for (const name of others) await deleteStream(url, name);
   const isEmpty = scenario.afterWipe === 'empty';
   if (scenario.afterWipe !== undefined) await deleteStream(url, stream);
   await appendMessages(url, stream, isEmpty ? 0 : 2);
@@ -96,6 +106,8 @@ async function writeOperation(
   const configurations = await (interruption ??
     assert.fail(`The release sent no request that matches ${scenario.request}.`));
   const { [stream]: closedConfig, [fenceName]: config, [`${fenceName}/fence`]: consumer } = configurations;
+  // A resolution restores only the stream of its operation.
+  for (const name of others) await deleteStream(url, name);
   const finished = await readServerContents(url);
   const [record] = (await findOperations(join(folder, path))).operations;
   // A release that records this sequence promises that a rollback continues after the upload.
@@ -107,6 +119,7 @@ async function writeOperation(
     ...(closedConfig &&
       (scenario.request === opening ? { uploadConfig: closedConfig } : { pausedConfig: closedConfig })),
     ...(config && consumer && { fence: { config, consumer } }),
+    ...(scenario.others && { run: scenario.others }),
     outcomes: { finish: finished, ...(!isEmpty && { 'roll-back': original }) },
   };
 }

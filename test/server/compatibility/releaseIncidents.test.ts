@@ -9,7 +9,7 @@ import { summarizeManifest } from '../../../src/engine/backupSet/manifest/summar
 import { readCatalogSet } from '../../../src/engine/catalog/readCatalogSet';
 import { decodeCatalogSet, encodeCatalogSet, readSetIndex } from '../../../src/engine/catalog/setIndex';
 import { incidentContext as context, readFixtures, storedFolderName, type Fixture } from '../../releases/fixtureRecord';
-import { createRewoundStream } from '../../releases/incidentSteps';
+import { createQueue, createRewoundStream } from '../../releases/incidentSteps';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
   backupRequest,
@@ -34,7 +34,7 @@ function useLocation(fixture: string, { path, recordedAt }: { path: string; reco
   beforeEach(() => cpSync(join(fixture, storedFolderName, path), temp(), { recursive: true }));
   return {
     pathOf: (...names: string[]) => temp(context, ...names),
-    readStatus: async (acceptResets: string[] = []) => {
+    readStatus: async (acceptResets?: string[]) => {
       const now = mock.method(Date, 'now', () => recordedAt);
       const outcome = await checkStatus({ location: temp(), context, acceptResets }).finally(() => now.mock.restore());
       assert.ok('result' in outcome, outcome.summary);
@@ -54,6 +54,7 @@ describe('among the incidents of a release,', () => {
 
 function describeIncidents({ folder, record }: Fixture): void {
   const { commit, serverVersion, loss, repair, rewind, addedStart, salvage } = record;
+  const { interruptedRepair, interruptedLateRepair, precaution } = record;
   const version = findTestedPatchVersion(serverVersion);
 
   if (loss !== undefined) {
@@ -155,6 +156,63 @@ function describeIncidents({ folder, record }: Fixture): void {
             [reason],
           );
         });
+      });
+    });
+  }
+
+  if (interruptedRepair !== undefined) {
+    describe(`the losses that ${commit} recorded before a repair was interrupted @quick`, () => {
+      const { pathOf, readStatus } = useLocation(folder, interruptedRepair);
+
+      it('are reported as open by status', async () => {
+        const { status, streams } = await readStatus();
+        const states = streams.map(({ name, state }) => `${name} ${state}`);
+        assert.deepEqual([status, states], ['reset', ['JOBS reset', 'MAILS reset']]);
+      });
+
+      // Queues that have passed their earlier sequences no longer show the loss themselves.
+      it(`keep their set from being pruned after a new backup ${tierOfRelease(commit)}`, async function () {
+        // A backup ignores a set whose date is in the future.
+        if (!natsServerVersions.includes(version) || Date.now() < interruptedRepair.recordedAt) this.skip();
+        await withNatsServer({ version }, async ({ url }) => {
+          for (const queue of ['JOBS', 'MAILS']) await createQueue(url, queue, 5, 10);
+          await runBackup(backupRequest(plainSettings(url, context), pathOf('..')));
+        });
+        const planned = await planPruning({ folders: [pathOf()], rule: { keepLast: 1 }, now: Date.now() });
+        const { action, why = '' } = planned.at(-1) ?? {};
+        assert.equal(action, 'keep');
+        assert.match(why, /JOBS and MAILS before/);
+      });
+    });
+  }
+
+  if (interruptedLateRepair !== undefined) {
+    describe(`a loss from before the last backup that ${commit} recorded before a repair was interrupted @quick`, () => {
+      const { readStatus, listKeptSets } = useLocation(folder, interruptedLateRepair);
+
+      // The backup has reported the reset of ORDERS, which would also keep the set.
+      it('is a partial loss that keeps its set from being pruned after the other loss is accepted', async () => {
+        const { status, streams } = await readStatus(['ORDERS']);
+        const names = streams.filter(({ hasPartialLoss }) => hasPartialLoss).map(({ name }) => name);
+        assert.deepEqual([status, names], ['ok', ['JOBS']]);
+        assert.deepEqual(await listKeptSets(), interruptedLateRepair.sets);
+      });
+    });
+  }
+
+  if (precaution !== undefined) {
+    describe(`a precaution in a manifest of ${commit} @quick`, () => {
+      const { pathOf, readStatus, listKeptSets } = useLocation(folder, precaution);
+      // The catalog has the record of the repair that caused the precaution.
+      beforeEach(() => rmSync(pathOf('.catalog'), { recursive: true }));
+
+      it('keeps the earlier set from being pruned', async () => {
+        assert.deepEqual(await listKeptSets(), precaution.sets);
+      });
+
+      it('is not reported by status', async () => {
+        const { status, notes } = await readStatus();
+        assert.deepEqual([status, notes], ['ok', []]);
       });
     });
   }

@@ -15,7 +15,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 import { tierOfRelease } from './releaseTier';
 
 /** The locations with one record of each kind. The others are variants of these. */
-const mainOperations = /\/(delete|replace|replace-verified|replace-wave|merge)$/;
+const mainOperations = /\/(delete|replace|replace-verified|replace-wave|replace-run|merge)$/;
 
 for (const { folder, record } of readFixtures()) {
   for (const operation of record.operations ?? []) {
@@ -40,6 +40,22 @@ for (const { folder, record } of readFixtures()) {
           const { operations } = await findOperations(join(site.folder, mainLocation));
           assert.deepEqual(operations.map(({ stream }) => stream).sort(), operation.wave);
           assert.equal(new Set(operations.map(waveKeyOf)).size, 1);
+        });
+      }
+
+      if (operation.run !== undefined) {
+        const { restored, unreached } = operation.run;
+        const resolve = (resolution: string) =>
+          site.run(0, 'restore', '--resolve', resolution, '--confirm', 'ORDERS', '--yes');
+
+        it('names the stream that its run had not reached when it is finished', async () => {
+          const output = await resolve('finish');
+          assert.match(output, new RegExp(`had not reached 1 stream: ${unreached}\\.`));
+          assert.match(output, new RegExp(`jetstream-backup restore .*--stream ${unreached}`));
+        });
+
+        it('names the stream that its run had restored when it is rolled back @full', async () => {
+          assert.match(await resolve('roll-back'), new RegExp(`does not undo: ${restored}\\.`));
         });
       }
 
