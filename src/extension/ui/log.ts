@@ -9,20 +9,20 @@ export class Log implements Disposable {
   private readonly channel: LogOutputChannel = window.createOutputChannel('JetStream', { log: true });
 
   debug(message: string): void {
-    this.channel.debug(sanitizeLine(message));
+    this.write('debug', sanitizeLine(message));
   }
 
   info(message: string): void {
-    this.channel.info(sanitizeLine(message));
+    this.write('info', sanitizeLine(message));
   }
 
   warn(message: string): void {
-    this.channel.warn(sanitizeLine(message));
+    this.write('warn', sanitizeLine(message));
   }
 
   /** Logs an error with its code and cause. The stack trace is included only for internal and unexpected errors. */
   error(summary: string, error: unknown): void {
-    this.channel.error(redact(`${escapeInvisible(summary)}: ${describeError(error)}`));
+    this.write('error', redact(`${escapeInvisible(summary)}: ${describeError(error)}`));
   }
 
   show(): void {
@@ -31,6 +31,15 @@ export class Log implements Disposable {
 
   dispose(): void {
     this.channel.dispose();
+  }
+
+  /** Never throws. A closing window disposes of the channel while canceled runs still roll back and open their streams. */
+  private write(level: 'debug' | 'info' | 'warn' | 'error', line: string): void {
+    try {
+      this.channel[level](line);
+    } catch {
+      // The line is lost.
+    }
   }
 }
 

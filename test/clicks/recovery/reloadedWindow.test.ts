@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { setTimeout as delay } from 'node:timers/promises';
 import { AckPolicy, RetentionPolicy } from 'nats';
 import { isKnownAbandoned, parseFence } from '../../../src/engine/jobs/journal/fenceState';
 import { maxWaveStreams } from '../../../src/engine/jobs/restore/waves/selectWave';
@@ -35,6 +36,7 @@ describe('A window that is reloaded while streams are closed', () => {
     url: string,
     streams: string[],
     config: { retention: RetentionPolicy; num_replicas: number },
+    holdTraffic?: (traffic: string) => Promise<unknown> | undefined,
   ) {
     for (const name of streams) {
       await withClient(url, async (_, jsm) => {
@@ -44,8 +46,10 @@ describe('A window that is reloaded while streams are closed', () => {
       await publish(url, name, 'old');
     }
     let shouldStall: ((traffic: string) => boolean) | undefined;
-    const hold = (bytes: Buffer) =>
-      shouldStall?.(bytes.toString('latin1')) ? new Promise(() => undefined) : undefined;
+    const hold = (bytes: Buffer) => {
+      const traffic = bytes.toString('latin1');
+      return shouldStall?.(traffic) ? new Promise(() => undefined) : holdTraffic?.(traffic);
+    };
     const relay = cleanUp(await startRelay({ target: new URL(url).host, hold }), (each) => each.cut());
     const location = tool.folder('workspace', 'jetstream-backups');
     await tool.run(0, 'backup', '--server', relay.url, '--name', 'shop', '--directory', location);
@@ -58,8 +62,9 @@ describe('A window that is reloaded while streams are closed', () => {
       shouldStall = (traffic) => (isStalled ||= isReached(traffic));
       await start();
       await eventually(() => assert.ok(isStalled));
-      await vscode.open();
+      await vscode.shutDown();
       await eventually(async () => assert.ok((await readFences(url)).every(isKnownAbandoned)));
+      await vscode.open();
       shouldStall = undefined;
       relay.dropConnections();
       await vscode.openContainer('JetStream');
@@ -139,6 +144,55 @@ describe('A window that is reloaded while streams are closed', () => {
     await vscode.treeRow('Contexts', /^EVENTS1 message/);
     await vscode.screenshot('reloaded-restore-done');
     await assertRestoredAndOpen(url, ['EVENTS']);
+  });
+
+  it('leaves no closed stream if it can still reach the server while it closes', async () => {
+    const { url } = cleanUp(await startNatsServer({ version: newestV1Version }), (each) => each.stop());
+    let closeWindow: (() => Promise<void>) | undefined;
+    let closing: Promise<void> | undefined;
+    const config = { retention: RetentionPolicy.Interest, num_replicas: 1 };
+    const { vscode } = await openSite(url, ['EVENTS'], config, (traffic) =>
+      traffic.includes('CONSUMER.LIST.EVENTS') ? (closing ??= closeWindow?.()) : undefined,
+    );
+    await deleteStream(url, 'EVENTS');
+    await vscode.runCommand('NATS JetStream: Restore Streams…');
+    await vscode.pickNewestBackup();
+    // The request continues within the five seconds that VS Code gives the extension.
+    closeWindow = () => vscode.shutDown().then(() => delay(1500));
+    await vscode.review.press('Restore');
+    await eventually(() => assert.ok(closing));
+    await closing;
+
+    await eventually(async () => assert.deepEqual(await readFences(url), []));
+    const streams = await withClient(url, (_, jsm) => jsm.streams.list().next());
+    for (const { config } of streams) assert.deepEqual(config.subjects, ['EVENTS']);
+  });
+
+  it('does not report a restore that the previous extension host is still running', async () => {
+    const { url } = cleanUp(await startNatsServer({ version: newestV1Version }), (each) => each.stop());
+    let phase: 'setup' | 'restoring' | 'held' | 'reloaded' = 'setup';
+    let listings = 0;
+    const config = { retention: RetentionPolicy.Interest, num_replicas: 1 };
+    const { vscode } = await openSite(url, ['EVENTS'], config, (traffic) => {
+      if (phase === 'reloaded' && traffic.includes('API.STREAM.LIST')) listings += 1;
+      if (phase === 'setup' || !traffic.includes('CONSUMER.LIST.EVENTS')) return undefined;
+      if (phase === 'restoring') phase = 'held';
+      // The new window lists the streams again only if it is waiting for the restore.
+      return eventually(() => assert.ok(listings >= 2));
+    });
+    await deleteStream(url, 'EVENTS');
+    await vscode.runCommand('NATS JetStream: Restore Streams…');
+    await vscode.pickNewestBackup();
+    phase = 'restoring';
+    await vscode.review.press('Restore');
+    await eventually(() => assert.equal(phase, 'held'));
+    await vscode.reloadWithoutShutdown();
+    phase = 'reloaded';
+    await vscode.openContainer('JetStream');
+
+    await eventually(async () => assert.deepEqual(await readFences(url), []));
+    await assertRestoredAndOpen(url, ['EVENTS']);
+    assert.doesNotMatch(await vscode.page.locator('.monaco-workbench').innerText(), /was interrupted|unfinished/);
   });
 
   it("shows the tool's plain restore as in progress, and discards it once the tool is killed", async () => {

@@ -65,6 +65,20 @@ export class VscodeWindow {
     );
   }
 
+  /**
+   * Starts the shutdown that ends the extension host. Served VS Code needs a round trip for that, so a navigation
+   * can leave the host running.
+   */
+  async shutDown(): Promise<void> {
+    await this.page.evaluate(`window.dispatchEvent(new Event('beforeunload'))`);
+  }
+
+  /** Reloads the page without a shutdown, as after a lost connection. The previous extension host keeps running. */
+  async reloadWithoutShutdown(): Promise<void> {
+    await this.page.evaluate('void (WebSocket.prototype.send = () => undefined)');
+    await this.open();
+  }
+
   /** Reloads the page with no folder open. */
   async openWithoutFolder(): Promise<void> {
     await this.open(this.parts.emptyUrl);
