@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
-import { BackupError } from '../../src/engine';
+import { spawnSync } from 'node:child_process';
+import { BackupError, identifyProcess } from '../../src/engine';
+import { reportInterruptedRestores } from '../../src/extension/commands/interrupted/reportInterruptedRestores';
 import { runSequentially } from '../../src/extension/services/runs/cancellation';
 import { Runner } from '../../src/extension/services/runs/runner';
 import { Settings } from '../../src/extension/services/settings';
@@ -33,5 +35,35 @@ describe('sequential operations', () => {
     });
     await assert.rejects(all, { code: 'fileAccess', message: 'No first. No second.' });
     assert.deepEqual(started, ['first', 'second', 'third']);
+  });
+});
+
+describe('a run in a closing window', () => {
+  it('continues its cleanup after the log has been disposed of', async () => {
+    const log = new Log();
+    const result = await new Runner(new Settings(), log, runtime).run('Restoring', async ({ emit }) => {
+      log.dispose();
+      emit({ kind: 'message', level: 'warning', text: 'Rolling back.' });
+      return await Promise.resolve('rolled back');
+    });
+    assert.equal(result, 'rolled back');
+  });
+});
+
+describe('the report of a restore that a reload has interrupted', () => {
+  it('does not connect to a context that runs a credential program', async () => {
+    const owner = { ...identifyProcess(), pid: spawnSync('git', ['--version']).pid };
+    const steps = [{ kind: 'restore', source: __dirname, streams: ['ORDERS'], existing: 'fail' }];
+    const note = { context: 'prod', owner, steps, existingSteps: [], lastSequences: { ORDERS: '1' } };
+    const prompts: string[] = [];
+    const services = {
+      runningRestores: { interrupted: [note], has: () => true, forget: () => Promise.resolve() },
+      contexts: { canAutoConnect: () => Promise.resolve(false) },
+      connections: { useAutomatically: () => assert.fail('connected') },
+      operations: { reload: () => Promise.resolve(), interrupted: [], running: [] },
+      notifier: { prompt: (text: string) => prompts.push(text) },
+    };
+    await reportInterruptedRestores(services as never, () => undefined);
+    assert.match(prompts.join(), /The restore into prod was interrupted\. Some of its streams may be unfinished/);
   });
 });

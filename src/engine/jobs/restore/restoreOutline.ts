@@ -35,8 +35,9 @@ export function listFinishingSteps(
 ): RunStep[] {
   const closed = listClosedStreams(listing);
   const open = listing.streams.filter(({ config }) => !closed.has(config.name));
+  const ends = new Map(Object.entries(lastSequences));
   const partial = new Set(
-    open.flatMap(({ config, state }) => (state.lastSeq < BigInt(lastSequences[config.name] ?? 0) ? config.name : [])),
+    open.flatMap(({ config, state }) => (state.lastSeq < BigInt(ends.get(config.name) ?? 0) ? config.name : [])),
   );
   const others = new Set(steps.flatMap(restoredNamesOf).filter((name) => !partial.has(name)));
   const mergeable = withoutStreams(steps, others).filter((step) => !('renameTo' in step));

@@ -40,7 +40,8 @@ export class OperationPrompts {
   private readonly notifier: Notifier;
 
   constructor(
-    private readonly services: FinishServices & Pick<Services, 'operations' | 'runningRestores' | 'connections'>,
+    private readonly services: FinishServices &
+      Pick<Services, 'operations' | 'runningRestores' | 'contexts' | 'connections'>,
   ) {
     this.operations = services.operations;
     this.writes = new WritePrompts(services.guard);

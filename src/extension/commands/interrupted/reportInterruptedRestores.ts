@@ -8,7 +8,7 @@ import { joinFirstStreams } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createContinueActions } from '../restore/createContinueActions';
 
-type RestoreServices = Pick<Services, 'runningRestores' | 'connections' | 'operations' | 'notifier'>;
+type RestoreServices = Pick<Services, 'runningRestores' | 'contexts' | 'connections' | 'operations' | 'notifier'>;
 
 /** Maximum number of seconds to wait for the previous extension host, which cancels its restore before it exits. */
 const maxExitSeconds = 15;
@@ -32,14 +32,16 @@ export async function reportInterruptedRestores(
 
 /** Returns whether the notification names closed streams. */
 async function report(
-  { runningRestores, connections, operations, notifier }: RestoreServices,
+  { runningRestores, contexts, connections, operations, notifier }: RestoreServices,
   note: RestoreNote,
 ): Promise<boolean> {
   const { context, lastSequences } = note;
   for (let second = 0; second < maxExitSeconds && !hasExited(note.owner); second += 1)
     await delay(1000, undefined, { ref: false });
   const check = async () => {
-    const found = await connections.useAutomatically(context, (api) => api.listStreams()).catch(() => undefined);
+    const found = (await contexts.canAutoConnect(context))
+      ? await connections.useAutomatically(context, (api) => api.listStreams()).catch(() => undefined)
+      : undefined;
     if (found !== undefined) operations.recordListing(context, found);
     await operations.reload();
     return found;
@@ -63,7 +65,9 @@ async function report(
   // Closed streams are reported at every start.
   if (closed.length === 0 || steps.length === 0) await runningRestores.forget(note);
   if (steps.length === 0) return false;
-  const opening = t('The restore into {0} was interrupted.', context);
+  const opening = hasExited(note.owner)
+    ? t('The restore into {0} was interrupted.', context)
+    : t('The restore into {0} was interrupted, or is still running for an earlier window.', context);
   const effect =
     closed.length > 0
       ? t('Publishers of {0} are rejected until you finish it.', joinFirstStreams(closed.sort(), maxNames))

@@ -33,7 +33,8 @@ export class RunningRestores {
     if (outline === undefined) return await restore();
     const note = { ...outline, id: crypto.randomUUID(), context: plan.context, owner: identifyProcess() };
     const isRepeated = ({ context, steps }: RestoreNote) =>
-      context === note.context && steps.flatMap(restoredNamesOf).some((name) => name in note.lastSequences);
+      context === note.context &&
+      steps.flatMap(restoredNamesOf).some((name) => Object.hasOwn(note.lastSequences, name));
     await this.write([...this.read().filter((each) => !isRepeated(each)), note]);
     try {
       return await restore();
