@@ -37,8 +37,17 @@ eachCluster('the rollback of a replace whose restore request gets no reply', (cl
   const cleanUp = useCleanUp();
   const temp = useTempDir();
 
-  /** Replaces a stream over a connection that breaks after the server has accepted the restore and `meanwhile` has run. */
-  async function replaceWithoutReply(name: string, replicas: number, meanwhile?: () => Promise<unknown>) {
+  /**
+   * Replaces a stream over a connection that breaks after the server has accepted the restore and `meanwhile` has run.
+   *
+   * @param holdRollback Called for the traffic after that.
+   */
+  async function replaceWithoutReply(
+    name: string,
+    replicas: number,
+    meanwhile?: () => Promise<unknown>,
+    holdRollback?: (traffic: string) => Promise<unknown> | undefined,
+  ) {
     const { url } = cluster();
     await withClient(url, (_, jsm) =>
       jsm.streams.add({ name, subjects: [name], num_replicas: replicas, ...(meanwhile && neverClosed) }),
@@ -48,7 +57,8 @@ eachCluster('the rollback of a replace whose restore request gets no reply', (cl
     await publish(url, name, 'only on the server');
     let isBroken = false;
     const hold = (bytes: Buffer) => {
-      if (isBroken || !/"deliver_subject": ?"\$JS\.SNAPSHOT\.RESTORE\./.test(bytes.toString())) return undefined;
+      if (isBroken) return holdRollback?.(bytes.toString());
+      if (!/"deliver_subject": ?"\$JS\.SNAPSHOT\.RESTORE\./.test(bytes.toString())) return undefined;
       isBroken = true;
       return Promise.resolve(meanwhile?.()).finally(() => relay.dropConnections());
     };
@@ -74,6 +84,24 @@ eachCluster('the rollback of a replace whose restore request gets no reply', (cl
     const result = await replaceWithoutReply('USED', 3, () => publishWhenAccepted(url, 'USED'));
     assert.equal(result.replaced?.now, 'putBack', JSON.stringify(result));
     assert.deepEqual(await eventually(() => readPayloads(url, 'USED')), ['in the backup', 'only on the server']);
+    assert.deepEqual(await readBackupPayloads(url, findSavedLeftover(result)), ['new']);
+  });
+
+  it('continues if the server that has failed the restore replies before the new leader', async () => {
+    const { url } = cluster();
+    const notFound = JSON.stringify({ error: { code: 404, err_code: 10059, description: 'stream not found' } });
+    let hasListedConsumers = false;
+    let hasReplied = false;
+    const replyFirst = (traffic: string) => {
+      hasListedConsumers ||= traffic.includes('CONSUMER.LIST.RACED');
+      const inbox = /PUB \S+STREAM\.INFO\.RACED (\S+)/.exec(traffic)?.[1];
+      if (inbox === undefined || !hasListedConsumers || hasReplied) return undefined;
+      hasReplied = true;
+      return withClient(url, (nc) => (nc.publish(inbox, notFound), nc.flush()));
+    };
+    const result = await replaceWithoutReply('RACED', 3, () => publishWhenAccepted(url, 'RACED'), replyFirst);
+    assert.ok(hasReplied);
+    assert.equal(result.replaced?.now, 'putBack', JSON.stringify(result));
     assert.deepEqual(await readBackupPayloads(url, findSavedLeftover(result)), ['new']);
   });
 

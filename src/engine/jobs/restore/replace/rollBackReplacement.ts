@@ -3,6 +3,7 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { createSafetyMergeStep, type NextStep } from '../../../nextStep';
 import type { ReplacedStream, StreamRestoreResult } from '../../../results/runResults';
 import { neverAborted } from '../../../util/async/abort';
+import { retry } from '../../../util/async/retry';
 import { TakenOverError } from '../../journal/takeover';
 import { withoutCancellation, type OperationContext } from '../../run/operationContext';
 import { deleteLostStream } from '../../safety/deleteLostStream';
@@ -28,6 +29,9 @@ import {
   rollBackStream,
   type FailedUpload,
 } from './rollback';
+
+/** Maximum number of attempts to remove a half-created stream. */
+const maxRemovals = 5;
 
 const otherServerAdvice =
   'The context now connects to a different server, or to one that has lost its data. Check its address before you resolve the operation.';
@@ -55,7 +59,11 @@ export async function rollBackReplacement(
   const failed: FailedUpload = {
     upload: result.leftBehind === 'nothing' ? undefined : upload,
     removeLeftover: async (failedUpload) => {
-      const folder = await removeHalfCreatedStream(guard, failedUpload, emptyOriginal !== undefined, ctx);
+      // The server that has failed the restore replies "not found" after 10 ms, which can be before the new leader replies.
+      const folder = await retry(() => removeHalfCreatedStream(guard, failedUpload, emptyOriginal !== undefined, ctx), {
+        delayMs: 0,
+        shouldRetry: (error, attempts) => toPlainError(error).code === 'streamNotFound' && attempts < maxRemovals,
+      });
       if (folder === undefined) return;
       const text = `Stream ${name} was used after its restore failed, and the rollback does not include those changes. They are only in ${folder}`;
       ctx.emit({ kind: 'message', level: 'warning', text });
