@@ -10,7 +10,7 @@ describe(`a leaf node that does not forward STREAM.DELETE to nats-server ${newes
   const tool = useTool();
   const cleanUp = useCleanUp();
 
-  it('restores an interest stream open, with a warning', async () => {
+  async function backUpOrders() {
     const options = { leafDomain: 'leaf', deniedExports: ['$JS.hub.API.STREAM.DELETE.*'] };
     const { hub, leaf } = cleanUp(await startHubAndLeaf(newestV1Version, newestV1Version, options), (each) =>
       each.stop(),
@@ -22,6 +22,26 @@ describe(`a leaf node that does not forward STREAM.DELETE to nats-server ${newes
     });
     const target = ['--server', leaf.url, '--js-domain', 'hub', '--name', 'hub'];
     await tool.run(0, 'backup', ...target);
+    return { hub, target };
+  }
+
+  it('fails a replace before it pauses the stream @quick', async () => {
+    const { target } = await backUpOrders();
+    const { out, log } = await tool.run(
+      1,
+      'restore',
+      ...target,
+      '--existing',
+      'replace',
+      '--confirm',
+      'ORDERS',
+      '--yes',
+    );
+    assert.doesNotMatch(out + log, /Publishers were rejected/);
+  });
+
+  it('restores an interest stream open, with a warning', async () => {
+    const { hub, target } = await backUpOrders();
     await deleteStream(hub.url, 'ORDERS');
 
     const { out, log } = await tool.run(0, 'restore', ...target, '--yes');

@@ -60,10 +60,12 @@ export async function findFenceObstacle(
   if (isBackupError(account)) return denial;
   const addedBytes =
     neighbors.isMissing && limitsOf(account, config).maxBytesRequired ? reservationOf(config).bytes : 0n;
+  const probeDeletion = () => assertMayDelete(api, generateUnusedName()).then(() => true);
   const replies = await orDenial(
     Promise.all([
       dryRunReservation(api, { name, storage: config.storage ?? 'file', max_bytes: addedBytes + 1n }),
-      orFalseWithoutReply(() => assertMayDelete(api, generateUnusedName()).then(() => true)),
+      // An existing stream must be deleted too, which would fail only after its publishers had been rejected.
+      neighbors.isMissing ? orFalseWithoutReply(probeDeletion) : probeDeletion(),
       dryRunStream(api, { name }),
       api.findStream(generateUnusedName()),
     ]),
