@@ -129,6 +129,22 @@ describe('object storage with a proxy', () => {
     assert.equal(proxy.requests.length, requestCount);
   });
 
+  it('returns to the direct route after an outage if the bucket accepts only that route', async () => {
+    const denial = await startService(certificate, (_, response) =>
+      response.writeHead(403, { 'x-amz-request-id': '1' }).end('<Error><Code>AccessDenied</Code></Error>'),
+    );
+    proxy.routes.set(blocked.address, denial.address);
+    const direct = createServer(certificate, (request, response) =>
+      serve(request, response.setHeader('connection', 'close')),
+    );
+    onBlocked = (socket) =>
+      [2, 3].includes(blockedConnections) ? socket.resetAndDestroy() : direct.emit('connection', socket);
+    const list = open(blocked);
+    await list();
+    await list();
+    assert.ok(proxy.requests.includes(blocked.address));
+  });
+
   const refusals: Record<string, () => unknown> = {
     'a status': () => proxy.routes.clear(),
     'a web page inside the tunnel': async () => {

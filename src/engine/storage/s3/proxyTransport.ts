@@ -39,6 +39,8 @@ export class ProxyTransport {
   private readonly proxy: { url: URL; transport: HttpTransport } | undefined;
   /** The services, as `host:port`, whose last request through the proxy worked. They try the proxy first. */
   private readonly proxiedServices = new Set<string>();
+  /** The services whose last reply came directly. Their access policy may deny the proxy's address. */
+  private readonly directServices = new Set<string>();
   /** The services whose direct TLS handshake gets as much time as it does without a proxy setting. */
   private readonly slowServices = new Set<string>();
 
@@ -65,8 +67,13 @@ export class ProxyTransport {
     for (const route of routes) {
       const attempt = { ...options, handshake: { isDone: false, isUrgent: route === 'proxy' || !isSlow } };
       try {
-        if (route === 'direct') return await this.direct.handle(request, attempt);
-        const result = await this.sendThroughProxy(request, attempt);
+        if (route === 'direct') {
+          const result = await this.direct.handle(request, attempt);
+          this.directServices.add(service);
+          return result;
+        }
+        const result = await this.sendThroughProxy(request, attempt, this.directServices.has(service));
+        this.directServices.delete(service);
         this.proxiedServices.add(service);
         return result;
       } catch (error) {
@@ -92,10 +99,15 @@ export class ProxyTransport {
     return {};
   }
 
-  private async sendThroughProxy(request: HttpRequest, options: SendOptions): Promise<{ response: HttpResponse }> {
+  /** @param wasDirect Whether the direct route has worked. A denial then counts as the failure of this route. */
+  private async sendThroughProxy(
+    request: HttpRequest,
+    options: SendOptions,
+    wasDirect: boolean,
+  ): Promise<{ response: HttpResponse }> {
     if (this.proxy === undefined) throw new Error('the proxy is not valid');
     const result = await this.proxy.transport.handle(request, options);
-    if (!isProxyReply(result.response)) return result;
+    if (!isProxyReply(result.response) && !(wasDirect && result.response.statusCode === 403)) return result;
     (result.response.body as IncomingMessage).destroy();
     throw new RefusalError(result.response.statusCode);
   }
