@@ -90,6 +90,16 @@ describe('copy latest', () => {
     );
   });
 
+  it('names the way to do without a damaged extra set', async () => {
+    const old = await site.backUp();
+    const data = join(old, 'data', 'EVENTS');
+    truncateSync(join(data, readdirSync(data).find((name) => name.endsWith('.s2')) ?? ''), 1);
+    await site.backUp('--stream', 'EVENTS');
+    assert.match(await site.run(4, ...copy), /To do without that set, back up ORDERS again/);
+    await site.backUp('--stream', 'ORDERS');
+    await site.run(0, ...copy);
+  });
+
   it('fails after it has copied the other sets if the existing copy of an extra set is damaged', async () => {
     const events = await site.backUp('--stream', 'EVENTS');
     const orders = await site.backUp('--stream', 'ORDERS');

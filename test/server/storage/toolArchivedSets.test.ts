@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
-import type { BackupListing, BackupResult } from '../../../src/engine';
+import type { BackupListing, BackupResult, CopyBackupResult } from '../../../src/engine';
 import { natsServerPath } from '../../support/servers/tools';
 import { useArchiveMock } from '../../support/storage/archiveMock';
 import { startMinio } from '../../support/storage/minio';
@@ -48,6 +48,20 @@ describe('the command-line tool with sets in an archive storage class', () => {
     const unreadable = unreadableSets.map((set) => [set.directory, set.isArchived ? 'archived' : 'damaged']);
     return [...sets.map((set) => [set.directory, set.condition]), ...unreadable].sort().map(([, state = '']) => state);
   }
+
+  it("warns if the target's copy of an older set that a stream needs is archived", async () => {
+    await withClient(tool.url(), (_, jsm) => jsm.streams.add({ name: 'OTHER' }));
+    try {
+      const { set: old } = await backUp();
+      const target = await s3.newLocation();
+      const { directory } = await tool.succeed<CopyBackupResult>(location, ['copy', basename(old), target]);
+      mock.archive(directory);
+      await backUp(1, '--stream', 'KV_settings');
+      await assertAsksToThaw(['copy', 'latest', target], 0);
+    } finally {
+      await deleteStream(tool.url(), 'OTHER');
+    }
+  });
 
   const extents = {
     'every object': (set: string) => set,

@@ -29,9 +29,13 @@ function describeAncestors({ ancestors = [] }: CopyBackupResult): Finding[] {
 }
 
 function describeExtraSet({ source, streams, copy, error }: ExtraSetCopy): Finding[] {
-  const purpose = `which a restore of ${joinFirstNames(streams, 5)} needs`;
+  const names = joinFirstNames(streams, 5);
+  const purpose = `which a restore of ${names} needs`;
   if (error !== undefined) {
-    const text = `Could not copy ${source}, ${purpose}. ${error.message}`;
+    const advice = isDamageCode(error.code)
+      ? ` To do without that set, back up ${names} again, and repair or accept any open data loss.`
+      : '';
+    const text = `Could not copy ${source}, ${purpose}. ${error.message}${advice}`;
     return [{ severity: isTolerated(error) ? 'warning' : 'error', text }];
   }
   const text = `Also ${copy.wasAlreadyCopied ? 'verified' : 'copied'} ${copy.directory}, ${purpose}.`;

@@ -174,7 +174,7 @@ async function isSameSet(a: string, b: string): Promise<boolean> {
 /**
  * Reads every file of an existing copy, and compares it with the source's manifest or else with the source's file.
  *
- * @throws BackupError `fileAccess` if they differ; `cancelled`, or an error of the storage.
+ * @throws BackupError `fileAccess` if they differ; `archived`, `cancelled`, or an error of the storage.
  */
 async function assertIntactCopy({ source, sourceLocation, directory, files, signal }: SetCopy): Promise<void> {
   // A copy in a folder has its own `.gitignore`.
@@ -184,6 +184,7 @@ async function assertIntactCopy({ source, sourceLocation, directory, files, sign
   });
   const [difference] = await checkFiles(directory, { files: hashed }, { signal });
   if (difference === undefined) return;
+  if (difference.problem.code === 'archived') throw difference.problem;
   const cause = (await isStandaloneCopy(directory, source))
     ? 'as a standalone copy of the set, which has other files.'
     : `but is not an intact copy of the set. ${difference.problem.message}`;
