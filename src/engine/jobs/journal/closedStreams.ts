@@ -25,11 +25,16 @@ export function listClosedStreams(listing: StreamListing): Map<string, BackupErr
   return errors;
 }
 
+/** Returns the streams whose fence a plain restore has left, or is still using. */
+export function findPlainRestores(listing: StreamListing): Set<string> {
+  return new Set(listFences(listing).flatMap((fence) => (guardsPlainRestore(fence) ? fence.state.stream : [])));
+}
+
 /** Returns the streams whose closed upload a plain restore has left. A restore treats them as missing. */
 export function listUploadsOfPlainRestores(listing: StreamListing): string[] {
-  const fenced = listFences(listing).flatMap((fence) => (guardsPlainRestore(fence) ? fence.state.stream : []));
+  const fenced = findPlainRestores(listing);
   return listing.streams.flatMap((info) =>
-    fenced.includes(info.config.name) && isClosedUpload(info) ? info.config.name : [],
+    fenced.has(info.config.name) && isClosedUpload(info) ? info.config.name : [],
   );
 }
 

@@ -1,13 +1,12 @@
-import { randomBytes } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { formatSetFolderName, operationsFolderName } from '../../backupSet/layout/layout';
 import { withFileErrors } from '../../disk/fileError';
-import { claimFolder, ownerFile, type Heartbeat } from '../../disk/owner';
-import { flush, createPrivateFolder, writePrivateFile } from '../../disk/privateFile';
+import { ownerFile, type Heartbeat } from '../../disk/owner';
+import { flush } from '../../disk/privateFile';
 import { ifExists } from '../../disk/readJson';
 import { replaceFile } from '../../disk/replaceFile';
 import { removeWithRetry } from '../../disk/retryWhileFileBusy';
+import { claimJournalFolder } from './claimJournalFolder';
 import { serializeRecord, type OperationRecord, type Replacement } from './operationRecord';
 
 export const recordFileName = 'operation.json';
@@ -34,16 +33,10 @@ export class RecordedOperation {
     details: Omit<OperationRecord, 'startedAt' | 'isDeleted' | 'isInterrupted'>,
   ): Promise<RecordedOperation> {
     const now = new Date();
-    const folder = join(
-      location,
-      operationsFolderName,
-      `${formatSetFolderName(now)}-${randomBytes(4).toString('hex')}`,
-    );
+    const { folder, heartbeat } = await claimJournalFolder(location, now);
     const record = { ...details, startedAt: now.toISOString(), isDeleted: false, isInterrupted: false };
-    await createPrivateFolder(folder);
-    const operation = new RecordedOperation(location, folder, await claimFolder(folder), record);
+    const operation = new RecordedOperation(location, folder, heartbeat, record);
     try {
-      await writePrivateFile(join(folder, '.gitignore'), '*\n');
       await operation.update({});
       for (const parent of [dirname(folder), location]) await flush(parent, 'folder');
       return operation;

@@ -2,15 +2,15 @@
  * A stream that a run has finished has no record, and neither has one that the run never reached. The file of the run
  * distinguishes them. It is only advice, so no function here throws.
  */
-import { randomBytes } from 'node:crypto';
 import { appendFile, readdir, readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { formatSetFolderName, operationsFolderName } from '../../backupSet/layout/layout';
-import { claimFolder, isAbandoned, type Heartbeat } from '../../disk/owner';
-import { createPrivateFolder, writePrivateFile } from '../../disk/privateFile';
+import { operationsFolderName } from '../../backupSet/layout/layout';
+import { isAbandoned, type Heartbeat } from '../../disk/owner';
+import { writePrivateFile } from '../../disk/privateFile';
 import { removeWithRetry } from '../../disk/retryWhileFileBusy';
 import { isObject } from '../../util/isObject';
 import { parseJson } from '../../util/json/losslessJson';
+import { claimJournalFolder } from './claimJournalFolder';
 import { isRunStep, restoredNamesOf, withoutStreams, type RunStep } from './runSteps';
 
 /** The first line has the context and the steps. Each further line lists streams whose change has begun, or has been `undone`. */
@@ -35,15 +35,14 @@ export class RecordedRun {
 
   /** Returns undefined if the file cannot be written. */
   static async begin(location: string, context: string, steps: readonly RunStep[]): Promise<RecordedRun | undefined> {
-    const id = `${formatSetFolderName(new Date())}-${randomBytes(4).toString('hex')}${runFolderSuffix}`;
-    const folder = join(location, operationsFolderName, id);
+    let run: RecordedRun | undefined;
     try {
-      await createPrivateFolder(folder);
-      await writePrivateFile(join(folder, '.gitignore'), '*\n');
+      const { folder, heartbeat } = await claimJournalFolder(location, new Date(), runFolderSuffix);
+      run = new RecordedRun(folder, heartbeat);
       await writePrivateFile(join(folder, runFileName), `${JSON.stringify({ format: 1, context, steps })}\n`);
-      return new RecordedRun(folder, await claimFolder(folder));
+      return run;
     } catch {
-      await removeRunFolder(folder);
+      await run?.end();
       return undefined;
     }
   }

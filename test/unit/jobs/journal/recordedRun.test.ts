@@ -3,10 +3,8 @@ import { appendFileSync, readdirSync } from 'node:fs';
 import { closeOperation, findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import { RecordedOperation } from '../../../../src/engine/jobs/journal/recordedOperation';
 import { markInEarlierRuns, RecordedRun } from '../../../../src/engine/jobs/journal/recordedRun';
-import {
-  findUnreachedStreams,
-  warnOfFinishedStreams,
-} from '../../../../src/engine/jobs/recovery/interrupted/findUnreachedStreams';
+import { findUnreachedStreams } from '../../../../src/engine/jobs/recovery/interrupted/findUnreachedStreams';
+import { warnOfFinishedStreams } from '../../../../src/engine/jobs/recovery/interrupted/warnOfFinishedStreams';
 import { listFinishingSteps } from '../../../../src/engine/jobs/restore/restoreOutline';
 import { listRunSteps } from '../../../../src/engine/jobs/restore/plan/listRunSteps';
 import type { PlannedStream, RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
@@ -111,7 +109,8 @@ describe('the steps that continue a run', () => {
       steps: [{ ...plain, streams: ['DONE', 'PARTIAL', 'MISSING'] }],
       lastSequences: { DONE: '9', PARTIAL: '9', MISSING: '9' },
     };
-    const listing = { streams: [toInfo('DONE', 12n), toInfo('PARTIAL', 4n)], missing: [], offline: [] };
+    const streams = [toInfo('DONE', 12n), toInfo('PARTIAL', 4n), toInfo('constructor', 1n)];
+    const listing = { streams, missing: [], offline: [] };
     assert.deepEqual(listFinishingSteps(restore, listing), [
       { ...plain, streams: ['MISSING'] },
       { ...plain, streams: ['PARTIAL'], existing: 'merge' },

@@ -7,10 +7,11 @@ import type { OperationContext } from '../../run/operationContext';
 import { TransferSlot } from '../../run/transferSlot';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import { awaitAbandonedOperation } from './abandonedOperation';
-import { findUnreachedStreams, warnOfFinishedStreams } from './findUnreachedStreams';
+import { findUnreachedStreams } from './findUnreachedStreams';
 import type { ResolutionPlan } from './planResolution';
 import type { ResolutionOutcome } from './resolutionOutcomes';
 import { resolveOperation } from './resolveOperation';
+import { warnOfFinishedStreams } from './warnOfFinishedStreams';
 
 /** Returns a key that is equal for the operations that ran together. */
 export function waveKeyOf({ wave, folder }: UnfinishedOperation): string {

@@ -5,7 +5,7 @@ import { stepsFieldOf, type NextStep } from '../../../nextStep';
 import { inParallel } from '../../../util/async/inParallel';
 import { fenceNameOf } from '../../../util/fenceName';
 import { joinNames } from '../../../util/text/format';
-import { listFences } from '../../journal/closedStreams';
+import { findPlainRestores } from '../../journal/closedStreams';
 import {
   describeFence,
   guardsPlainRestore,
@@ -190,11 +190,7 @@ export function withoutClosedUploads(target: RestoreTarget, names: readonly stri
 
 /** Returns the streams whose closed upload a plain restore has left, or is still working on. */
 export function listRepeatedRestores({ listing }: RestoreTarget, names: readonly string[]): string[] {
-  const fenced = new Set(
-    listFences(listing)
-      .filter(guardsPlainRestore)
-      .map(({ state }) => state.stream),
-  );
+  const fenced = findPlainRestores(listing);
   return names.filter((name) => fenced.has(name));
 }
 
