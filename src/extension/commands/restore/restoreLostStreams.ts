@@ -49,14 +49,11 @@ async function reviewRepair(
   services: RepairServices,
   restores: RestorePrompts,
   context: string,
-  {
-    config,
-    options: runOptions,
-    ...options
-  }: Pick<RepairRequest, 'streams' | 'exclude' | 'existing'> & { config?: string; options?: RunOptions },
+  choices: Pick<RepairRequest, 'streams' | 'exclude' | 'existing'> & { config?: string; options?: RunOptions },
 ): Promise<void> {
+  const { config, options: runOptions, ...options } = choices;
   const { losses, backupSets, transfers, notifier } = services;
-  const retry = () => reviewRepair(services, restores, context, { ...options, ...(config && { config }) });
+  const retry = () => reviewRepair(services, restores, context, choices);
   const work = await promptToFinish(services, context, options, { title: t('Restore Lost Streams…'), run: retry });
   const { obstacles } = work;
   const compare = async (isFollowUp: boolean) => {
