@@ -45,7 +45,8 @@ const explanations: Readonly<Record<KeepReason, (streams: string, rule: Retentio
   lastReady: (streams) => `The newest backup of ${streams} that can be restored without a thaw.`,
   stray: (streams) => `A backup of ${streams} that seems to be from another server. It is kept for 30 days.`,
   beforePartialLoss: (streams) => `The last good backup of ${streams} before a loss of messages in the last 30 days.`,
-  precaution: (streams) => `The last good backup of ${streams} before another stream lost data in the last 30 days.`,
+  precaution: (streams) =>
+    `The last good backup of ${streams} before another stream's loss or an unfinished repair in the last 30 days.`,
   deleted: (streams) => `The last backup of ${streams} before a deletion.`,
   afterReset: (streams) => `The backup of ${streams} that revealed a data loss that is still open.`,
   recentSafety: (streams) => `A safety backup of ${streams} that is less than 30 days old.`,
