@@ -3,6 +3,7 @@ import { AckPolicy, RetentionPolicy } from 'nats';
 import { drainConsumer } from '../../../support/application/checkAftermath';
 import { backlog, describeServers, useSwapSite } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
+import { buildDeniedUserConfig } from '../../../support/servers/limitedAccounts';
 import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { moveLeader } from '../../../support/streams/moveLeader';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
@@ -106,5 +107,45 @@ describe(`the restore of interest followers with 100 filtered consumers on nats-
         assert.deepEqual([config.retention, state.messages], [RetentionPolicy.Interest, subjects.length]);
       }
     });
+  });
+});
+
+describe(`the restore of an interest mirror with a memory consumer on nats-server ${newestV1Version}`, () => {
+  const site = useSwapSite(newestV1Version, 1, buildDeniedUserConfig('no_update', '$JS.API.STREAM.UPDATE.*'));
+
+  it('keeps its retention if the user could not set a temporary one back', async () => {
+    await withClient(site.url(), async (_, jsm) => {
+      await jsm.streams.add(origin);
+      await jsm.streams.add({ name: 'MIRROR', mirror: origin, retention: RetentionPolicy.Interest });
+      await jsm.consumers.add('MIRROR', { durable_name: 'worker', ack_policy: AckPolicy.Explicit, mem_storage: true });
+      await site.tool.run(0, 'backup', ...site.target());
+      await jsm.streams.delete('MIRROR');
+
+      const url = site.url().replace('//', '//no_update:secret@');
+      await site.tool.run(0, 'restore', '--stream', 'MIRROR', '--server', url, ...site.location(), '--yes');
+      assert.equal((await jsm.streams.info('MIRROR')).config.retention, RetentionPolicy.Interest);
+    });
+  });
+});
+
+describe(`the restore of a replicated interest mirror with a filtered consumer on nats-server ${newestVersion}`, () => {
+  const site = useSwapSite(newestVersion, 3);
+
+  it('protects its first copies only if they cannot reach its size limit', async () => {
+    const limits = { ROOMY: 1_000_000, TIGHT: 100 };
+    await withClient(site.url(), async (_, jsm) => {
+      await jsm.streams.add({ ...origin, subjects: ['ORDERS.*'] });
+      for (const [name, max_msgs] of Object.entries(limits)) {
+        await jsm.streams.add({ name, mirror: origin, retention: RetentionPolicy.Interest, num_replicas: 3, max_msgs });
+        const worker = { durable_name: 'worker', ack_policy: AckPolicy.Explicit, filter_subject: 'ORDERS.new' };
+        await jsm.consumers.add(name, worker);
+      }
+    });
+    await site.tool.run(0, 'backup', ...site.target());
+    for (const name of Object.keys(limits)) await deleteStream(site.url(), name);
+
+    const plan = (name: string) => site.tool.run(0, 'restore', '--stream', name, '--dry-run', ...site.target());
+    assert.match((await plan('ROOMY')).out, /uploaded with retention limits/);
+    assert.doesNotMatch((await plan('TIGHT')).out, /uploaded with retention limits/);
   });
 });
