@@ -253,10 +253,13 @@ describe('interactive configuration commands', () => {
       await prompts.run('compareWithLive', { context, stream: 'ORDERS', consumer: 'DISPATCH' });
       await readDiff();
       const document = await workspace.openTextDocument(Uri.file(sample.path('config', name)));
+      // An earlier test has loaded this document, and VS Code notices the changes on disk only later.
+      await commands.executeCommand('workbench.action.files.revert');
+      await eventually(() => assert.match(document.getText(), /"max_deliver": 9/));
       const edit = new WorkspaceEdit();
       const text = document.getText().replace('"max_deliver": 9', '"max_deliver": 11');
       edit.replace(document.uri, new Range(0, 0, document.lineCount, 0), text);
-      await workspace.applyEdit(edit);
+      assert.ok(await workspace.applyEdit(edit));
       const running = prompts.run('restoreConfiguration');
       await pressPageButton('Apply (1)');
       await running;
