@@ -148,17 +148,18 @@ describe('A window that is reloaded while streams are closed', () => {
 
   it('leaves no closed stream if it can still reach the server while it closes', async () => {
     const { url } = cleanUp(await startNatsServer({ version: newestV1Version }), (each) => each.stop());
-    let closeWindow: (() => Promise<void>) | undefined;
+    let isRestoring = false;
     let closing: Promise<void> | undefined;
     const config = { retention: RetentionPolicy.Interest, num_replicas: 1 };
+    // The request continues within the five seconds that VS Code gives the extension.
+    const closeWindow = (): Promise<void> => (closing ??= vscode.shutDown().then(() => delay(1500)));
     const { vscode } = await openSite(url, ['EVENTS'], config, (traffic) =>
-      traffic.includes('CONSUMER.LIST.EVENTS') ? (closing ??= closeWindow?.()) : undefined,
+      isRestoring && traffic.includes('CONSUMER.LIST.EVENTS') ? closeWindow() : undefined,
     );
     await deleteStream(url, 'EVENTS');
     await vscode.runCommand('NATS JetStream: Restore Streams…');
     await vscode.pickNewestBackup();
-    // The request continues within the five seconds that VS Code gives the extension.
-    closeWindow = () => vscode.shutDown().then(() => delay(1500));
+    isRestoring = true;
     await vscode.review.press('Restore');
     await eventually(() => assert.ok(closing));
     await closing;
