@@ -21,6 +21,7 @@ export const releaseCommits: readonly string[] = [
   'f2fa8e2',
   '306c0ab',
   'd0f7e96',
+  '21d618f',
 ];
 
 export function archivePathOf(commit: string): string {
