@@ -41,6 +41,8 @@ export class MemoryDriver implements HistoryDriver {
   readonly failsEmptyJobs = false;
   /** Returns whether the next backup fails to compare its streams with the earlier sets, as a canceled backup does. */
   skipsComparison = () => false;
+  /** Whether a restore gives its stream a new creation time, as nats-server 2.15 does. */
+  renewsCreationTime = false;
   /** The streams that backups fail to save. */
   readonly failingStreams = new Set<string>();
   /** The stream and the kind of each finding that the last backup has reported. */
@@ -60,6 +62,11 @@ export class MemoryDriver implements HistoryDriver {
   startDay(): Promise<void> {
     this.now += dayMs;
     return Promise.resolve();
+  }
+
+  /** Restarts the server with its disk. */
+  restart(): void {
+    this.serverStarts += 1;
   }
 
   change(change: ServerChange): Promise<void> {
@@ -264,7 +271,8 @@ export class MemoryDriver implements HistoryDriver {
   restoreStream(set: string, stream: string, target: 'production' | 'scratch', isConfirmed = false): Promise<void> {
     const archive = this.archives.get(`${set} ${stream}`)!;
     const time = this.tick();
-    if (target === 'production') this.streams.set(stream, { ...archive });
+    if (target === 'production')
+      this.streams.set(stream, { ...archive, created: this.renewsCreationTime ? time : archive.created });
     this.locations.main.log.observations.push({
       stream,
       time,

@@ -46,6 +46,26 @@ describe('the loss of a queue whose repair is interrupted', () => {
         assert.equal(await readExitCode(), 0);
       });
 
+  for (const target of ['production', 'scratch'] as const)
+    it(`is ${target === 'scratch' ? 'not ' : ''}closed by a repair of ${target} between two restarts of a server without a name`, async () => {
+      driver = new MemoryDriver(false);
+      driver.renewsCreationTime = true;
+      await create();
+      await publish('JOBS', 15);
+      original = await backUp();
+      await driver.change({ kind: 'delete', stream: 'JOBS' });
+      await driver.beginRepair();
+      driver.restart();
+      await driver.beginRepair({ target });
+      await driver.restoreStream(original, 'JOBS', target);
+      if (target === 'scratch') await create().then(passSequences);
+      await driver.change({ kind: 'empty', stream: 'JOBS' });
+      driver.restart();
+      await backUp();
+
+      assert.equal(await readExitCode(), target === 'scratch' ? 7 : 0);
+    });
+
   it('is reported by the next backup, and only by that', async () => {
     await loseBacklog(true);
     await create();

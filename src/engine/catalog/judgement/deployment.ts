@@ -26,6 +26,12 @@ export function mayBeSameDeployment(a: Deployment, b: Deployment | undefined): b
   return b !== undefined && (sharesAddress(a, b) || a.serverId === b.serverId) && isSameAccount(a, b);
 }
 
+/** Returns whether two operations reached the same process, or one address of a server whose name changes at every start. */
+export function mayBeSameServer(a: Deployment, b: Deployment | undefined): boolean {
+  const hasNoName = ({ name, serverId }: Deployment) => name === serverId;
+  return b !== undefined && mayBeSameDeployment(a, b) && (a.serverId === b.serverId || [a, b].every(hasNoName));
+}
+
 /** Returns whether two operations reached different JetStream domains or imported APIs through one address. */
 export function isOtherDomain(a: Deployment, b: Deployment): boolean {
   return mayShareAddress(a, b) && !isSameApi(a, b);

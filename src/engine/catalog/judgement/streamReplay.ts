@@ -16,7 +16,7 @@ import {
   isSameStreamAgain,
   type TimedState,
 } from './compareStates';
-import { isSameDeployment, mayBeSameDeployment, type Deployment } from './deployment';
+import { isSameDeployment, mayBeSameDeployment, mayBeSameServer, type Deployment } from './deployment';
 import { findExpectedMessage } from './findExpectedMessage';
 import { findLegacyLoss } from './findLegacyLoss';
 import { hasUnreadMessage } from './lastMessage';
@@ -82,6 +82,8 @@ export class StreamReplay {
   private pending: StreamObservation[] = [];
   /** Time of the last restore or merge in the deployment that is backed up. */
   private repairedAt = -Infinity;
+  /** The target of a repair that has recorded a loss since the last run, and has not finished. */
+  private unfinishedRepair: Deployment | undefined;
 
   constructor(
     readonly stream: string,
@@ -142,6 +144,7 @@ export class StreamReplay {
     }
     this.markPresent(time);
     this.deployment = run.deployment;
+    this.unfinishedRepair = undefined;
     this.expectResets = run.expectResets;
     this.tip = state ?? this.tip;
     this.current.hadMessages =
@@ -178,6 +181,7 @@ export class StreamReplay {
   private applyAbsence(run: Run): void {
     this.decidePending(run, undefined, undefined);
     this.deployment = run.deployment;
+    this.unfinishedRepair = undefined;
     if (this.missingSince !== undefined) return;
     const isIntended = this.isDeletionConfirmed || this.current.isWrittenOff === true;
     // Release 0.2.0 counts every missing stream as deleted. Otherwise `explainEndings` looks for proof.
@@ -188,7 +192,10 @@ export class StreamReplay {
 
   private applyOrDefer(observation: StreamObservation): void {
     const { target, time, isRestored } = observation;
-    const isElsewhere = target !== undefined && !isSameDeployment(target, this.deployment);
+    const isElsewhere =
+      target !== undefined &&
+      !isSameDeployment(target, this.deployment) &&
+      !mayBeSameServer(target, this.unfinishedRepair);
     // No open reset protects the backups of a written-off stream. If the restored stream were lost before the next run,
     // that run would take the restore for a rehearsal, and prune could remove the only copy.
     const endsWriteOff = isRestored === true && this.current.isWrittenOff === true;
@@ -209,6 +216,7 @@ export class StreamReplay {
     if (isAccepted) this.current.isWrittenOff ||= stored === undefined || this.hasNoEarlierMessage(state);
     if (isRestored) this.current.isWrittenOff = false;
     if (isRepair(observation)) this.repairedAt = time;
+    this.unfinishedRepair = isRepair(observation) ? undefined : loss ? target : this.unfinishedRepair;
     if (merge === undefined) this.trackChange(observation, state);
     const expected = findExpectedMessage(observation, state.sample, this.tip?.sample, this.findLastDataPoint()?.sample);
     const sample = { ...state.sample, lastMessage: expected };
