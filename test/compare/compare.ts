@@ -66,7 +66,7 @@ function readOptions(args: string[]) {
       part: { type: 'string', multiple: true, default: Object.keys(parts) },
       seed: { type: 'string', default: String(randomInt(1_000_000)) },
       grep: { type: 'string', default: '' },
-      lanes: { type: 'string', default: '4' },
+      lanes: { type: 'string', default: '8' },
       with: { type: 'string' },
     },
   });

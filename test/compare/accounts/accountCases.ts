@@ -43,8 +43,10 @@ export function listAccountCases(replicas: number, seed: number): ComparedCase<A
     (command !== 'replace' || publishers === 'stopped publishers');
   return coverPairs(dimensions, random, isPossible).map((combination) => {
     const { version, surroundings } = combination;
+    const keepsMemory = replicas > 1 || surroundings !== 'a restart during the run';
     const shapes = chooseShapes(random, {
-      hasMemoryStreams: hasArchiveV2(version) && (replicas > 1 || surroundings !== 'a restart during the run'),
+      hasMemoryStreams: hasArchiveV2(version) && keepsMemory,
+      hasMemoryConsumers: keepsMemory,
       needsSizeLimit: surroundings === 'just enough storage',
       // In a cluster, a hundred consumers cost as much as the rest of the account.
       hasHundredConsumers: replicas === 1 || random.oneIn(8),

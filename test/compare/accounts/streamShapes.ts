@@ -17,6 +17,7 @@ export interface StreamShape extends Combination<typeof dimensions> {
 
 export interface ShapeOptions {
   hasMemoryStreams: boolean;
+  hasMemoryConsumers: boolean;
   /** Whether every stream must have a size limit. */
   needsSizeLimit: boolean;
   /** Whether one more stream gets a hundred consumers. */
@@ -29,8 +30,10 @@ export const maxBytes = 1024 * 1024;
 
 /** Returns the streams of one account. */
 export function chooseShapes(random: SeededRandom, options: ShapeOptions): StreamShape[] {
-  const isPossible = ({ storage, limit }: Combination<typeof dimensions>) =>
-    (options.hasMemoryStreams || storage === StorageType.File) && (!options.needsSizeLimit || limit === 'a size limit');
+  const isPossible = ({ storage, consumers, limit }: Combination<typeof dimensions>) =>
+    (options.hasMemoryConsumers || consumers !== 'a memory') &&
+    (options.hasMemoryStreams || storage === StorageType.File) &&
+    (!options.needsSizeLimit || limit === 'a size limit');
   const few = coverPairs(dimensions, random, (shape) => isPossible(shape) && shape.consumers !== 'a hundred');
   // Interest streams race with their consumers, so each is also there with the other backlog.
   const racing = few

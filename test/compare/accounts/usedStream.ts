@@ -1,5 +1,12 @@
 import assert from 'node:assert/strict';
-import { AckPolicy, RetentionPolicy, type NatsConnection, type StreamConfig, type Subscription } from 'nats';
+import {
+  AckPolicy,
+  RetentionPolicy,
+  type ConsumerInfo,
+  type NatsConnection,
+  type StreamConfig,
+  type Subscription,
+} from 'nats';
 import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { assertReceived } from '../../support/application/ledger';
 import {
@@ -47,8 +54,23 @@ export class UsedStream {
     const { nc, name } = this;
     await settle(() => requestApi(nc, `STREAM.CREATE.${name}`, buildStreamConfig(this.shape, this.replicas)));
     await inParallel(this.consumers, concurrentConsumers, (config) =>
-      settle(() => requestApi(nc, `CONSUMER.CREATE.${name}.${config.name}`, { stream_name: name, config })),
+      this.createConsumer(`${name}.${config.name}`, config),
     );
+  }
+
+  /** Waits for the consumer's replicas, because a replica of an interest stream discards messages until it has the consumer. */
+  private async createConsumer(path: string, config: object): Promise<void> {
+    const { nc, name: stream_name } = this;
+    const { name } = await settle(() =>
+      requestApi<ConsumerInfo>(nc, `CONSUMER.CREATE.${path}`, { stream_name, config }),
+    );
+    await settle(async () => {
+      const { cluster } = await readConsumerInfo(nc, stream_name, name);
+      assert.ok(
+        cluster?.replicas?.every(({ current }) => current) ?? true,
+        `${name} of ${stream_name} lacks a replica`,
+      );
+    });
   }
 
   /** Creates the ephemeral consumer, which lives until shortly after the end of the returned subscription. */
@@ -63,7 +85,7 @@ export class UsedStream {
       ack_wait: 600e9,
       inactive_threshold: 5e9,
     };
-    await settle(() => requestApi(nc, `CONSUMER.CREATE.${name}`, { stream_name: name, config }));
+    await this.createConsumer(name, config);
     return subscription;
   }
 
@@ -103,7 +125,9 @@ export class UsedStream {
   async awaitBacklog(): Promise<void> {
     const { nc, name, shape } = this;
     if (shape.consumers === 'an ephemeral' && shape.backlog === 'a backlog')
-      await settle(async () => assert.ok((await readStreamInfo(nc, name)).state.messages >= this.owed.length));
+      await settle(async () =>
+        assert.ok((await readStreamInfo(nc, name)).state.messages >= this.owed.length, `${name} lacks its backlog`),
+      );
     await inParallel(this.consumers, concurrentConsumers, (consumer) =>
       settle(async () => {
         const { num_pending: pending } = await readConsumerInfo(nc, name, consumer.name);
