@@ -69,8 +69,8 @@ export function findAccountRegressions(current: AccountOutcome, released: readon
   const hasReleaseSucceeded = released.every(({ hasSucceeded }) => hasSucceeded);
   const known = released.flatMap(({ faults }) => faults);
   return new Map(
-    current.faults.flatMap(({ name, detail, isReported }): [string, string][] => {
-      const same = known.filter((fault) => fault.name === name);
+    current.faults.flatMap(({ name, detail, isReported, race }): [string, string][] => {
+      const same = known.filter((fault) => fault.name === name || (race !== undefined && fault.race === race));
       if (same.length === 0) return hasReleaseSucceeded || !isReported ? [[name, detail]] : [];
       return !isReported && same.every((fault) => fault.isReported) ? [[`${name}, and nothing says so`, detail]] : [];
     }),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { NatsConnection } from 'nats';
+import { RetentionPolicy, type NatsConnection } from 'nats';
 import { messageOf } from '../../../src/engine/errors';
 import { findOperations } from '../../../src/engine/jobs/journal/findOperations';
 import type { Situation } from './accountCases';
@@ -8,10 +8,14 @@ import type { AccountSite } from './accountSite';
 import { describeShape, isVolatile } from './streamShapes';
 import type { UsedStream } from './usedStream';
 
+const wrongDelivery = 'delivers wrongly';
+
 export interface AccountFault {
   /** Description of the fault, with its stream. It is the same in every run. */
   name: string;
   detail: string;
+  /** Present if the fault is a race that can hit any stream with the same value. */
+  race?: string | undefined;
   /** Whether the user has learned of a problem, by the command's exit code or a record of an unfinished operation. */
   isReported: boolean;
 }
@@ -46,10 +50,15 @@ export async function findFaults(account: UsedAccount): Promise<AccountFault[]> 
   const failed = commands.filter(({ codes }) => codes.at(-1) !== 0);
   const { operations } = await findOperations(site.location);
   const faults: AccountFault[] = [];
-  const check = (name: string, body: () => unknown, isReported = failed.length + operations.length > 0) =>
+  const check = (
+    name: string,
+    body: () => unknown,
+    isReported = failed.length + operations.length > 0,
+    race?: string,
+  ) =>
     (async () => await body())().then(
       () => true,
-      (error: unknown) => !faults.push({ name, detail: messageOf(error).split('\n')[0]!, isReported }),
+      (error: unknown) => !faults.push({ name, detail: messageOf(error).split('\n')[0]!, isReported, race }),
     );
   /** Runs a step for each stream, and returns the streams that have passed it. */
   const checkEach = async (streams: UsedStream[], fault: string, step: (stream: UsedStream) => Promise<void>) => {
@@ -58,7 +67,11 @@ export async function findFaults(account: UsedAccount): Promise<AccountFault[]> 
         const isReported =
           failed.some(({ names }) => names.includes(stream.name)) ||
           operations.some((operation) => operation.stream === stream.name);
-        return check(`${describeShape(stream.shape)} ${fault}`, () => step(stream), isReported);
+        const { retention, role, consumers } = stream.shape;
+        // An open upload loses the first messages of about two in three interest streams, and of other ones in each run.
+        const isRace = retention === RetentionPolicy.Interest && fault === wrongDelivery;
+        const race = isRace ? `${role} ${consumers}` : undefined;
+        return check(`${describeShape(stream.shape)} ${fault}`, () => step(stream), isReported, race);
       }),
     );
     return streams.filter((_, index) => passes[index]);
@@ -78,7 +91,7 @@ export async function findFaults(account: UsedAccount): Promise<AccountFault[]> 
   await checkEach(configured, 'lacks a consumer or its replicas', (each) => each.checkConsumers());
   const open = await checkEach(configured, 'rejects publishers', (each) => each.publish('later', 1));
 
-  const drain = (streams: UsedStream[]) => checkEach(streams, 'delivers wrongly', (each) => each.drain());
+  const drain = (streams: UsedStream[]) => checkEach(streams, wrongDelivery, (each) => each.drain());
   const movesLeaders = situation.afterward === 'new leaders' && situation.replicas > 1;
   const volatile = open.filter(({ shape }) => !movesLeaders && isVolatile(shape));
   await drain(volatile);

@@ -39,6 +39,15 @@ describe('the comparison with a release', () => {
   ] as const)
     it(title, () => assert.deepEqual([...findAccountRegressions(current, [released]).keys()], expected));
 
+  it('excuses a race only if the release loses it in a stream of the same kind', () => {
+    const lose = (...streams: [name: string, race: string][]) => ({
+      ...toOutcome([]),
+      faults: streams.map(([name, race]) => ({ name, race, detail: '', isReported: false })),
+    });
+    const regressions = findAccountRegressions(lose(['A', 'mirror'], ['B', 'stream']), [lose(['C', 'mirror'])]);
+    assert.deepEqual([...regressions.keys()], ['B']);
+  });
+
   for (const [title, current, release, expected] of [
     ['does not run the release for a flawless case', [[]], [], []],
     ['reports a fault that appears in two of three runs', [['loss'], [], ['loss']], [[], []], ['loss']],
