@@ -25,9 +25,9 @@ export class CachedSecrets implements Disposable {
     this.invalidate(key);
   }
 
+  /** Keeps the values, because a closing window cannot read SecretStorage, and its canceled runs still need their keys. */
   dispose(): void {
     this.subscription.dispose();
-    this.values.clear();
   }
 
   private invalidate(key: string): void {
