@@ -64,6 +64,8 @@ describe('the loss of a queue whose repair is interrupted', () => {
       await backUp();
 
       assert.equal(await readExitCode(), target === 'scratch' ? 7 : 0);
+      // Another server without a name could have had the same address.
+      assert.ok(await isKept());
     });
 
   it('is reported by the next backup, and only by that', async () => {

@@ -23,7 +23,7 @@ import { hasUnreadMessage } from './lastMessage';
 import { isStrayPoint } from './partialLosses';
 import { PartialLossTracker } from './partialLossTracker';
 import type { StreamFinding, StreamObservation, StreamVerdict } from './records';
-import { findReportedLoss, findUntiedLoss, isRepair, toPartialLoss } from './repairLosses';
+import { findReportedLoss, findUntiedLoss, isRepair, toPartialLoss, toPrecaution } from './repairLosses';
 import { sortSteps, type Run, type Step } from './replaySteps';
 
 /** An unbroken run of a stream's restore points between two resets. A restore of the lost messages resumes it. */
@@ -192,15 +192,16 @@ export class StreamReplay {
 
   private applyOrDefer(observation: StreamObservation): void {
     const { target, time, isRestored } = observation;
-    const isElsewhere =
-      target !== undefined &&
-      !isSameDeployment(target, this.deployment) &&
-      !mayBeSameServer(target, this.unfinishedRepair);
+    const isElsewhere = target !== undefined && !isSameDeployment(target, this.deployment);
+    const continuesRepair = isElsewhere && mayBeSameServer(target, this.unfinishedRepair);
     // No open reset protects the backups of a written-off stream. If the restored stream were lost before the next run,
     // that run would take the restore for a rehearsal, and prune could remove the only copy.
     const endsWriteOff = isRestored === true && this.current.isWrittenOff === true;
-    if (isElsewhere && !endsWriteOff) this.pending.push(observation);
-    else this.applyObservation(observation, this.rules.isJudged(this.tip?.time ?? this.lastSeen, time));
+    if (isElsewhere && !endsWriteOff && !continuesRepair) return void this.pending.push(observation);
+    const isJudged = this.rules.isJudged(this.tip?.time ?? this.lastSeen, time);
+    this.applyObservation(observation, isJudged);
+    const point = continuesRepair && isRepair(observation) && !isJudged ? this.findLastDataPoint() : undefined;
+    if (point !== undefined) this.tracker.add(toPrecaution(point, time));
   }
 
   private applyObservation(observation: StreamObservation, isJudged: boolean): void {
