@@ -49,7 +49,7 @@ describe('the command-line tool with sets in an archive storage class', () => {
     return [...sets.map((set) => [set.directory, set.condition]), ...unreadable].sort().map(([, state = '']) => state);
   }
 
-  it("warns if the target's copy of an older set that a stream needs is archived", async () => {
+  it("warns if the target's copy of an older set that a stream needs is archived, and fails if it is incomplete", async () => {
     await withClient(tool.url(), (_, jsm) => jsm.streams.add({ name: 'OTHER' }));
     try {
       const { set: old } = await backUp();
@@ -58,6 +58,9 @@ describe('the command-line tool with sets in an archive storage class', () => {
       mock.archive(directory);
       await backUp(1, '--stream', 'KV_settings');
       await assertAsksToThaw(['copy', 'latest', target], 0);
+
+      await s3.delete(`${directory}/${(await s3.keys(directory)).findLast((key) => key.endsWith('.s2'))}`);
+      assert.equal((await tool.run(location, ['copy', 'latest', target])).code, 1);
     } finally {
       await deleteStream(tool.url(), 'OTHER');
     }

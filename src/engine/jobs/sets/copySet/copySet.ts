@@ -182,7 +182,8 @@ async function assertIntactCopy({ source, sourceLocation, directory, files, sign
   const hashed = await inParallel(copied, 8, async (file) => {
     return { ...file, sha256: file.sha256 ?? (await sourceLocation.hashFile(source, file, signal)) };
   });
-  const [difference] = await checkFiles(directory, { files: hashed }, { signal });
+  const differences = await checkFiles(directory, { files: hashed }, { signal });
+  const difference = differences.find(({ problem }) => problem.code !== 'archived') ?? differences[0];
   if (difference === undefined) return;
   if (difference.problem.code === 'archived') throw difference.problem;
   const cause = (await isStandaloneCopy(directory, source))
