@@ -143,6 +143,8 @@ describe('object storage with a proxy', () => {
     await list();
     await list();
     assert.ok(proxy.requests.includes(blocked.address));
+    await blocked.stop();
+    await assert.rejects(list(), { message: /it denied the access through the proxy .* the bucket's policy/ });
   });
 
   const refusals: Record<string, () => unknown> = {

@@ -21,9 +21,12 @@ interface ProxySetting {
 /** Timeout in milliseconds after which a tunnel that is not open yet is closed. Its request normally fails earlier. */
 const tunnelTimeoutMs = 60_000;
 
-/** Error for a proxy that replied itself instead of connecting to the service. */
+/** Error for a proxy that replied itself instead of connecting to the service, or whose address the service may have denied. */
 class RefusalError extends Error {
-  constructor(readonly status: number | undefined) {
+  constructor(
+    readonly status: number | undefined,
+    readonly isFromService = false,
+  ) {
     super(`status ${status}`);
   }
 }
@@ -39,7 +42,7 @@ export class ProxyTransport {
   private readonly proxy: { url: URL; transport: HttpTransport } | undefined;
   /** The services, as `host:port`, whose last request through the proxy worked. They try the proxy first. */
   private readonly proxiedServices = new Set<string>();
-  /** The services whose last reply came directly. Their access policy may deny the proxy's address. */
+  /** The services that have replied directly. Their access policy may deny the proxy's address. */
   private readonly directServices = new Set<string>();
   /** The services whose direct TLS handshake gets as much time as it does without a proxy setting. */
   private readonly slowServices = new Set<string>();
@@ -73,7 +76,6 @@ export class ProxyTransport {
           return result;
         }
         const result = await this.sendThroughProxy(request, attempt, this.directServices.has(service));
-        this.directServices.delete(service);
         this.proxiedServices.add(service);
         return result;
       } catch (error) {
@@ -107,9 +109,10 @@ export class ProxyTransport {
   ): Promise<{ response: HttpResponse }> {
     if (this.proxy === undefined) throw new Error('the proxy is not valid');
     const result = await this.proxy.transport.handle(request, options);
-    if (!isProxyReply(result.response) && !(wasDirect && result.response.statusCode === 403)) return result;
+    const isRefusal = isProxyReply(result.response);
+    if (!isRefusal && !(wasDirect && result.response.statusCode === 403)) return result;
     (result.response.body as IncomingMessage).destroy();
-    throw new RefusalError(result.response.statusCode);
+    throw new RefusalError(result.response.statusCode, !isRefusal);
   }
 
   /** Returns the cause and the next step. Never quotes the setting, because it can contain a password. */
@@ -124,6 +127,8 @@ export class ProxyTransport {
         ? `${proxy} requires a user name and password. Add them to the URL in ${source}.`
         : `${proxy} rejected the user name or password. Correct them in ${source}.`;
     }
+    if (error instanceof RefusalError && error.isFromService)
+      return `it denied the access through ${proxy}. Check the credentials, and that the bucket's policy allows the proxy.`;
     if (error instanceof RefusalError)
       return `${proxy} did not connect to it (${error.message}). Check the endpoint, and that the proxy allows it.`;
     if (isCertificateError(error))
