@@ -57,6 +57,13 @@ export const intendedDifferences: readonly IntendedDifference[] = [
   },
   {
     releases: ['0.8.0'],
+    // 0.8.0 restored no stream at all.
+    title: /, restore, a leaf node .*, running publishers/,
+    fault: /interest stream, .* delivers wrongly/,
+    sentence: 'Behind such a leaf node, the stream cannot be closed, so the plan says to stop its publishers.',
+  },
+  {
+    releases: ['0.8.0'],
     title: /^a template .*, its \.json file/,
     fault: /exits with 0 instead|also creates \w+ ORDERS_DEV$|no longer creates \w+ (?!ORDERS_DEV$|BASE$)/,
     sentence: "With 0.8.0, such a file was an error, or was deployed under its placeholder's name.",
