@@ -47,8 +47,9 @@ export class MemoryDriver implements HistoryDriver {
   readonly failingStreams = new Set<string>();
   /** The stream and the kind of each finding that the last backup has reported. */
   lastRevealed: string[] = [];
+  /** Increase this to restart the server with its disk. */
+  serverStarts = 0;
   private now = Date.UTC(2026, 0, 1);
-  private serverStarts = 0;
   private readonly streams = new Map<string, MemoryStream>();
   private readonly uncomparedSets = new Set<string>();
   /** The time at which a prune first saw each entry of a log. It stands in for the time of the entry's file. */
@@ -62,11 +63,6 @@ export class MemoryDriver implements HistoryDriver {
   startDay(): Promise<void> {
     this.now += dayMs;
     return Promise.resolve();
-  }
-
-  /** Restarts the server with its disk. */
-  restart(): void {
-    this.serverStarts += 1;
   }
 
   change(change: ServerChange): Promise<void> {
