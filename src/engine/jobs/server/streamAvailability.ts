@@ -83,12 +83,17 @@ export async function readAvailability(api: JetStreamApi, stream: string): Promi
 }
 
 /**
- * Returns whether a stream is the partial leftover of a failed restore. Such a stream has a leader but no other
- * replicas, and is always listed under `missing`.
+ * Returns whether the stream has a leader and no other replicas, as a partially restored stream does regardless of its
+ * configuration.
  */
-async function isUnlisted(api: JetStreamApi, { config, cluster }: StreamInfo): Promise<boolean> {
-  if (!api.rules.failedRestoreLeavesPartialStream || cluster?.replicas.length !== 0) return false;
-  return (await api.listStreams()).missing.includes(config.name);
+export function isLeaderOnlyReplica({ cluster }: StreamInfo): boolean {
+  return cluster?.leader !== undefined && cluster.replicas.length === 0;
+}
+
+/** Returns whether a stream is the partial leftover of a failed restore, which is always listed under `missing`. */
+async function isUnlisted(api: JetStreamApi, info: StreamInfo): Promise<boolean> {
+  if (!api.rules.failedRestoreLeavesPartialStream || !isLeaderOnlyReplica(info)) return false;
+  return (await api.listStreams()).missing.includes(info.config.name);
 }
 
 /**

@@ -8,6 +8,8 @@ import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/upload
 import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { RunEvent } from '../../../../src/engine/progress';
 import type { RestoreResult } from '../../../../src/engine/results/runResults';
+import { usePublishers } from '../../../support/application/usePublishers';
+import { readPayloads } from '../../../support/engine/replaceRun';
 import { createBigStream } from '../../../support/streams/bigStream';
 import { eachCluster } from '../../../support/servers/cluster';
 import {
@@ -37,6 +39,9 @@ eachCluster('a restore that fails', (cluster, version) => {
   let folder: string;
   let set: string;
   let relay: Relay | undefined;
+  /** The kinds of stream requests that have passed the relay, such as `DELETE`. */
+  let requests: string[] = [];
+  const startPublishers = usePublishers();
 
   const withClusterClient = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(cluster().url, body);
   const listStreamNames = () => withClusterClient(async (_, jsm) => await jsm.streams.names().next());
@@ -68,8 +73,12 @@ eachCluster('a restore that fails', (cluster, version) => {
   /**
    * Starts a throttled relay to the first server, so that a restore can be canceled, stalled or disconnected midway.
    */
-  const startThrottledRelay = async (bytesPerSecond: number) =>
-    (relay = await startRelay({ target: new URL(cluster().url).host, bytesPerSecond }));
+  async function startThrottledRelay(bytesPerSecond: number): Promise<Relay> {
+    requests = [];
+    const hold = (bytes: Buffer) =>
+      void requests.push(...(bytes.toString('latin1').match(/(?<=PUB \$JS\.API\.STREAM\.)[A-Z]+/g) ?? []));
+    return (relay = await startRelay({ target: new URL(cluster().url).host, bytesPerSecond, hold }));
+  }
 
   async function cancelMidUpload(confirmedDeletions: string[]): Promise<RestoreResult> {
     const slowRelay = await startThrottledRelay(slowBytesPerSecond);
@@ -128,7 +137,13 @@ eachCluster('a restore that fails', (cluster, version) => {
     await assertRestoreSucceeds();
   });
 
-  it('because it was canceled is cleaned up if requested @quick', () => assertCleanedUp(cancelMidUpload, 'cancelled'));
+  it('because it was canceled is cleaned up if requested @quick', () =>
+    assertCleanedUp(async (confirmed) => {
+      const result = await cancelMidUpload(confirmed);
+      // A listing waits 4 s for the leftover, in which its other replicas can start to accept messages.
+      assert.doesNotMatch(requests.join(' '), /RESTORE.*LIST.*DELETE/);
+      return result;
+    }, 'cancelled'));
 
   it('because it was canceled before the server replied is cleaned up if requested', () =>
     assertCleanedUp(cancelImmediately, 'cancelled'));
@@ -143,6 +158,18 @@ eachCluster('a restore that fails', (cluster, version) => {
         assert.deepEqual(
           [stream?.error, stream?.outcome, stream?.compared, stream?.leftBehind],
           [undefined, 'restored', 'equal', 'nothing'],
+        );
+      });
+
+    for (const confirmed of [[], ['BIG']])
+      it(`because the connection was lost keeps the messages that its other replicas accept ${confirmed.length > 0 ? 'with' : 'without'} a confirmation`, async () => {
+        const publishers = await startPublishers(cluster().url, ['big']);
+        await disconnectMidUpload(confirmed);
+        const acknowledged = (await publishers.finish()).get('big') ?? [];
+        const stored = new Set(await readPayloads(cluster().url, 'BIG'));
+        assert.deepEqual(
+          acknowledged.filter((payload) => !stored.has(payload)),
+          [],
         );
       });
   }

@@ -8,6 +8,7 @@ import type { FailedRestore, LeftByRestore } from '../../../results/recoveryResu
 import { raceWithAbort } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
 import { countOf } from '../../../util/text/format';
+import { isLeaderOnlyReplica } from '../../server/streamAvailability';
 import { queryReplica } from './discoverStreams';
 import { ServerStatusTracker, serverNameOf } from './serverStatusTracker';
 
@@ -120,14 +121,6 @@ async function collectEvidence(
     }
   });
   return evidence;
-}
-
-/**
- * Returns whether the stream has a leader and no other replicas, as a partially restored stream does regardless of its
- * configuration.
- */
-function isLeaderOnlyReplica({ cluster }: StreamInfo): boolean {
-  return cluster?.leader !== undefined && cluster.replicas.length === 0;
 }
 
 /**
