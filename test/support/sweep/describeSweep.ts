@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { isDeepStrictEqual } from 'node:util';
 import { withoutServerMetadata } from '../../../src/engine/config/text/canonicalJson';
 import { messageOf } from '../../../src/engine/errors';
 import type { JsonObject } from '../../../src/engine/model';
@@ -145,9 +144,7 @@ async function runDisturbed(
   await followAdvice(site, job, last, position % 2 === 0 ? 'finish' : 'roll-back');
   await site.assertNoRecord();
   await job.load?.(site);
-  const account = await readAccount(site);
-  if (!isDeepStrictEqual(account, reference.account)) site.transcript.push(...(await describeWorkers(site)));
-  assert.deepEqual(account, reference.account);
+  assert.deepEqual(await readAccount(site), reference.account);
   // A killed restore cannot record that it has recreated the consumers. If they drain a queue before the next backup, that
   // backup has reason to doubt, and keeps the earlier one.
   if (fault === 'a kill') assertQuiet(await site.succeed('backup'));
@@ -209,27 +206,15 @@ async function readAccount({ url }: SweepSite): Promise<object> {
       account[name] = {
         config: toComparable((await jsm.streams.info(name)).config),
         messages: messages.map(({ subject, body }) => `${subject} ${atob(body)}`),
-        consumers: (await jsm.consumers.list(name).next()).map(({ config, num_pending, num_ack_pending }) => ({
+        consumers: (await jsm.consumers.list(name).next()).map(({ config, delivered, num_ack_pending }) => ({
           config: toComparable(config),
-          backlog: num_pending + num_ack_pending,
+          // `num_pending` counts the messages on the consumer's leader, whose replica of the stream may still be catching up.
+          backlog: messages.filter(({ seq }) => seq > delivered.stream_seq).length + num_ack_pending,
         })),
       };
     }
     return account;
   });
-}
-
-/** Shows whether a wrong backlog is only a wrong count, or a loss. Consumes the messages. */
-async function describeWorkers({ url }: SweepSite): Promise<string[]> {
-  const describe = (name: string) =>
-    withClient(url, async (nc) => {
-      const consumer = await nc.jetstream().consumers.get(name, 'worker');
-      const { delivered, cluster } = await consumer.info();
-      const received: number[] = [];
-      for await (const { seq } of await consumer.fetch({ max_messages: 100, expires: 2000 })) received.push(seq);
-      return JSON.stringify({ name, delivered, cluster, received });
-    });
-  return await inParallel(Object.keys(workedStreams), 1, (name) => describe(name).catch(messageOf));
 }
 
 /** The server's own metadata depends on whether a stream was created, updated or restored. */
