@@ -48,3 +48,41 @@ describe('the leftover of an upload that replies late', () => {
     assert.equal(await removeLateLeftover('silent'), false);
   });
 });
+
+describe('the part that the server of a failed upload reports while other replicas may accept messages', () => {
+  /** Returns whether the stream is deleted. After the first reply, a new leader replies, which has a publisher's message. */
+  async function removePart(millisecondsSinceFailure: number, replicas = 3): Promise<boolean> {
+    const part = {
+      config: { ...config, num_replicas: replicas },
+      state: buildStreamState({ first: 1, last: 12 }),
+      cluster: { leader: 'n1' },
+    };
+    const live = { config, state: buildStreamState({ first: 1, last: 31 }), cluster: { ...cluster, leader: 'n3' } };
+    const replies = [part];
+    const request = () => Promise.resolve(Buffer.from(JSON.stringify(replies.shift() ?? live)));
+    const api = {
+      clustered: true,
+      rules: {},
+      connection: { apiSubject: () => '', request },
+      deleteStream: () => Promise.resolve(),
+    };
+    const summary = { ...toStreamState(archived), consumers: [], format: 'v2' };
+    const failureTime = performance.now() - millisecondsSinceFailure;
+    return await removeUpload(
+      api as unknown as JetStreamApi,
+      { config, summary, source: { state: archived } } as unknown as PlannedUpload,
+      {
+        failureTime,
+        isConfirmed: true,
+        assertOwner: () => Promise.resolve(),
+        ctx: createContext(),
+      } as unknown as Cleanup,
+    );
+  }
+
+  it('is deleted before an election can end', async () => assert.equal(await removePart(0), true));
+
+  it('is not trusted later', async () => assert.equal(await removePart(9990), false));
+
+  it("is not mistaken for a client's stream with one replica", async () => assert.equal(await removePart(0, 1), false));
+});

@@ -14,6 +14,7 @@ import type { UploadedStream } from '../../plan/copyUpload';
 import { createCompletionStep } from '../../plan/partialStreams';
 import { findBackupPath, type PlannedUpload, type RestorePlan } from '../../plan/restorePlan';
 import { classifyLeftover, isLoadedFromExistingFiles } from './classifyLeftover';
+import { outlastFailedServer } from './hiddenReplicas';
 import { awaitEndOfRestore, removeUpload, type Cleanup } from './removeUpload';
 
 /**
@@ -35,12 +36,16 @@ export async function cleanUpFailedRestore(
   const leftover = classifyLeftover(failure, upload.summary.format, api.clustered);
   if (leftover === 'nothing') return leftover;
   const stream = upload.config.name;
+  const failureTime = performance.now();
+  // After a stall, the server still stores the rest of the block that it was reading.
+  const isStall = isStalledRestore(failure.error);
+  // A cluster keeps waiting for the next chunk, and then deletes any stream of that name, even the next upload.
+  const isAbandoned = api.clustered && isOutage(failure.error) && leftover !== 'all';
   const check = async (): Promise<LeftBehind | StreamInfo> => {
-    // After a stall, the server still stores the rest of the block that it was reading.
-    if (isStalledRestore(failure.error)) await awaitEndOfRestore(api, upload);
-    // A cluster keeps waiting for the next chunk, and then deletes any stream of that name, even the next upload.
-    else if (api.clustered && isOutage(failure.error) && leftover !== 'all')
-      await awaitEndOfRestore(api, upload, { mayBeHidden: true });
+    if (isStall || isAbandoned) {
+      await awaitEndOfRestore(api, upload, { mayBeHidden: !isStall });
+      await outlastFailedServer(api, upload, failureTime);
+    }
     const found = (await api.findStream(stream)) ?? ((await isAssignedInCluster(api, stream)) ? 'name' : undefined);
     if (found === undefined) return leftover === 'all' ? 'unknown' : 'nothing';
     if (found === 'name') return leftover === 'part' ? 'name' : 'unknown';
@@ -55,7 +60,9 @@ export async function cleanUpFailedRestore(
     const found = await withRetries(signal, check);
     if (found !== 'name' && found !== 'partial') return found;
     // A removal ends its pause before it reports a cancellation.
-    const isRemoved = await withRetries(neverAborted, () => removeUpload(api, upload, cleanup)).catch(() => false);
+    const isRemoved = await withRetries(neverAborted, () =>
+      removeUpload(api, upload, { ...cleanup, failureTime }),
+    ).catch(() => false);
     return isRemoved ? 'nothing' : await check();
   } catch {
     return 'unknown';

@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { isClosedUpload } from '../../../../config/names/pausedSubject';
 import { BackupError, isBackupError, toBackupError } from '../../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../../model';
@@ -11,22 +10,12 @@ import { deleteStreamIfUnchanged } from '../../../safety/deleteStreamIfUnchanged
 import { IntakePause, restoreOriginalSubjects } from '../../../safety/intakePause';
 import { toFingerprint, type StreamFingerprint } from '../../../safety/streamFingerprint';
 import { retryRequest } from '../../../server/retryRequest';
-import {
-  awaitStreamLeader,
-  isLeaderOnlyReplica,
-  readAvailability,
-  type StreamAvailability,
-} from '../../../server/streamAvailability';
+import { awaitStreamLeader, readAvailability } from '../../../server/streamAvailability';
 import type { ServerTarget } from '../../../server/withApi';
 import { holdsOnlyArchiveData } from '../../plan/archiveData';
 import type { PlannedUpload } from '../../plan/restorePlan';
 import { FinalStateDetector, finalStatePollIntervalMs } from './finalStateDetector';
-
-/**
- * Time after a restore request in which its server replies for the stream, even if the restore has failed and the other replicas
- * have elected a leader (`lostQuorumInterval` in `jsStreamInfoRequest`).
- */
-const preferredServerReplyMs = 10_000;
+import { readPartBeforeElection } from './hiddenReplicas';
 
 export interface Cleanup {
   target: ServerTarget;
@@ -37,6 +26,8 @@ export interface Cleanup {
    * stream that a client creates in its place. Only 2.15 leaves such a part, and its sourcing streams detect a new origin.
    */
   mirroredSeq?: bigint | undefined;
+  /** Time at which the upload failed, on the `performance.now()` clock. */
+  failureTime?: number;
   assertOwner: (api: JetStreamApi) => Promise<void>;
   ctx: OperationContext;
 }
@@ -53,14 +44,9 @@ export async function removeUpload(api: JetStreamApi, upload: PlannedUpload, cle
   const isClosed = upload.openConfig !== undefined;
   // The other replicas of a failed upload elect a leader, and then accept messages.
   const mayOpen = replicas > 1 && !isClosed && !isConfirmed;
-  const read = async (): Promise<StreamAvailability> => {
-    if (isClosed) return await readAvailability(api, name);
-    const reply = hasHiddenReplicas(api, upload) ? await readAvailability(api, name) : undefined;
-    // The restore has only just failed, or `awaitEndOfRestore` would have outlasted this reply. A listing would leave time for an election.
-    if (reply?.kind === 'available' && isLeaderOnlyReplica(reply.info)) return { ...reply, kind: 'unlisted' };
-    return await awaitStreamLeader(api, name, ctx.signal, mayOpen ? undefined : 0);
-  };
-  let found = await read();
+  const read = () =>
+    isClosed ? readAvailability(api, name) : awaitStreamLeader(api, name, ctx.signal, mayOpen ? undefined : 0);
+  let found = (await readPartBeforeElection(api, upload, cleanup.failureTime)) ?? (await read());
   // Only the reply "not found" shows that the name has no data. This request waits longer, so an election can end during it.
   if (found.kind !== 'deleted' && !('info' in found) && (await api.findStream(name)) !== undefined) {
     found = await read();
@@ -119,11 +105,9 @@ export async function pauseAndDelete(
  */
 export async function awaitEndOfRestore(
   api: JetStreamApi,
-  upload: PlannedUpload,
+  { config, summary }: PlannedUpload,
   { mayBeHidden = false } = {},
 ): Promise<void> {
-  const { config, summary } = upload;
-  const silenceTime = performance.now() + preferredServerReplyMs;
   // A server does not recover an incomplete archive, so its size adds no time.
   const detector = new FinalStateDetector(mayBeHidden ? { ...summary, uncompressedBytes: 0 } : summary);
   await poll(() => api.findStream(config.name), {
@@ -133,12 +117,6 @@ export async function awaitEndOfRestore(
       (info === undefined ? !mayBeHidden : Date.parse(info.state.lastTime) > Date.parse(info.created)) ||
       detector.recordAndCheckFinal(info?.state),
   });
-  if (hasHiddenReplicas(api, upload)) await delay(Math.max(0, silenceTime - performance.now()));
-}
-
-/** Returns whether the server of a failed upload replies with its own part, while the other replicas may accept messages. */
-function hasHiddenReplicas(api: JetStreamApi, { config, summary, openConfig }: PlannedUpload): boolean {
-  return api.clustered && (config.num_replicas ?? 1) > 1 && summary.format === 'v2' && openConfig === undefined;
 }
 
 export function isDisposable({ config, state }: StreamInfo, upload: PlannedUpload): boolean {
