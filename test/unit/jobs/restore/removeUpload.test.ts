@@ -55,7 +55,7 @@ describe('the part that the server of a failed upload reports while other replic
     const part = {
       config: { ...config, num_replicas: replicas },
       state: buildStreamState({ first: 1, last: 12 }),
-      cluster: { leader: 'n1' },
+      cluster: { name: 'east', leader: 'n1' },
     };
     const live = { config, state: buildStreamState({ first: 1, last: 31 }), cluster: { ...cluster, leader: 'n3' } };
     const replies = [part];
