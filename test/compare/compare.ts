@@ -10,11 +10,13 @@ import { listAccountCases } from './accounts/accountCases';
 import { compareCase, type CaseResult, type ComparedCase, type ComparedTool, type Outcome } from './compareCase';
 import { listFolderCases } from './folders/folderCases';
 import { intendedDifferences } from './intendedDifferences';
+import { listLocationCases } from './locations/locationCases';
 
 const parts: Record<string, (seed: number) => ComparedCase[]> = {
   cluster: (seed) => listAccountCases(3, seed),
   standalone: (seed) => listAccountCases(1, seed),
   folders: listFolderCases,
+  locations: listLocationCases,
 };
 
 const usage = `Usage: npm run compare -- <commit> [--part ${Object.keys(parts).join('|')}] [--seed N] [--grep PATTERN] [--lanes N] [--with <commit>]`;

@@ -13,6 +13,7 @@ const dimensions = {
     'the documented role',
     'that role for named streams',
     'a leaf node that forwards only that role',
+    'a leaf node that withholds a request',
     'just enough streams',
     'just enough storage',
     'just enough max_ha_assets',
@@ -26,10 +27,14 @@ const dimensions = {
   afterward: ['new leaders', 'a crash'],
 } as const;
 
+const changeRequests = ['STREAM.CREATE', 'STREAM.UPDATE', 'STREAM.DELETE', 'STREAM.SNAPSHOT', 'STREAM.RESTORE'];
+
 export interface Situation extends Combination<typeof dimensions> {
   /** With more than one, the servers are a cluster. */
   replicas: number;
   shapes: StreamShape[];
+  /** The request that a leaf node does not forward, although the command's role has it. */
+  withheld: string | undefined;
   /** Seed of the remaining choices, such as the step at which a run is killed. */
   seed: number;
 }
@@ -37,8 +42,9 @@ export interface Situation extends Combination<typeof dimensions> {
 /** Returns the cases in which a command returns a backup to an account. */
 export function listAccountCases(replicas: number, seed: number): ComparedCase<AccountOutcome>[] {
   const random = new SeededRandom(seed * 10 + replicas);
-  const isPossible = ({ command, surroundings, publishers }: Combination<typeof dimensions>) =>
+  const isPossible = ({ command, surroundings, publishers, earlier }: Combination<typeof dimensions>) =>
     (replicas > 1 || !/max_ha_assets|load balancer/.test(surroundings)) &&
+    (earlier === 'no killed run' || !surroundings.includes('withholds')) &&
     // A replace removes the messages from before its pause, so none of them is owed.
     (command !== 'replace' || publishers === 'stopped publishers');
   return coverPairs(dimensions, random, isPossible).map((combination) => {
@@ -51,9 +57,12 @@ export function listAccountCases(replicas: number, seed: number): ComparedCase<A
       // In a cluster, a hundred consumers cost as much as the rest of the account.
       hasHundredConsumers: replicas === 1 || random.oneIn(8),
     });
-    const situation = { ...combination, replicas, shapes, seed: random.intBelow(2 ** 31) };
+    const withheld = surroundings.includes('withholds') ? random.pick(changeRequests) : undefined;
+    const situation = { ...combination, replicas, shapes, withheld, seed: random.intBelow(2 ** 31) };
     return {
-      title: Object.values(combination).join(', '),
+      title: Object.values(combination)
+        .join(', ')
+        .replace('a request', withheld ?? ''),
       run: (tool) => runSituation(situation, tool),
       isFlawless: ({ faults }) => faults.length === 0,
       findRegressions: findAccountRegressions,

@@ -14,7 +14,7 @@ import { writeContextFiles } from '../../support/vscode/contextFiles';
 import type { ComparedTool } from '../compareCase';
 import { withPlainClient } from './accountClient';
 import type { Situation } from './accountCases';
-import { buildLeafConfig, buildServerConfig, findMaxHaAssets, hubDomain } from './serverConfig';
+import { buildLeafConfig, buildServerConfig, findMaxHaAssets, hasLeafNode, hubDomain } from './serverConfig';
 
 /** An event during a run of the tool. */
 export interface Disturbance {
@@ -59,8 +59,8 @@ export class AccountSite {
   }
 
   private async start(): Promise<void> {
-    const { version, replicas, surroundings } = this.situation;
-    const domain = surroundings === 'a leaf node that forwards only that role' ? hubDomain : undefined;
+    const { version, replicas } = this.situation;
+    const domain = hasLeafNode(this.situation) ? hubDomain : undefined;
     const maxHaAssets = findMaxHaAssets(this.situation);
     const options = { version, config: buildServerConfig(this.situation), maxHaAssets, ...(domain && { domain }) };
     this.servers = replicas > 1 ? [...(await startCluster(options)).servers] : [await startNatsServer(options)];

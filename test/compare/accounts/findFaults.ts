@@ -81,6 +81,13 @@ export async function findFaults(account: UsedAccount): Promise<AccountFault[]> 
     await check(`${label} fails at first`, () => assert.ok(codes[0] === 0, `exit code ${codes[0]}`), true);
     await check(`${label} fails`, () => assert.ok(codes.at(-1) === 0, `exit code ${codes.at(-1)}`));
   }
+  // A command that cannot work must find that out before it pauses a stream.
+  if (situation.withheld !== undefined && failed.length > 0)
+    await check(
+      'A failing command rejects publishers',
+      () => assert.doesNotMatch(site.transcript.join(), /Publishers were rejected/),
+      false,
+    );
   await check('An operation is unfinished', () => assertNone(operations.map(({ stream }) => stream)));
   await check('A temporary stream remains', async () => {
     const names = await settle(() => listStreamNames(nc));

@@ -18,9 +18,12 @@ export function buildServerConfig(situation: Situation): string {
     // On a busy machine, a client can need more than the default of 2 seconds to log in.
     'authorization { timeout: 60 }',
   ];
-  if (situation.surroundings === 'a leaf node that forwards only that role')
-    lines.push('leafnodes { listen: "127.0.0.1:-1" }');
+  if (hasLeafNode(situation)) lines.push('leafnodes { listen: "127.0.0.1:-1" }');
   return lines.join('\n');
+}
+
+export function hasLeafNode({ surroundings }: Situation): boolean {
+  return surroundings.startsWith('a leaf node');
 }
 
 /** Returns the number of Raft groups that the account needs on each server, if the cluster is limited to that. */
@@ -31,10 +34,11 @@ export function findMaxHaAssets({ surroundings, shapes }: Situation): number | u
   return shapes.length + consumers + 2;
 }
 
-/** Returns the configuration of a leaf node that forwards only those requests which the command's role needs. */
+/** Returns the configuration of a leaf node that forwards at most those requests which the command's role needs. */
 export function buildLeafConfig(situation: Situation, hub: NatsServer): string {
   const toVerb = (subject: string) => subject.replace(/(\.[*>])+$/, '');
   const needed = new Set(listRoleSubjects(situation).map(toVerb));
+  needed.delete(`$JS.API.${situation.withheld}`);
   const denied = [...new Set(documentedRoles.flatMap(publishSubjectsOf))]
     .filter((subject) => !needed.has(toVerb(subject)))
     .map((subject) => subject.replace('$JS.API', `$JS.${hubDomain}.API`));

@@ -8,15 +8,21 @@ type Restore = 'inProgress' | 'done';
 /** An address, which includes everything below it, or a pattern for keys. */
 type Objects = string | RegExp;
 
-export interface ArchiveMock {
+export interface ArchiveMock extends ArchiveRules {
   /** The proxy. Pass its `endpoint` to the engine. `inject` would remove the mock. */
   readonly proxy: FaultyProxy;
+}
+
+interface ArchiveRules {
+  /** Applies the rules to the requests of a proxy. */
+  readonly hook: FaultHook;
   /** How listings treat a request for the restore status. Amazon S3 reports it. */
   restoreStatus: 'reported' | 'ignored' | 'rejected';
   /** Moves objects to a storage class. With `INTELLIGENT_TIERING`, they are in its Archive Access tier. */
-  archive(objects: Objects, storageClass?: StorageClass): void;
+  readonly archive: (objects: Objects, storageClass?: StorageClass) => void;
   /** Acts like RestoreObject. By default, the restore has finished. */
   thaw(objects: Objects, restore?: Restore): void;
+  reset(): void;
 }
 
 const expiry = new Date('2100-01-01T00:00:00Z');
@@ -24,16 +30,17 @@ const expiry = new Date('2100-01-01T00:00:00Z');
 /** Starts the proxy for the suite, and resets it before each test. Call this after `useS3Server`. */
 export function useArchiveMock(server: { readonly endpoint: string }): ArchiveMock {
   const proxy = useFaultyProxy(server);
+  const rules = createArchiveRules();
+  beforeEach(() => {
+    rules.reset();
+    proxy().inject(rules.hook);
+  });
+  return Object.defineProperty(rules, 'proxy', { get: proxy }) as ArchiveMock;
+}
+
+export function createArchiveRules(): ArchiveRules {
   const classes: [Objects, StorageClass][] = [];
   const restores: [Objects, Restore][] = [];
-  const mock: ArchiveMock = {
-    get proxy() {
-      return proxy();
-    },
-    restoreStatus: 'reported',
-    archive: (objects, storageClass = 'GLACIER') => void classes.push([objects, storageClass]),
-    thaw: (objects, restore = 'done') => void restores.push([objects, restore]),
-  };
 
   function editListing(reply: Reply, reportsRestores: boolean): Reply {
     const text = String(reply.body);
@@ -73,11 +80,16 @@ export function useArchiveMock(server: { readonly endpoint: string }): ArchiveMo
     };
   };
 
-  beforeEach(() => {
-    classes.length = restores.length = 0;
-    mock.restoreStatus = 'reported';
-    proxy().inject(hook);
-  });
+  const mock: ArchiveRules = {
+    hook,
+    restoreStatus: 'reported',
+    archive: (objects, storageClass = 'GLACIER') => void classes.push([objects, storageClass]),
+    thaw: (objects, restore = 'done') => void restores.push([objects, restore]),
+    reset() {
+      classes.length = restores.length = 0;
+      mock.restoreStatus = 'reported';
+    },
+  };
   return mock;
 }
 

@@ -79,19 +79,8 @@ export function useObjectStore<Store extends ObjectStore>(start: () => Promise<S
     configureStorage(undefined);
     await running?.stop();
   });
-  const envWith: S3Server['envWith'] = ({ endpoint = server().endpoint, credentials = server().credentials }) => ({
-    AWS_ENDPOINT_URL: endpoint,
-    AWS_ENDPOINT_URL_S3: endpoint,
-    AWS_IGNORE_CONFIGURED_ENDPOINT_URLS: 'false',
-    AWS_REGION: testRegion,
-    AWS_ACCESS_KEY_ID: credentials.accessKeyId,
-    AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
-    AWS_SESSION_TOKEN: '',
-    AWS_PROFILE: '',
-    AWS_CONFIG_FILE: join(repositoryRoot, 'out', 'no-aws-config'),
-    AWS_SHARED_CREDENTIALS_FILE: join(repositoryRoot, 'out', 'no-aws-credentials'),
-    AWS_EC2_METADATA_DISABLED: 'true',
-  });
+  const envWith: S3Server['envWith'] = ({ endpoint = server().endpoint, credentials = server().credentials }) =>
+    buildS3Env(endpoint, credentials);
   return {
     get endpoint() {
       return server().endpoint;
@@ -139,7 +128,24 @@ export function useObjectStore<Store extends ObjectStore>(start: () => Promise<S
   };
 }
 
-function objectOf(path: string): { Bucket: string; Key: string } {
+/** Returns the variables that direct a child process to a server, and away from the developer's AWS files. */
+export function buildS3Env(endpoint: string, credentials: S3Credentials): Record<string, string> {
+  return {
+    AWS_ENDPOINT_URL: endpoint,
+    AWS_ENDPOINT_URL_S3: endpoint,
+    AWS_IGNORE_CONFIGURED_ENDPOINT_URLS: 'false',
+    AWS_REGION: testRegion,
+    AWS_ACCESS_KEY_ID: credentials.accessKeyId,
+    AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
+    AWS_SESSION_TOKEN: '',
+    AWS_PROFILE: '',
+    AWS_CONFIG_FILE: join(repositoryRoot, 'out', 'no-aws-config'),
+    AWS_SHARED_CREDENTIALS_FILE: join(repositoryRoot, 'out', 'no-aws-credentials'),
+    AWS_EC2_METADATA_DISABLED: 'true',
+  };
+}
+
+export function objectOf(path: string): { Bucket: string; Key: string } {
   const { bucket, key } = parseS3Address(path);
   return { Bucket: bucket, Key: key };
 }

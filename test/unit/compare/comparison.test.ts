@@ -4,6 +4,7 @@ import { compareCase, type ComparedCase } from '../../compare/compareCase';
 import { coverPairs } from '../../compare/coverPairs';
 import { findFolderDifferences } from '../../compare/folders/folderCases';
 import { intendedDifferences } from '../../compare/intendedDifferences';
+import { findLocationRegressions } from '../../compare/locations/locationCases';
 import { readPage } from '../../support/manual';
 import { SeededRandom } from '../../support/mutation/seededRandom';
 
@@ -86,6 +87,23 @@ describe('the comparison with a release', () => {
         'apply also creates D',
         'apply no longer creates C',
       ],
+    );
+  });
+
+  it("reports a location's new failures, hidden problems and lost messages, but no improvement", () => {
+    const toLocationOutcome = (codes: Record<string, number>, restored: Record<string, number>) => ({
+      summary: '',
+      transcript: '',
+      steps: new Map(
+        Object.entries(codes).map(([step, exitCode]) => [step, { exitCode, output: '', isCheck: step === 'status' }]),
+      ),
+      restored: new Map(Object.entries(restored)),
+    });
+    const released = toLocationOutcome({ copy: 0, status: 4, prune: 1 }, { A: 2, B: 0 });
+    const current = toLocationOutcome({ copy: 1, status: 0, prune: 0 }, { A: 1, B: 2 });
+    assert.deepEqual(
+      [...findLocationRegressions(current, [released]).keys()],
+      ['copy now fails', 'status no longer fails', 'A has fewer messages'],
     );
   });
 

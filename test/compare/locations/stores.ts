@@ -1,0 +1,83 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { PutObjectCommand } from '@aws-sdk/client-s3';
+import { createCertificate } from '../../support/servers/network/certificates';
+import { startHttpProxy, startTlsFront } from '../../support/servers/network/httpProxy';
+import { startRelay } from '../../support/servers/network/relay';
+import { createArchiveRules } from '../../support/storage/archiveMock';
+import { startFaultyProxy } from '../../support/storage/faultyProxy';
+import { startMinio } from '../../support/storage/minio';
+import { buildS3Env, objectOf } from '../../support/storage/s3Server';
+import { testBucket } from '../../support/storage/storeProcess';
+import type { History } from './locationCases';
+
+/** The storage of a location and its copy. */
+export interface Store {
+  /** The path or address below which the locations are. */
+  root: string;
+  /** The variables with which the tool reaches the storage. */
+  env: NodeJS.ProcessEnv;
+  /** Replaces the content of an existing file. */
+  overwrite(path: string, content: string): Promise<void>;
+  /** Moves a set to an archive storage class, if there is one. */
+  archive?(set: string): void;
+  /** Runs a command under the faults of the network. */
+  disturb<T>(command: () => Promise<T>): Promise<T>;
+  close(): Promise<void>;
+}
+
+/** Number of the request of each command at which the direct route is down for a moment. */
+const interruptedRequest = 3;
+const outageMs = 1000;
+
+export function openFolder(home: string): Store {
+  return {
+    root: home,
+    env: {},
+    overwrite: (path, content) => Promise.resolve(writeFileSync(path, content, { flag: 'r+' })),
+    disturb: (command) => command(),
+    close: () => Promise.resolve(),
+  };
+}
+
+/** Starts MinIO behind TLS, because only `https` endpoints use a proxy. */
+export async function openBucket(home: string, network: History['network']): Promise<Store> {
+  const minio = await startMinio();
+  const authority = createCertificate('authority');
+  writeFileSync(join(home, 'ca.pem'), authority.cert);
+  const certificate = createCertificate('s3', { issuer: authority, names: ['127.0.0.1'] });
+  const startRoute = async () => {
+    const faults = await startFaultyProxy(minio.endpoint);
+    return { faults, front: await startTlsFront(certificate, new URL(faults.endpoint).host) };
+  };
+  const [direct, proxied, proxy] = await Promise.all([startRoute(), startRoute(), startHttpProxy()]);
+  const link = await startRelay({ target: direct.front.address });
+  const { host } = new URL(link.url);
+  proxy.routes.set(host, proxied.front.address);
+
+  const { hook, archive } = createArchiveRules();
+  direct.faults.inject(hook);
+  proxied.faults.inject(network.endsWith('denies') ? () => 'denied' : hook);
+  return {
+    root: `s3://${testBucket}`,
+    env: {
+      ...buildS3Env(`https://${host}`, minio.credentials),
+      AWS_CA_BUNDLE: join(home, 'ca.pem'),
+      ...(network.includes('proxy') && { HTTPS_PROXY: `http://${proxy.address}` }),
+    },
+    overwrite: async (path, Body) => void (await minio.client.send(new PutObjectCommand({ ...objectOf(path), Body }))),
+    archive,
+    async disturb(command) {
+      let outage: Promise<void> | undefined;
+      direct.faults.inject((request) => {
+        if (network !== 'a steady link' && request.number === interruptedRequest) outage = link.dropFor(outageMs);
+        return hook(request);
+      });
+      return await command().finally(() => outage);
+    },
+    async close() {
+      await link.cut();
+      for (const each of [proxy, direct.front, direct.faults, proxied.front, proxied.faults, minio]) await each.stop();
+    },
+  };
+}
