@@ -61,13 +61,11 @@ class HistoryRun {
 
   async run(): Promise<LocationOutcome> {
     const { history, store, steps, restored } = this;
-    const [location, target] = [`${store.root}/backups`, `${store.root}/copies`];
-    const backup = [
-      'backup',
-      ...(history.kind === 'increments' ? ['--incremental'] : []),
-      ...(history.history === 'two jobs' ? ['--stream', 'ORDERS'] : []),
-    ];
-    await this.createHistory(location, target, backup);
+    const location = `${store.root}/backups`;
+    const target = `${store.root}/copies`;
+    const firstBackup = ['backup', ...(history.kind === 'increments' ? ['--incremental'] : [])];
+    const backup = [...firstBackup, ...(history.history === 'two jobs' ? ['--stream', 'ORDERS'] : [])];
+    await this.createHistory(location, target, firstBackup, backup);
 
     await this.publish('ORDERS', 2);
     for (const args of [backup, ['list'], ['status'], ['verify'], ['copy', 'latest', target]])
@@ -81,7 +79,12 @@ class HistoryRun {
   }
 
   /** Takes two backups. Unless there is one job, only the first one has the stream AUDIT. */
-  private async createHistory(location: string, target: string, laterBackup: string[]): Promise<void> {
+  private async createHistory(
+    location: string,
+    target: string,
+    firstBackup: string[],
+    laterBackup: string[],
+  ): Promise<void> {
     const { history, store, jsm } = this;
     const succeed = async (args: string[]) => {
       const { code, out } = await this.runTool([...args, '--json'], location);
@@ -93,7 +96,7 @@ class HistoryRun {
       // An increment needs a base that is much larger than itself.
       await this.publish(name, 100);
     }
-    const first = await succeed(laterBackup.filter((word) => word !== '--stream' && word !== 'ORDERS'));
+    const first = await succeed(firstBackup);
     const copy = history.target === 'an empty target' ? '' : await succeed(['copy', basename(first), target]);
     if (history.history === 'a deleted stream') await jsm.streams.delete('AUDIT');
     await this.publish('ORDERS', 2);
