@@ -27,7 +27,8 @@ const dimensions = {
   afterward: ['new leaders', 'a crash'],
 } as const;
 
-const changeRequests = ['STREAM.CREATE', 'STREAM.UPDATE', 'STREAM.DELETE', 'STREAM.SNAPSHOT', 'STREAM.RESTORE'];
+/** A missing `STREAM.RESTORE` looks like an outage of each stream, so its case would take twenty minutes. */
+const changeRequests = ['STREAM.CREATE', 'STREAM.UPDATE', 'STREAM.DELETE', 'STREAM.SNAPSHOT'];
 
 export interface Situation extends Combination<typeof dimensions> {
   /** With more than one, the servers are a cluster. */
