@@ -1,8 +1,10 @@
 import { StoreCompression } from 'nats';
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
 import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import type { StreamRestoreResult } from '../../../../src/engine/results/runResults';
+import { usePublishers } from '../../../support/application/usePublishers';
 import { useCleanUp } from '../../../support/disk/cleanUp';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
@@ -13,10 +15,11 @@ import {
   runReplace,
 } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
-import { eachCluster } from '../../../support/servers/cluster';
+import { eachCluster, startCluster } from '../../../support/servers/cluster';
 import { startNatsServer } from '../../../support/servers/natsServer';
 import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { natsServerVersions } from '../../../support/servers/tools';
+import { createBigStream } from '../../../support/streams/bigStream';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 const publish = (url: string, subject: string, body: string) =>
@@ -117,6 +120,47 @@ eachCluster('the rollback of a replace whose restore request gets no reply', (cl
     });
     assert.deepEqual([result.replaced?.now, result.replaced?.unfinished], ['onlyInBackup', true]);
     assert.deepEqual(await readPayloads(url, 'TAKEN'), ['new']);
+  });
+});
+
+describe('the rollback of a replace that left a partial stream in a cluster', () => {
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+  const startPublishers = usePublishers();
+
+  // The time of the election decides whether the rollback meets the failed server's reply. A unit test has the exact case.
+  it('keeps the messages that the other replicas accept', async () => {
+    const { url } = cleanUp(await startCluster({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    await createBigStream(url, { name: 'BIG', megabytes: 8, replicas: 3 });
+    await withClient(url, (_, jsm) => jsm.streams.update('BIG', { ...neverClosed, compression: StoreCompression.S2 }));
+    const source = await backUpStream(url, 'BIG', temp('sets'));
+    await withClient(url, (_, jsm) => jsm.streams.purge('BIG', { keep: 1 }));
+    const cancel = new AbortController();
+    let publishers: ReturnType<typeof startPublishers> | undefined;
+    let isCleanupHeld = false;
+    const hold = (bytes: Buffer) => {
+      if (relay.sent < 2_000_000 || isCleanupHeld) return undefined;
+      publishers ??= startPublishers(url, ['big']);
+      cancel.abort();
+      // The canceled upload gives up its own cleanup, and leaves the stream to the rollback.
+      isCleanupHeld = bytes.includes('STREAM.INFO');
+      return isCleanupHeld ? delay(2100) : undefined;
+    };
+    const relay: Relay = cleanUp(await startRelay({ target: new URL(url).host, hold, bytesPerSecond: 4e6 }), (each) =>
+      each.cut(),
+    );
+    const replace = await planReplace(relay.url, 'BIG', { source, safetyFolder: temp('safe') });
+
+    const result = await runReplace(replace, cancel.signal);
+
+    assert.equal(result.replaced?.now, 'putBack', JSON.stringify(result));
+    const acknowledged = (await (await publishers)?.finish())?.get('big') ?? [];
+    const saved = await readBackupPayloads(url, findSavedLeftover(result));
+    const kept = new Set([...saved, ...(await readPayloads(url, 'BIG'))]);
+    assert.deepEqual(
+      acknowledged.filter((payload) => !kept.has(payload)),
+      [],
+    );
   });
 });
 

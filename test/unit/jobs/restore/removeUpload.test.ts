@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { BackupError } from '../../../../src/engine/errors';
 import type { PlannedUpload } from '../../../../src/engine/jobs/restore/plan/restorePlan';
+import { deleteIfUnavailable } from '../../../../src/engine/jobs/restore/replace/rollBackReplacement';
 import { removeUpload, type Cleanup } from '../../../../src/engine/jobs/restore/upload/attempts/removeUpload';
+import type { SwapGuard } from '../../../../src/engine/jobs/safety/swapGuard';
 import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import { toStreamState } from '../../../../src/engine/nats/api/replies';
 import { createContext } from '../../../support/engine/engineRun';
@@ -85,4 +87,29 @@ describe('the part that the server of a failed upload reports while other replic
   it('is not trusted later', async () => assert.equal(await removePart(9990), false));
 
   it("is not mistaken for a client's stream with one replica", async () => assert.equal(await removePart(0, 1), false));
+
+  it('is not trusted by a rollback', async () => {
+    const failureTime = performance.now() - 9800;
+    const part = { config, state: buildStreamState({ first: 1, last: 12 }), cluster: { name: 'east', leader: 'n1' } };
+    const live = { config, state: buildStreamState({ first: 1, last: 31 }), cluster: { ...cluster, leader: 'n3' } };
+    const reply = () => (performance.now() - failureTime < 9990 ? part : live);
+    const api = {
+      clustered: true,
+      rules: { failedRestoreLeavesPartialStream: true },
+      connection: { apiSubject: () => '', request: () => Promise.resolve(Buffer.from(JSON.stringify(reply()))) },
+      listStreams: () => Promise.resolve({ missing: [config.name] }),
+      readConsumerListing: () => Promise.resolve({ consumers: [], missing: [] }),
+      streamInfo: () => Promise.resolve(live),
+      deleteStream: () => Promise.resolve(),
+    };
+    const summary = { ...toStreamState(archived), consumers: [], format: 'v2' };
+    const found = await deleteIfUnavailable(
+      api as unknown as JetStreamApi,
+      { assertOwner: () => Promise.resolve() } as unknown as SwapGuard,
+      { config, summary, source: { state: archived } } as unknown as PlannedUpload,
+      failureTime,
+      createContext(),
+    );
+    assert.equal(found?.info, live);
+  });
 });

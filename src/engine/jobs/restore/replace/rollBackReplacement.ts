@@ -14,11 +14,12 @@ import type { SwapGuard } from '../../safety/swapGuard';
 import { unavailableStreamError } from '../../server/findAssignedStream';
 import { ServerMismatchError } from '../../server/knownServer';
 import { isOutage } from '../../server/outages';
-import { awaitStreamLeader } from '../../server/streamAvailability';
+import { awaitStreamLeader, readAvailability } from '../../server/streamAvailability';
 import { withApi } from '../../server/withApi';
 import { startsWithArchiveData } from '../plan/archiveData';
 import { describeMqttRestart } from '../plan/effects/mqttWarnings';
 import type { EmptyOriginal, PlannedStream, PlannedUpload } from '../plan/restorePlan';
+import { outlastFailedServer } from '../upload/attempts/hiddenReplicas';
 import { awaitEndOfRestore, hasInputsOf, isDisposable, pauseAndDelete } from '../upload/attempts/removeUpload';
 import { backUpAndDelete } from './backUpAndDelete';
 import { deleteClosedUpload } from './deleteClosedUpload';
@@ -159,8 +160,11 @@ async function removeHalfCreatedStream(
   const ctx = withoutCancellation(cancelableContext);
   const { name } = upload.config;
   const { target } = guard;
+  const failureTime = performance.now();
   await deleteClosedUpload(guard, ctx);
-  const found = await withDeleteLock(target, name, ctx, (api) => deleteIfUnavailable(api, guard, upload, ctx));
+  const found = await withDeleteLock(target, name, ctx, (api) =>
+    deleteIfUnavailable(api, guard, upload, failureTime, ctx),
+  );
   if (found === undefined) return undefined;
   const cleanup = { target, assertOwner: guard.assertOwner, isConfirmed: true, ctx };
   const remove = () => withDeleteLock(target, name, ctx, (api) => pauseAndDelete(api, found, cleanup));
@@ -177,15 +181,21 @@ async function removeHalfCreatedStream(
   return deletion.report.savedIn;
 }
 
-/** Deletes a stream that can neither receive messages nor lose any. Returns any other stream. */
-async function deleteIfUnavailable(
+/**
+ * Deletes a stream that can neither receive messages nor lose any. Returns any other stream.
+ *
+ * @param failureTime A time at which the upload had already failed, on the `performance.now()` clock.
+ */
+export async function deleteIfUnavailable(
   api: JetStreamApi,
   { target, assertOwner }: SwapGuard,
   upload: PlannedUpload,
+  failureTime: number,
   ctx: OperationContext,
 ): Promise<StreamFingerprint | undefined> {
   const { name } = upload.config;
   if (!api.clustered) await awaitEndOfRestore(api, upload);
+  else if ((await readAvailability(api, name)).kind !== 'deleted') await outlastFailedServer(api, upload, failureTime);
   const found = await awaitStreamLeader(api, name, neverAborted);
   if (found.kind === 'deleted' || found.kind === 'keptOffline') return undefined;
   await assertOwner(api);
