@@ -142,7 +142,7 @@ describe('the rollback of a replace that left a partial stream in a cluster', ()
       if (relay.sent < 2_000_000 || isCleanupHeld) return undefined;
       publishers ??= startPublishers(url, ['big']);
       cancel.abort();
-      // The canceled upload gives up its own cleanup, and leaves the stream to the rollback.
+      // This delay makes the cleanup of the canceled upload time out, so the rollback finds the stream.
       isCleanupHeld = bytes.includes('STREAM.INFO');
       return isCleanupHeld ? delay(2100) : undefined;
     };

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { setImmediate } from 'node:timers/promises';
 import { BackupError } from '../../../../src/engine/errors';
 import type { PlannedUpload } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { deleteIfUnavailable } from '../../../../src/engine/jobs/restore/replace/rollBackReplacement';
+import { outlastFailedServer } from '../../../../src/engine/jobs/restore/upload/attempts/hiddenReplicas';
 import { removeUpload, type Cleanup } from '../../../../src/engine/jobs/restore/upload/attempts/removeUpload';
 import type { SwapGuard } from '../../../../src/engine/jobs/safety/swapGuard';
 import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
@@ -87,6 +89,12 @@ describe('the part that the server of a failed upload reports while other replic
   it('is not trusted later', async () => assert.equal(await removePart(9990), false));
 
   it("is not mistaken for a client's stream with one replica", async () => assert.equal(await removePart(0, 1), false));
+
+  it('causes no wait with two replicas, which cannot elect a leader', async () => {
+    const upload = { config: { ...config, num_replicas: 2 }, summary: { format: 'v2' } } as PlannedUpload;
+    const wait = outlastFailedServer({ clustered: true } as JetStreamApi, upload, performance.now());
+    assert.equal(await Promise.race([wait, setImmediate('waiting')]), undefined);
+  });
 
   it('is not trusted by a rollback', async () => {
     const failureTime = performance.now() - 9800;

@@ -43,6 +43,7 @@ export async function readPartBeforeElection(
   return undefined;
 }
 
+/** The failed server does not vote, so only two or more other replicas can elect a leader. */
 function mayHideReplicas(api: JetStreamApi, { config, summary, openConfig }: PlannedUpload): boolean {
-  return api.clustered && (config.num_replicas ?? 1) > 1 && summary.format === 'v2' && openConfig === undefined;
+  return api.clustered && (config.num_replicas ?? 1) > 2 && summary.format === 'v2' && openConfig === undefined;
 }
