@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { renameSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
+import { formatSetFolderName, parseSetFolderTime } from '../../../src/engine/backupSet/layout/layout';
 import { useToolSite, type ToolSite } from '../../support/history/toolSite';
 import { natsServerPath } from '../../support/servers/tools';
 
@@ -42,12 +43,20 @@ describe('the source latest', () => {
     assert.deepEqual(await readLatest(), [3, set]);
   });
 
-  it('is unknown if a newer set cannot be read @quick', async () => {
-    const older = await site.backUp();
-    writeFileSync(join(await site.backUp(), 'manifest.json'), '{');
-    assert.ok((await site.run(1, 'messages', 'latest', 'ORDERS')).includes(`specify ${older} as the source`));
-    const newest = await site.backUp();
-    assert.deepEqual(await readLatest(), [3, newest]);
+  it('is unknown if a set that may be newer cannot be read @quick', async () => {
+    const readable = await site.backUp();
+    const damaged = await site.backUp();
+    writeFileSync(join(damaged, 'manifest.json'), '{');
+    const assertUnknown = async () =>
+      assert.ok((await site.run(1, 'messages', 'latest', 'ORDERS')).includes(`specify ${readable} as the source`));
+    await assertUnknown();
+    // Names do not order the sets of one second, because their suffix is random in a bucket.
+    const ofSameSecond = `${readable}-9`;
+    renameSync(damaged, ofSameSecond);
+    await assertUnknown();
+    const secondBefore = new Date(parseSetFolderTime(basename(readable)) - 1000);
+    renameSync(ofSameSecond, join(dirname(readable), formatSetFolderName(secondBefore)));
+    assert.deepEqual(await readLatest(), [3, readable]);
   });
 
   it('yields to a set or a path of that name, even a broken link', async () => {
