@@ -74,6 +74,11 @@ export class PlanRefresher implements Disposable {
       if (fingerprint === this.fingerprint) return true;
       const plan = await this.createPlan(recreates);
       const warning = await fileContexts.findPlanWarning(plan);
+      // The next click would refuse a plan whose files changed while it was created.
+      if (state === 'open' && (await this.readFingerprint()) !== fingerprint) {
+        this.scheduleRefresh(page);
+        return false;
+      }
       if (isObsolete()) return false;
       this.fingerprint = fingerprint;
       await plans.revise(page, recreates ? plan : withUpdateStreams(plan, page.plan.updateStreams), warning);
