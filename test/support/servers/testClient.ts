@@ -18,7 +18,8 @@ const storeFailureText = 'error creating store for stream';
  * until then.
  */
 export async function connectTestClient(options: ConnectionOptions): Promise<NatsConnection> {
-  const nc = await connect({ timeout: waitTimeoutMs, ...options });
+  // A reconnect that reaches a stopping server can hang until this timeout, so it must be shorter than a test's wait.
+  const nc = await connect({ timeout: requestTimeoutMs, ...options });
   const jetstream = nc.jetstream.bind(nc);
   const manager = nc.jetstreamManager.bind(nc);
   nc.jetstream = (overrides) => jetstream({ timeout: requestTimeoutMs, ...overrides });
