@@ -64,6 +64,13 @@ export const intendedDifferences: readonly IntendedDifference[] = [
   },
   {
     releases: ['0.8.0'],
+    // The rollback has no room here. 0.8.0 then removed the record, although the stream lacked the safety backup's messages.
+    title: /, merge, just enough streams, a killed replace, /,
+    fault: /^(An operation is unfinished|The next status fails)$/,
+    sentence: "It keeps that operation's record, and prints the merge of its safety backup.",
+  },
+  {
+    releases: ['0.8.0'],
     title: /^a template .*, its \.json file/,
     fault: /exits with 0 instead|also creates \w+ ORDERS_DEV$|no longer creates \w+ (?!ORDERS_DEV$|BASE$)/,
     sentence: "With 0.8.0, such a file was an error, or was deployed under its placeholder's name.",
