@@ -14,7 +14,7 @@ const maxSubjectRequests = 16;
 const offsetBeyondEnd = 2 ** 31 - 1;
 
 /**
- * Counts the messages on each subject of a stream. Servers return up to 100,000 subjects per page, so the counts may be
+ * Counts the messages on each subject that matches a filter. Servers return up to 100,000 subjects per page, so the counts may be
  * slightly off if the stream changes between pages.
  *
  * @param throwIfCanceled Called before each page. Throws if the run is canceled.
@@ -24,11 +24,12 @@ export async function countMessagesBySubject(
   api: JetStreamApi,
   info: StreamInfo,
   throwIfCanceled: () => void,
+  filter = '>',
 ): Promise<Map<string, number>> {
   const totals = new Map<string, number>();
   const readPage = (offset: number) => {
     throwIfCanceled();
-    return readSubjectPage(api, info.config.name, offset);
+    return readSubjectPage(api, info.config.name, offset, filter);
   };
   const replyBytes = await safeReplyBytes(api, info);
   if (replyBytes !== Infinity) await assertSubjectsFit(info, replyBytes, readPage);
@@ -63,6 +64,11 @@ export async function* listSubjects(
     yield { subjects, total: page.total, isLast };
     offset += Math.ceil(subjects.length * 0.99);
   }
+}
+
+/** Counts the subjects that match a filter. The reply is small regardless of their number. */
+export async function countSubjects(api: JetStreamApi, stream: string, filter: string): Promise<number> {
+  return (await readSubjectPage(api, stream, offsetBeyondEnd, filter)).total;
 }
 
 interface SubjectPage {

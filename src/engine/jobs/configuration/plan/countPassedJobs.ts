@@ -1,9 +1,9 @@
 import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
 import { subjectsOverlap } from '../../../config/names/subjects';
-import { findUncoveredSubjects } from '../../../config/verdict/server/subjectChecks';
+import { findUncoveredSubjects, isSubjectSubset } from '../../../config/verdict/server/subjectChecks';
 import type { ConsumerConfig, ConsumerInfo, StreamInfo } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { countMessagesBySubject, findFirstMessageFrom } from '../../../nats/api/streamDetails';
+import { countMessagesBySubject, countSubjects, findFirstMessageFrom } from '../../../nats/api/streamDetails';
 import type { MessagesAtStake } from '../../../results/configurationResults';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../util/async/inParallel';
@@ -35,10 +35,15 @@ export async function countPassedJobs(
   const added = findUncoveredSubjects(effectiveFiltersOf(desired), before);
   const consumer = added.length === 0 ? undefined : await api.findConsumer(info.config.name, name);
   if (consumer === undefined) return undefined;
-  const matches = (filters: string[], subject: string) => filters.some((filter) => subjectsOverlap(filter, subject));
-  const totals = await countMessagesBySubject(api, info, throwIfCanceled);
+  const totals = new Map<string, number>();
+  await inParallel(added, maxConcurrentApiRequests, async (filter) => {
+    throwIfCanceled();
+    if (!(await mayGainSubjects(api, info.config.name, filter, before))) return;
+    for (const [subject, total] of await countMessagesBySubject(api, info, throwIfCanceled, filter))
+      totals.set(subject, total);
+  });
   const matched = await mapYielding(totals, ([subject, total]) =>
-    matches(added, subject) && !matches(before, subject) ? [{ subject, total }] : [],
+    matches(before, subject) ? [] : [{ subject, total }],
   );
   const gained = matched.flat();
   if (gained.length === 0) return undefined;
@@ -64,8 +69,36 @@ export async function countPassedJobs(
     exact: passed.every(({ exact }) => exact),
     reason:
       `later, for example at its next restart, the server deletes the jobs on ${subjects} that consumer ${name} has already ` +
-      `passed; to process them, keep the filter and add a second consumer`,
+      `passed, and their count grows while publishers send more; to process them, keep the filter and add a second consumer`,
   };
+}
+
+function matches(filters: readonly string[], subject: string): boolean {
+  return filters.some((filter) => subjectsOverlap(filter, subject));
+}
+
+/**
+ * Returns whether an added filter may match a stored subject that the previous filters do not. Requests only the numbers of subjects,
+ * because their list can be too large for a leaf node connection.
+ */
+async function mayGainSubjects(
+  api: JetStreamApi,
+  stream: string,
+  added: string,
+  before: readonly string[],
+): Promise<boolean> {
+  // Filters that overlap would count a subject twice.
+  const covered = before.filter(
+    (filter, index) => isSubjectSubset(filter, added) && !matches(before.slice(0, index), filter),
+  );
+  if (covered.length === 0) return (await countSubjects(api, stream, added)) > 0;
+  const readLastSeq = async () => (await api.streamInfo(stream)).state.lastSeq;
+  const lastSeq = await readLastSeq();
+  let others = await countSubjects(api, stream, added);
+  if (others === 0) return false;
+  for (const filter of covered) others -= await countSubjects(api, stream, filter);
+  // A job that has arrived between the counts could offset a gained subject.
+  return others > 0 || (await readLastSeq()) !== lastSeq;
 }
 
 /**
