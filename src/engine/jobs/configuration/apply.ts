@@ -26,16 +26,18 @@ import { toDryRunResult } from './assessConfiguration';
 import { buildUndoFields } from './describeUndo';
 import { assertStillAsPlanned, findStaleItems, formatItemLabel } from './plan/assertStillAsPlanned';
 import { describeReplicaChange } from './plan/consequences';
+import { listEarlyConsumers } from './plan/listEarlyConsumers';
 import { withNeededStarts } from './plan/obsoleteStarts';
 import {
   isSent,
   listLosingStreams,
   listUnsavableStreams,
+  toOutgoingConfiguration,
   type ApplyRequest,
   type ConfigurationPlan,
   type PlannedConfiguration,
 } from './plan/plan';
-import { findPrerequisites, reservationDelta, type OutgoingConfiguration } from './plan/sendingOrder';
+import { findPrerequisites, reservationDelta } from './plan/sendingOrder';
 import { indexReceivers } from './plan/subjectHandover';
 
 /**
@@ -102,11 +104,13 @@ export async function applyConfiguration(
         }
         meter.recordStreamDone();
       };
+      const early = new Set(await listEarlyConsumers(toApply.filter((item) => !outcomes.has(item))));
       const apply = (kind: string) =>
         applyInDependencyOrder(
-          toApply.filter((item) => item.change.kind === kind),
+          toApply.filter((item) => item.change.kind === kind && !early.has(item)),
           applyItem,
         );
+      await inParallel([...early], maxConcurrentApiRequests, applyItem);
       const createsStreams = toApply.some(({ change }) => change.kind === 'stream' && change.action === 'create');
       // If the run is canceled while it waits for the lock, call `work` anyway. It then sends nothing and reports each
       // stream as canceled.
@@ -221,9 +225,7 @@ async function applyInDependencyOrder(
   items: readonly PlannedConfiguration[],
   applyItem: (item: PlannedConfiguration) => Promise<void>,
 ): Promise<void> {
-  const sent = items.map(({ change: { stream, consumer }, ...configs }): OutgoingConfiguration => {
-    return { ...configs, stream, ...(consumer === undefined ? {} : { consumer }) };
-  });
+  const sent = items.map(toOutgoingConfiguration);
   const prerequisites = await findPrerequisites(sent);
   const completions: Promise<void>[] = [];
   let capacityReleased: Promise<unknown> = Promise.resolve();

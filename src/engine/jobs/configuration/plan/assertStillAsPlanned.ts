@@ -104,10 +104,14 @@ async function assertFileUnchanged(item: PlannedConfiguration): Promise<void> {
 }
 
 function confirmationRequiredError(item: PlannedConfiguration, reason: string): BackupError {
+  const opening = `${formatItemLabel(item)} was not updated, because the update would delete messages`;
+  const advice = item.change.deletes
+    ? `To proceed, confirm with the stream's name.`
+    : `The plan did not show this. Create it again, and confirm with the stream's name.`;
+  // The reason for passed jobs ends with the remedy that keeps them.
   const text =
-    `${formatItemLabel(item)} was not updated, because the update would delete messages (${reason}). ` +
-    (item.change.deletes
-      ? `To proceed, confirm with the stream's name.`
-      : `The plan did not show this. Create it again, and confirm with the stream's name.`);
+    item.liveStream?.retention === 'workqueue'
+      ? `${opening}: ${reason}. Confirm with the stream's name only if none of these jobs is needed.`
+      : `${opening} (${reason}). ${advice}`;
   return new BackupError('confirmationRequired', text, { option: 'confirm' });
 }

@@ -8,6 +8,7 @@ import { serverRules } from '../../../nats/api/serverRules';
 import type { PlannedChange, RestoreConfigurationResult } from '../../../results/configurationResults';
 import type { KnownServer } from '../../server/knownServer';
 import type { ConfigurationSourceRequest } from '../read/readSource';
+import type { OutgoingConfiguration } from './sendingOrder';
 
 export interface ConfigurationRequest extends ConfigurationSourceRequest {
   settings: ConnectionSettings;
@@ -92,7 +93,7 @@ export interface ConfigurationPlan extends Pick<RestoreConfigurationResult, 'pro
   /** Names of the streams for which `keepsPlacement` has overridden the source. Absent if there are none. */
   keptPlacement?: string[];
   updateStreams: boolean;
-  /** Items in the order in which they are sent. See `sortIntoSendingOrder`. */
+  /** Items in the order in which they are sent, except for those of `listEarlyConsumers`. See `sortIntoSendingOrder`. */
   items: PlannedConfiguration[];
   /** The items that the plan would have with the opposite value of `updateStreams`. */
   switched: PlannedConfiguration[];
@@ -148,6 +149,13 @@ function listStreams(
   isListed: (change: PlannedChange) => boolean,
 ): string[] {
   return [...new Set(items.filter(isSent).flatMap(({ change }) => (isListed(change) ? change.stream : [])))];
+}
+
+export function toOutgoingConfiguration({
+  change: { stream, consumer },
+  ...configs
+}: PlannedConfiguration): OutgoingConfiguration {
+  return { ...configs, stream, ...(consumer === undefined ? {} : { consumer }) };
 }
 
 export function toRefusedItem(item: PlannedConfiguration, error: PlainError): PlannedConfiguration {

@@ -1,0 +1,124 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { connect, type JetStreamManager, type NatsConnection } from 'nats';
+import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
+import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import type { JsonObject } from '../../../src/engine/model';
+import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
+import { useTempDir } from '../../support/disk/tempDir';
+import { finishRun, plainSettings } from '../../support/engine/engineRun';
+import { eachServerTiered } from '../../support/servers/eachServer';
+import { startRelay } from '../../support/servers/network/relay';
+import { requestApi } from '../../support/streams/consumerClients';
+
+eachServerTiered('a commit that adds a subject to a stream and its consumer @versions', (server, version) => {
+  const temp = useTempDir();
+  const queue = { name: 'JOBS', subjects: ['jobs.old'], retention: 'workqueue' };
+  const widerQueue = { ...queue, subjects: ['jobs.old', 'jobs.new'] };
+  const worker = { durable_name: 'worker', ack_policy: 'explicit', filter_subject: 'jobs.old' };
+  const widerWorker = { ...worker, filter_subject: 'jobs.*' };
+  let nc: NatsConnection;
+  let jsm: JetStreamManager;
+  let published: number;
+
+  beforeEach(async () => {
+    nc = await connect({ servers: server().url });
+    jsm = await nc.jetstreamManager();
+    published = 0;
+  });
+  afterEach(async () => {
+    await jsm.streams.delete('JOBS');
+    await nc.close();
+  });
+
+  async function create(stream: JsonObject, ...consumers: (typeof worker)[]): Promise<void> {
+    await requestApi(nc, 'STREAM.CREATE.JOBS', stream);
+    for (const config of consumers)
+      await requestApi(nc, `CONSUMER.DURABLE.CREATE.JOBS.${config.durable_name}`, { stream_name: 'JOBS', config });
+  }
+
+  /** Plans the files, and returns a function that applies them while a publisher tries `jobs.new` before each request. */
+  async function plan(stream: JsonObject, ...consumers: JsonObject[]) {
+    const source = temp(crypto.randomUUID());
+    mkdirSync(source);
+    writeFileSync(`${source}/stream_JOBS.json`, JSON.stringify(stream));
+    for (const each of consumers)
+      writeFileSync(`${source}/stream_JOBS_consumer_${each['durable_name'] as string}.json`, JSON.stringify(each));
+    const request = { settings: plainSettings(server().url), source, updateStreams: true };
+    const { result: planned } = await finishRun((ctx) => planConfiguration(request, ctx));
+    const publish = () =>
+      nc
+        .jetstream()
+        .publish('jobs.new', '', { expect: { streamName: 'JOBS' } })
+        .then(
+          () => (published += 1),
+          () => undefined,
+        );
+    return async () => {
+      const relay = await startRelay({ target: new URL(server().url).host, hold: publish });
+      const target = { settings: plainSettings(relay.url), confirmed: [], undoFolder: temp('undo') };
+      const { result } = await finishRun((ctx) => applyConfiguration(target, planned, ctx)).finally(() => relay.cut());
+      return result.failed.map(({ error }) => error.message).join('\n');
+    };
+  }
+
+  const apply = async (...files: Parameters<typeof plan>) => await (await plan(...files))();
+
+  async function assertEveryJobIsPending(): Promise<void> {
+    assert.ok(published > 0);
+    assert.equal((await jsm.consumers.info('JOBS', 'worker')).num_pending, published);
+  }
+
+  if (!isServerVersionAtLeast(version, 10)) {
+    it('updates the stream first, because the server checks the filter against its subjects', async () => {
+      await create({ ...queue, subjects: ['jobs.old.*'] }, { ...worker, filter_subject: 'jobs.old.*' });
+      assert.equal(await apply({ ...queue, subjects: ['jobs.>'] }, { ...worker, filter_subject: 'jobs.>' }), '');
+    });
+    return;
+  }
+
+  it('gives the consumer of a work queue every job of a waiting publisher @quick', async () => {
+    await create(queue, worker);
+    assert.equal(await apply(widerQueue, widerWorker), '');
+    await assertEveryJobIsPending();
+  });
+
+  it('keeps the first messages of an interest stream', async () => {
+    await create({ ...queue, retention: 'interest' }, worker);
+    const listed = { ...worker, filter_subject: '', filter_subjects: widerQueue.subjects };
+    assert.equal(await apply({ ...widerQueue, retention: 'interest' }, listed), '');
+    await assertEveryJobIsPending();
+  });
+
+  it('is finished by a second apply if the update of the stream has failed', async () => {
+    await create(queue, worker);
+    const applyFirst = await plan(widerQueue, widerWorker);
+    await jsm.streams.add({ name: 'OTHER', subjects: ['jobs.new'] });
+    assert.match(await applyFirst(), /^[^\n]*stream JOBS[^\n]*overlap[^\n]*$/i);
+    await jsm.streams.delete('OTHER');
+    assert.equal(await apply(widerQueue, widerWorker), '');
+    await assertEveryJobIsPending();
+  });
+
+  it('advises a second consumer before a confirmation if the consumer has another change @quick', async () => {
+    await create(queue, worker);
+    assert.match(
+      await apply(widerQueue, { ...widerWorker, description: 'new' }),
+      /count grows.*add a second consumer\. Confirm .* only if none of these jobs is needed/,
+    );
+  });
+
+  it('waits for a consumer that releases the filter @quick', async () => {
+    const other = { ...worker, durable_name: 'other', filter_subject: 'jobs.later' };
+    await create(queue, worker, other);
+    const moved = { ...other, filter_subject: 'spare' };
+    assert.equal(await apply({ ...queue, subjects: ['jobs.old', 'jobs.later'] }, widerWorker, moved), '');
+  });
+
+  it('does not let the consumer inherit a limit that the same commit removes @quick', async () => {
+    await create(queue, worker);
+    await requestApi(nc, 'STREAM.UPDATE.JOBS', { ...queue, consumer_limits: { inactive_threshold: 3600e9 } });
+    assert.equal(await apply({ ...queue, subjects: ['jobs.old', 'jobs.later'] }, widerWorker), '');
+    assert.equal((await jsm.consumers.info('JOBS', 'worker')).config.inactive_threshold, undefined);
+  });
+});
