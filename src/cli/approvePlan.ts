@@ -18,6 +18,8 @@ interface PlanToApprove {
   destroyed?: readonly string[];
   /** The entries of `destroyed` that are only recreated, and keep their messages. */
   merged?: readonly string[];
+  /** The entries of `destroyed` that can lose messages only because they are moved. */
+  moved?: readonly string[] | undefined;
   /** Whether `--backup-first` is advised but missing. */
   offersBackup?: boolean;
 }
@@ -43,9 +45,14 @@ export async function approvePlan(invocation: Invocation, plan: PlanToApprove, s
   const missing = [...(yes ? [] : ['--yes']), ...formatFlag('confirm', unconfirmed).map(quote)];
   if (missing.length === 0) return { backsUpFirst: false };
   if (plan.offersBackup) missing.push('--backup-first');
-  const losing = unconfirmed.filter((name) => !plan.merged?.includes(name));
+  const moved = unconfirmed.filter((name) => plan.moved?.includes(name));
+  const losing = unconfirmed.filter((name) => !plan.merged?.includes(name) && !moved.includes(name));
   const lossNote = losing.length === 0 ? '' : ` The plan deletes messages of ${countOf(losing.length, 'stream')}.`;
-  throw new BackupError('invalidOption', `Nothing was changed.${lossNote} To proceed, add ${missing.join(' ')}`);
+  const advice =
+    moved.length === 0
+      ? 'To proceed'
+      : `Moving ${countOf(moved.length, 'stream')} can lose messages. To keep them, follow "Move an interest stream" in the manual. To accept the risk instead`;
+  throw new BackupError('invalidOption', `Nothing was changed.${lossNote} ${advice}, add ${missing.join(' ')}`);
 }
 
 /** Asks a yes-or-no question. Resolves to false if there is no terminal. */
@@ -58,7 +65,7 @@ export async function confirmOnTerminal(question: string, signal: AbortSignal): 
 }
 
 async function promptForApproval(
-  { question, context, isAnswered, merged = [], offersBackup = false }: Omit<PlanToApprove, 'lines'>,
+  { question, context, isAnswered, merged = [], moved = [], offersBackup = false }: Omit<PlanToApprove, 'lines'>,
   streams: readonly string[],
   signal: AbortSignal,
 ): Promise<Approval> {
@@ -79,9 +86,10 @@ async function promptForApproval(
     if (context !== undefined && !isAnswered) await requireName(question, context);
     if (context === undefined && !/^y(es)?$/i.test((await ask(`${question} [y/N]`)) ?? '')) throw cancellation();
     for (const name of streams.filter((each) => context === undefined || !merged.includes(each))) {
-      const effect = merged.includes(name)
-        ? `${name} will reject publishers while it is recreated`
+      const loss = moved.includes(name)
+        ? `${name} can lose messages when it moves`
         : `Messages of ${name} will be deleted`;
+      const effect = merged.includes(name) ? `${name} will reject publishers while it is recreated` : loss;
       await requireName(`${effect}. Type its name to confirm:`, name);
     }
     if (!offersBackup) return { backsUpFirst: false };

@@ -101,7 +101,7 @@ export const flags = {
   'metrics-file': text('file', 'Write Prometheus metrics to this file'),
   'dry-run': toggle('Print the plan and change nothing'),
   yes: { ...toggle('Do not prompt; required without a terminal'), short: 'y' },
-  confirm: list('name', 'Allow a merge or message deletion in this stream'),
+  confirm: list('name', 'Allow a merge or a loss of messages in this stream'),
   existing: choice(
     'mode',
     ['fail', 'skip', 'update', 'merge', 'replace', 'replace-empty'],
@@ -125,7 +125,7 @@ export const flags = {
   'safety-directory': text('path', 'Folder for safety backups (default: --directory)'),
   recreate: toggle('Recreate a stream to change a field that no update can'),
   'update-streams': toggle('Also update existing streams and consumers'),
-  'backup-first': toggle('Back up the streams from which an update deletes messages'),
+  'backup-first': toggle('Back up the streams that can lose messages in an update'),
   'keep-last': text('count', 'Keep the latest restore points of each stream'),
   'keep-daily': text('days', 'Keep one restore point for each of this many days'),
   'keep-weekly': text('weeks', 'Keep one restore point for each of this many weeks'),

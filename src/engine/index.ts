@@ -126,8 +126,10 @@ export {
   createsEmptyStream,
   isSent,
   listLosingStreams,
+  listMovedStreams,
   listUnsavableStreams,
   listRecreatedStreams,
+  mayLoseMessages,
   withUpdateStreams,
   type ApplyRequest,
   type ConfigurationPlan,
@@ -297,6 +299,7 @@ export { runOperation, type OperationContext } from './jobs/run/operationContext
 export { createKeyFile, proveKey, recipientsOf } from './jobs/safety/keys';
 export { describeSkippedEmptyStream, isUnusedStream } from './jobs/server/emptyStreams';
 export { hasNoConsumers } from './jobs/server/hasNoConsumers';
+export { interestMoveWarning } from './jobs/server/interestAdvice';
 export { describeKnownServer, identifyDeployment, readLiveAccount } from './jobs/server/knownServer';
 export { findSetNameProblem, resolveRenameTarget } from './jobs/sets/findSetNameProblem';
 export { assessPrune } from './jobs/sets/prune/assessPrune';

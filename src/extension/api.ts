@@ -274,7 +274,7 @@ export interface RestoreStreamOptions extends Cancellable, Writing {
   subjects?: string | string[];
   /**
    * Names of the streams for which destructive steps are allowed: replacing the stream, deleting what a failed restore
-   * left on the server even if it cannot be paused, and applying a configuration update that can delete messages.
+   * left on the server even if it cannot be paused, and applying a configuration update that can delete or lose messages.
    */
   confirm?: string | string[];
 }
@@ -400,7 +400,7 @@ export interface RestoreConfigurationOptions extends Cancellable, ExcludingConsu
   streams?: string | string[];
   /** A single file of the source to which the restore is limited. */
   file?: string;
-  /** Names of the streams for which an update is allowed to delete messages. */
+  /** Names of the streams for which an update is allowed to delete messages, or to risk them in a move. */
   confirm?: string | string[];
 }
 
@@ -415,7 +415,7 @@ export interface ChangeStreamsOptions extends Cancellable, Writing {
   change: JsonObject;
   /** Whether to return the plan without applying it. Default: false. */
   dryRun?: boolean;
-  /** Names of the streams for which the change is allowed to delete messages. */
+  /** Names of the streams for which the change is allowed to delete messages, or to risk them in a move. */
   confirm?: string | string[];
 }
 

@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
+import { RetentionPolicy } from 'nats';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
+import { writeFiles } from '../support/disk/writeFiles';
 import { eventually } from '../support/eventually';
+import { startCluster } from '../support/servers/cluster';
 import { startNatsServer } from '../support/servers/natsServer';
-import { natsServerVersions } from '../support/servers/tools';
-import { createSampleStreams } from '../support/streams/sampleStreams';
+import { natsServerVersions, newestVersion } from '../support/servers/tools';
+import { createSampleStreams, withClient } from '../support/streams/sampleStreams';
 import { locatePageButton } from '../support/vscode/pages/locatePageButton';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
@@ -86,5 +89,41 @@ describe('a draft of a stream change', () => {
     await vscode.waitForNotification(/Configuration of local: 2 updated/);
     const [saved = ''] = readdirSync(folder('chosen', 'local', 'undo')).filter((name) => !name.startsWith('.'));
     assert.ok(existsSync(folder('chosen', 'local', 'undo', saved, 'stream_ORDERS.json')));
+  });
+});
+
+describe('a plan that moves an interest stream', () => {
+  // Declared first, so that VS Code closes before its folder is removed.
+  const cleanUp = useCleanUp();
+  const folder = useTempDir();
+
+  it('advises three applies, and asks for the name of the stream without promising a backup', async () => {
+    const cluster = cleanUp(await startCluster({ version: newestVersion, name: 'east', size: 2 }), (each) =>
+      each.stop(),
+    );
+    const stream = { name: 'EVENTS', retention: RetentionPolicy.Interest };
+    await withClient(cluster.url, (_, jsm) => jsm.streams.add(stream));
+    writeFiles(folder('workspace'), {
+      '.vscode/settings.json': { 'jetstream.configurationFolders': { prod: 'nats' } },
+      'nats/stream_EVENTS.json': { ...stream, placement: { cluster: 'east' } },
+    });
+    const vscode = cleanUp(await openWithContexts(folder(), { prod: { url: cluster.url } }), (each) => each.close());
+    await vscode.openContainer('JetStream');
+    await vscode.expandTreeRow('Contexts', /^prod/);
+    await vscode.runContextMenuEntry('Contexts', /^Configuration files/, 'Apply Configuration (Create or Update)…');
+    const waitForLine = (text: RegExp) => vscode.page.locator('.view-line').filter({ hasText: text }).waitFor();
+    await waitForLine(/CAN\sLOSE\smessages/);
+    await vscode.screenshot('move-plan');
+
+    await locatePageButton(vscode, 'Apply (1)').click();
+    await vscode.waitForDialog(/Applying this plan can lose messages in prod\..*EVENTS: .*three separate applies/s);
+    await vscode.screenshot('move-dialog');
+    await vscode.answerDialog('Back Up and Move Anyway…');
+    await vscode.waitForInputPrompt(/EVENTS can lose messages when it moves/);
+    await vscode.screenshot('move-confirmation');
+    await vscode.typeInput('EVENTS');
+    await vscode.waitForNotification(/Configuration of prod: 1 updated/);
+    await waitForLine(/The\sbackup\sof\sEVENTS/);
+    await vscode.screenshot('move-applied');
   });
 });

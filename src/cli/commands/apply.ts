@@ -12,6 +12,7 @@ import {
   identifySource,
   isSent,
   listLosingStreams,
+  listMovedStreams,
   listRecreatedStreams,
   offerRecreation,
   listUnsavableStreams,
@@ -84,7 +85,7 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
     const merged = recreated.filter((name) => !toApply.some(({ stream, deletes }) => stream === name && deletes));
     const approval = await approvePlan(
       invocation,
-      { lines: [...lines, ...alternatives], question, destroyed, merged, offersBackup },
+      { lines: [...lines, ...alternatives], question, destroyed, merged, moved: listMovedStreams(plan), offersBackup },
       ctx.signal,
     );
     backsUpFirst ||= approval.backsUpFirst;

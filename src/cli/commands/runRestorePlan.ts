@@ -4,6 +4,7 @@ import {
   collectSteps,
   createRepairStep,
   isMissingAfterOutage,
+  listMovedStreams,
   restore,
   textOfWarning,
   undoFolderOf,
@@ -69,7 +70,12 @@ export async function runRestorePlan(
     const question = `Restore ${countOf(changed.length, 'stream')} into ${plan.context}?`;
     const commands = await describeNextSteps(invocation, advice, ctx.signal);
     const shown = screen?.formatPlan(plan, [...notes, ...gaps], commands) ?? [...lines, ...commands];
-    await approvePlan(invocation, { lines: shown, question, destroyed, merged: listMergedNames(plan) }, ctx.signal);
+    const moved = plan.configuration && listMovedStreams(plan.configuration);
+    await approvePlan(
+      invocation,
+      { lines: shown, question, destroyed, merged: listMergedNames(plan), moved },
+      ctx.signal,
+    );
   }
   const approved = {
     ...request,

@@ -78,6 +78,8 @@ export interface PlannedChange {
   values?: FieldValue[];
   /** Messages that the change removes. Such a change is sent only with a confirmation that names the stream. */
   deletes?: MessagesAtStake;
+  /** Present if a new placement may move an interest stream, which can lose messages. This needs the same confirmation as `deletes`. */
+  unsafeMove?: true;
   /** Present if only a recreation of the stream can make the change: `offered` for a refused item, and otherwise `planned`. */
   recreation?: 'offered' | 'planned';
   /** Warnings to review before applying the change. */
@@ -108,7 +110,7 @@ export interface AppliedChange {
   action: 'create' | 'update';
   /** Fields that the server silently dropped or changed, according to its response. */
   differences: { field: string; sent: PlainValue; returned: PlainValue }[];
-  /** Safety backup with the messages that the change has deleted. */
+  /** Safety backup with the messages that the change has deleted, or that the stream had before an unsafe move. */
   savedIn?: string;
   /** The actions that bring back the deleted messages from a safety backup. */
   steps?: NextStep[];

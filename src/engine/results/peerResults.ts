@@ -15,6 +15,8 @@ export interface ReplicaOutcome {
   replicas: number;
   current: number;
   why?: string;
+  /** Present if `scaleReplicas` has added replicas that can lack messages. */
+  warning?: string;
   /** Reason why nothing was changed. Present if `outcome` is `failed`. */
   error?: PlainError;
 }

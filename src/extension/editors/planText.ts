@@ -1,6 +1,7 @@
 import {
   createsEmptyStream,
   describeKnownServer,
+  mayLoseMessages,
   type PlannedChange,
   type RestoreConfigurationResult,
 } from '../../engine';
@@ -182,7 +183,9 @@ function renderDeletionWarning({ state }: PlanPage, entries: readonly PlanEntry[
     ({ part, change }) => part === 'update' || (state === 'open' && change.action === 'update'),
   );
   const lossesByStream = sumLossesByStream(pendingUpdates.map(({ change }) => change));
-  if (lossesByStream.length === 0) return [];
+  const moved = pendingUpdates.flatMap(({ change }) => (change.unsafeMove ? change.stream : []));
+  const moveWarning = moved.length === 0 ? [] : [t('⚠ CAN LOSE messages by moving {0}.', formatFirstNames(moved, 5))];
+  if (lossesByStream.length === 0) return moveWarning;
   const first = lossesByStream.slice(0, 5).map(({ stream, messages, exact }) => {
     return exact
       ? t('{0} from {1}', countOf(messages, 'message'), stream)
@@ -190,7 +193,7 @@ function renderDeletionWarning({ state }: PlanPage, entries: readonly PlanEntry[
   });
   const more =
     lossesByStream.length > 5 ? [t('and messages from {0}', countOf(lossesByStream.length - 5, 'more stream'))] : [];
-  return [t('⚠ DELETES {0}.', [...first, ...more].join(', '))];
+  return [t('⚠ DELETES {0}.', [...first, ...more].join(', ')), ...moveWarning];
 }
 
 /** Renders where the deleted messages are saved, or that they are not. */
@@ -201,10 +204,17 @@ function renderSafetyBackups(
 ): PageLine[] {
   const saved = [...(result?.applied ?? []), ...(result?.recreated ?? [])];
   const backups = new Map(saved.flatMap(({ stream, savedIn }) => (savedIn ? [[stream, savedIn]] : [])));
+  const moved = new Set(entries.flatMap(({ change }) => (change.unsafeMove ? change.stream : [])));
   const lines = [...backups].map(([stream, path]) =>
-    t('The messages of {0} are saved in {1}.', stream, toRelativePath(path)),
+    moved.has(stream)
+      ? t(
+          'The backup of {0} in {1} lacks the messages that are published during the move.',
+          stream,
+          toRelativePath(path),
+        )
+      : t('The messages of {0} are saved in {1}.', stream, toRelativePath(path)),
   );
-  if (!entries.some((entry) => entry.part === 'updated' && isDeleting(entry) && !backups.has(entry.change.stream)))
+  if (!entries.some(({ part, change }) => part === 'updated' && change.deletes && !backups.has(change.stream)))
     return lines;
   return [
     styled('warning', t('The deleted messages cannot be brought back, unless an earlier backup has them.')),
@@ -250,14 +260,12 @@ function renderValidationStatus({ state, plan }: PlanPage): string[] {
 function renderSection(part: PlanSection, entries: readonly PlanEntry[]): PageLine[] {
   const sectionEntries = entries.filter((entry) => entry.part === part && !needsNoRemark(entry));
   if (sectionEntries.length === 0) return [];
-  // List changes that delete messages first, so that they are not buried among hundreds of others.
-  const sorted = [...sectionEntries].sort((a, b) => Number(isDeleting(b)) - Number(isDeleting(a)));
+  // List changes that can lose messages first, so that they are not buried among hundreds of others.
+  const sorted = [...sectionEntries].sort(
+    (a, b) => Number(mayLoseMessages(b.change)) - Number(mayLoseMessages(a.change)),
+  );
   const title = `${sectionLabels[part].title} (${groupDigits(sectionEntries.length)})`;
   return [styled('heading', title), ...renderPlanEntries(sorted), ''];
-}
-
-function isDeleting({ change }: PlanEntry): boolean {
-  return change.deletes !== undefined;
 }
 
 function renderFileProblems({ plan }: PlanPage): PageLine[] {

@@ -211,7 +211,7 @@ for (const version of natsServerVersions.slice(-2)) {
       await run(0, 'verify', first.directory ?? '');
     });
 
-    if (serverRules(version).scaleUpDropsInterestMessages)
+    if (serverRules(version).newReplicasDropInterestMessages)
       it('get short replicas if they are scaled up from one under publishers, as the plan warns', async () => {
         await cluster.createStreams(streamCount, 1);
         await cluster.startPublishers();

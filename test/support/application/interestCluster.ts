@@ -22,7 +22,7 @@ interface Queue {
   received: Set<string>;
 }
 
-/** A cluster of three servers with interest streams, their publishers and their workers. Clients connect to n1. */
+/** A cluster, by default of three servers, with interest streams, their publishers and their workers. Clients connect to n1. */
 export class InterestCluster {
   private readonly queues = new Map<string, Queue>();
   private readonly restarted: NatsServer[] = [];
@@ -35,8 +35,8 @@ export class InterestCluster {
     private readonly system: NatsConnection,
   ) {}
 
-  static async start(version: string): Promise<InterestCluster> {
-    const accounts = await AccountCluster.start(version);
+  static async start(version: string, size?: number): Promise<InterestCluster> {
+    const accounts = await AccountCluster.start(version, size);
     const servers = accounts.cluster.url;
     return new InterestCluster(
       accounts,

@@ -32,6 +32,7 @@ import {
   isSent,
   listLosingStreams,
   listUnsavableStreams,
+  mayLoseMessages,
   toOutgoingConfiguration,
   type ApplyRequest,
   type ConfigurationPlan,
@@ -93,7 +94,7 @@ export async function applyConfiguration(
             throwIfAborted(ctx.signal, `Applying ${formatItemLabel(item)}`);
             await assertStillAsPlanned(api, item, { confirmed });
           }
-          const savedIn = item.change.deletes && backups.get(item.change.stream);
+          const savedIn = mayLoseMessages(item.change) ? backups.get(item.change.stream) : undefined;
           applied.set(item, {
             ...(await applyConfigurationItem(api, item, outcomes.has(item), isDeclared)),
             ...(savedIn && { savedIn }),

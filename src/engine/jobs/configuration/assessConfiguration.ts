@@ -18,6 +18,7 @@ import { describeUndo } from './describeUndo';
 import {
   isSent,
   listLosingStreams,
+  listMovedStreams,
   listRecreatedStreams,
   listUnsavableStreams,
   withUpdateStreams,
@@ -80,7 +81,8 @@ function outlineChanges({ items, context, server }: ConfigurationPlan): string[]
   const sent = items.filter(isSent).map(({ change }) => change);
   const losing = sent.filter(({ deletes }) => deletes);
   const deleted = losing.reduce((sum, { deletes }) => sum + (deletes?.messages ?? 0), 0);
-  const warnings = [...new Set(sent.flatMap((change) => change.warnings))];
+  const moved = sent.filter(({ unsafeMove }) => unsafeMove);
+  const warnings = [...new Set([...moved, ...sent].flatMap((change) => change.warnings))];
   const inSummary = warnings.slice(0, maxSummaryWarnings);
   const omitted = warnings.length - inSummary.length;
   return [
@@ -138,7 +140,8 @@ export function describePlan(plan: ConfigurationPlan, backsUpFirst: boolean, isB
     lines.push(`The server has not validated ${countOf(unvalidated.length, 'change')}, so applying the plan may fail:`);
     lines.push(...asked.unasked.slice(0, 2).map((reason) => `  ${reason}`));
   }
-  if (listLosingStreams(plan).length === 0) return lines;
+  // The warning of a move states what a backup cannot do.
+  if (listLosingStreams(plan).length === listMovedStreams(plan).length) return lines;
   const unsavable = formatFirstNames(listUnsavableStreams(plan), maxListedNames);
   if (unsavable !== '')
     return [
@@ -184,7 +187,12 @@ export function assessDryRun(plan: ConfigurationPlan, source: string): RunReport
     (name) => !exclude.includes(name),
   );
   const apply: NextStep[] = [];
-  if (confirm.length > 0) apply.push({ kind: 'applyPlan', source, confirm, ...(exclude.length > 0 && { exclude }) });
+  const moved = updating.items.flatMap(({ change }) => (change.unsafeMove ? change.stream : []));
+  const risk = moved.length > 0 && {
+    goal: `apply all changes although ${formatFirstNames(moved, 3)} can lose messages`,
+  };
+  if (confirm.length > 0)
+    apply.push({ kind: 'applyPlan', source, confirm, ...(exclude.length > 0 && { exclude }), ...risk });
   if (exclude.length > 0) {
     const goal = `delete the messages of ${formatFirstNames(exclude, 3)} without a backup`;
     apply.push({ kind: 'applyPlan', source, confirm: exclude, withoutBackup: true, goal });

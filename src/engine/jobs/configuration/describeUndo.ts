@@ -23,6 +23,11 @@ export function describeUndo(result: RestoreConfigurationResult): Finding[] {
     const text = `The messages deleted from ${stream} cannot be brought back, unless an earlier backup has them.`;
     return { severity: 'warning', text };
   });
+  const moveBackups = applied.flatMap((item) =>
+    item.savedIn === undefined || deleting.has(entityKey(item))
+      ? []
+      : `The safety backup of ${item.stream}, which lacks the messages that are published during its move, is in ${item.savedIn}`,
+  );
   const permanent = applied.flatMap(({ stream, irreversible }) =>
     irreversible ? `The change of ${joinNames(irreversible)} in stream ${stream} cannot be undone.` : [],
   );
@@ -40,6 +45,7 @@ export function describeUndo(result: RestoreConfigurationResult): Finding[] {
       ...(steps.length > 0 && { brief: '' }),
     }),
     ...losses,
+    ...toFindings('note', moveBackups),
   ];
 }
 

@@ -1,4 +1,5 @@
 import type { NextStep } from '../../nextStep';
+import { listLosingStreams } from '../configuration/plan/plan';
 import { copyStoreAdvice } from '../repairPlan/planRepair';
 import type { RunStatus } from '../run/exitCodes';
 import { describeRestorePlan, statusOfRestorePlan, stepsOfRestorePlan } from './assessRestore';
@@ -32,11 +33,8 @@ export function assessRestorePlan({ plan, notes, gaps }: AnnotatedPlan): PlanAss
   };
 }
 
-/** Returns the names of the streams whose replacement needs a confirmation, or whose update deletes messages. */
+/** Returns the names of the streams whose replacement needs a confirmation, or whose update can lose messages. */
 function listDestroyedStreams({ streams, configuration }: RestorePlan): string[] {
-  const trimming = configuration?.items.filter(
-    ({ change }) => change.action === 'update' && change.deletes !== undefined,
-  );
-  const replaced = streams.filter(needsConfirmation);
-  return [...new Set([...replaced.map(({ name }) => name), ...(trimming ?? []).map(({ change }) => change.stream)])];
+  const replaced = streams.filter(needsConfirmation).map(({ name }) => name);
+  return [...new Set([...replaced, ...(configuration ? listLosingStreams(configuration) : [])])];
 }

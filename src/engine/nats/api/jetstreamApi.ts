@@ -208,7 +208,13 @@ export class JetStreamApi {
   async updateStream(config: StreamConfig): Promise<StreamInfo> {
     const tokens = ['STREAM', 'UPDATE', config.name];
     return toStreamInfo(
-      await sendChangeRequest(this.connection, tokens, `Updating stream ${config.name}`, config, 20_000),
+      await sendChangeRequest(
+        this.connection,
+        tokens,
+        `Updating stream ${config.name}`,
+        withoutEmptyPlacement(config),
+        20_000,
+      ),
     );
   }
 
@@ -420,4 +426,14 @@ export function compareNames(a: string, b: string): number {
 
 function buildDurableCreateTokens(stream: string, name: string): string[] {
   return ['CONSUMER', 'DURABLE', 'CREATE', stream, name];
+}
+
+/**
+ * Omits the empty members of a placement, and an empty placement. The server stores neither, but treats an update with `"tags": []`
+ * as a new placement, and moves the stream.
+ */
+function withoutEmptyPlacement({ placement, ...config }: StreamConfig): JsonObject {
+  const isEmpty = (value: unknown) => value === null || value === '' || (Array.isArray(value) && value.length === 0);
+  const members = Object.entries(placement ?? {}).filter(([, value]) => !isEmpty(value));
+  return members.length === 0 ? config : { ...config, placement: Object.fromEntries(members) };
 }

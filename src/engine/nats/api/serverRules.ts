@@ -105,8 +105,8 @@ export interface ServerRules {
    * deliver policy, and keeps a later one when it becomes the leader (`applyState` in `consumer.go`).
    */
   scaleUpKeepsPositions: boolean;
-  /** Whether the new replicas of an interest stream that had only one can drop the messages that arrive meanwhile (2.15+). */
-  scaleUpDropsInterestMessages: boolean;
+  /** Whether the new replicas of an interest stream can drop its messages if it is moved, or scaled up from one replica (2.15+). */
+  newReplicasDropInterestMessages: boolean;
   /**
    * Whether an interest stream that is empty when it is scaled up loses its new messages in a crash (2.12 to 2.14). Until the next snapshot
    * of the cluster's metadata, a restarted server deletes its new replica, repeats the scale-up, and applies those messages before it has the consumers.
@@ -241,7 +241,7 @@ function buildRules(version: string): ServerRules {
     scalesDeclaredConsumers: isVersionAtLeast(12, 15),
     followerDetectsRewoundConsumer: isVersionAtLeast(15, 3),
     scaleUpKeepsPositions: isVersionAtLeast(11),
-    scaleUpDropsInterestMessages: isVersionAtLeast(15),
+    newReplicasDropInterestMessages: isVersionAtLeast(15),
     crashUndoesInterestScaleUp: isVersionAtLeast(12) && !isVersionAtLeast(15),
     supportsClosedUpload: isVersionAtLeast(10),
     supportsConsumerActions: isVersionAtLeast(10),

@@ -1,4 +1,12 @@
-import { listLosingStreams, listRecreatedStreams, listUnsavableStreams, type ConfigurationPlan } from '../../../engine';
+import {
+  interestMoveWarning,
+  isSent,
+  listLosingStreams,
+  listMovedStreams,
+  listRecreatedStreams,
+  listUnsavableStreams,
+  type ConfigurationPlan,
+} from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
 import { runPromptSteps, type Step } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
@@ -11,7 +19,7 @@ import { sumLossesByStream, type StreamLoss } from '../../ui/texts/sumLossesBySt
 const maxListedStreams = 10;
 
 /**
- * Offers a backup of the streams from which a plan deletes messages, and has the user type their names or their number.
+ * Offers a backup of the streams that can lose messages in a plan, and has the user type their names or their number.
  * Recreated streams are confirmed in the same way. Returns undefined if the user cancels.
  *
  * @param source Display name of the plan's source.
@@ -31,11 +39,12 @@ export async function confirmMessageLoss(
   const unprotected = streamsAtRisk.filter(({ stream }) => losing.includes(stream));
   const backsUpFirst = losing.length > 0 && (await offerBackup(plan, source, unprotected, warning));
   if (backsUpFirst === undefined) return undefined;
-  const steps = buildConfirmationSteps(confirmed, streamsAtRisk);
-  const title =
-    losing.length > 0
+  const steps = buildConfirmationSteps(confirmed, streamsAtRisk, listMovedStreams(plan));
+  const lossTitle =
+    unprotected.length > 0
       ? t('Changes that delete messages in {0}', plan.context)
-      : t('Recreate streams in {0}', plan.context);
+      : t('Move interest streams in {0}', plan.context);
+  const title = losing.length > 0 ? lossTitle : t('Recreate streams in {0}', plan.context);
   return (await runPromptSteps(title, () => steps)) ? { confirmed, backsUpFirst } : undefined;
 }
 
@@ -45,8 +54,9 @@ async function offerBackup(
   streamsAtRisk: readonly StreamLoss[],
   warning: string | undefined,
 ): Promise<boolean | undefined> {
-  const backUp = t('Back Up First');
-  const proceed = t('Delete Messages…');
+  const deletes = streamsAtRisk.length > 0;
+  const backUp = deletes ? t('Back Up First') : t('Back Up and Move Anyway…');
+  const proceed = deletes ? t('Delete Messages…') : t('Move Anyway…');
   const listedStreams = streamsAtRisk.slice(0, maxListedStreams);
   const lines = listedStreams.map((loss) =>
     escapeInvisible(`${loss.stream}: ${describeLoss(loss)}. ${formatLossReasons(loss)}`),
@@ -54,14 +64,18 @@ async function offerBackup(
   const others = streamsAtRisk.slice(maxListedStreams);
   if (others.length > 0)
     lines.push(t('… and {0}: {1}', countOf(others.length, 'more stream'), describeLoss(sumLosses(others))));
-  const question = t('Applying this plan will delete messages in {0}.', plan.context);
+  const moves = plan.items.filter((item) => isSent(item) && item.change.unsafeMove).map(({ change }) => change.stream);
+  if (moves.length > 0)
+    lines.push(escapeInvisible(`${formatFirstNames(moves, maxListedStreams)}: ${interestMoveWarning}`));
+  const question = deletes
+    ? t('Applying this plan will delete messages in {0}.', plan.context)
+    : t('Applying this plan can lose messages in {0}.', plan.context);
   const unsavable = listUnsavableStreams(plan);
   const detail = [
     ...(warning === undefined ? [] : [escapeInvisible(warning), '']),
     t('From {0}:', source),
     lines.join('\n'),
-    '',
-    t('Without a backup, the deleted messages cannot be brought back.'),
+    ...(deletes ? ['', t('Without a backup, the deleted messages cannot be brought back.')] : []),
     ...(unsavable.length === 0
       ? []
       : [t('This server cannot back up memory streams: {0}.', escapeInvisible(formatFirstNames(unsavable, 3)))]),
@@ -70,31 +84,29 @@ async function offerBackup(
     'warning',
     question,
     detail,
-    ...(unsavable.length < streamsAtRisk.length ? [backUp] : []),
+    ...(unsavable.length < listLosingStreams(plan).length ? [backUp] : []),
     proceed,
   );
   return answer === undefined ? undefined : answer === backUp;
 }
 
 /** Builds the steps in which the user types the confirmation. */
-function buildConfirmationSteps(streams: string[], streamsAtRisk: readonly StreamLoss[]): Step[] {
+function buildConfirmationSteps(streams: string[], streamsAtRisk: readonly StreamLoss[], moved: string[]): Step[] {
   const losses = new Map(streamsAtRisk.map((loss) => [loss.stream, describeLoss(loss)]));
-  const formatPrompt = (stream: string) =>
-    losses.has(stream)
-      ? t(
-          '{0} will lose {1}. Type the name of the stream to confirm.',
-          escapeInvisible(stream),
-          losses.get(stream) ?? '',
-        )
-      : t(
-          '{0} will reject publishers while it is recreated. Type the name of the stream to confirm.',
-          escapeInvisible(stream),
-        );
-  const others = streams.length - losses.size;
+  const formatPrompt = (stream: string) => {
+    const name = escapeInvisible(stream);
+    const loss = losses.get(stream);
+    if (loss !== undefined) return t('{0} will lose {1}. Type the name of the stream to confirm.', name, loss);
+    return moved.includes(stream)
+      ? t('{0} can lose messages when it moves. Type the name of the stream to confirm.', name)
+      : t('{0} will reject publishers while it is recreated. Type the name of the stream to confirm.', name);
+  };
+  const others = streams.length - losses.size - moved.length;
   const totals = [
     ...(losses.size > 0
       ? [t('{0} will lose {1}.', countOf(losses.size, 'stream'), describeLoss(sumLosses(streamsAtRisk)))]
       : []),
+    ...(moved.length > 0 ? [t('Moving {0} can lose messages.', countOf(moved.length, 'stream'))] : []),
     ...(others > 0 ? [t('{0} will be recreated with all messages.', countOf(others, 'stream'))] : []),
   ];
   return createTypedConfirmationSteps(streams, formatPrompt, totals.join(' '));

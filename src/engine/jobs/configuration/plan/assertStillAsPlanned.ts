@@ -6,6 +6,7 @@ import type { JsonObject } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { traitsOf } from '../../../storage/address';
 import { inParallel } from '../../../util/async/inParallel';
+import { interestMoveWarning } from '../../server/interestAdvice';
 import { isSent, type ApplyRequest, type PlannedConfiguration } from './plan';
 import { countConsumerMessagesAtRisk, countMessagesAtRisk } from './messagesAtRisk';
 
@@ -21,9 +22,13 @@ export async function assertStillAsPlanned(
   item: PlannedConfiguration,
   { confirmed }: Pick<ApplyRequest, 'confirmed'>,
 ): Promise<void> {
-  const { kind, stream, consumer, action, deletes } = item.change;
+  const { kind, stream, consumer, action, deletes, unsafeMove } = item.change;
   const isConfirmed = confirmed.includes(stream);
   if (deletes !== undefined && !isConfirmed) throw confirmationRequiredError(item, deletes.reason);
+  if (unsafeMove && !isConfirmed) {
+    const text = `${formatItemLabel(item)} was not updated. ${interestMoveWarning} To accept the risk instead, confirm with the stream's name.`;
+    throw new BackupError('confirmationRequired', text, { option: 'confirm' });
+  }
   await assertFileUnchanged(item);
   if (consumer !== undefined) {
     assertLiveConfigUnchanged(item, (await api.findConsumer(stream, consumer))?.config);

@@ -14,12 +14,13 @@ import {
 import type { RuleContext } from '../../../config/verdict/server/ruleContext';
 import { findUncoveredSubjects } from '../../../config/verdict/server/subjectChecks';
 import { withStreamDefaults } from '../../../config/verdict/streams/storedStream';
-import type { JsonObject, StreamInfo } from '../../../model';
+import type { JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import { serverRules } from '../../../nats/api/serverRules';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { countOf, formatDuration } from '../../../util/text/format';
-import { describeInterestScaleUp } from '../../server/interestAdvice';
-import type { PlannedConfiguration } from './plan';
+import { describeNewReplicaRisk, findNewReplicaRisk, interestMoveWarning } from '../../server/interestAdvice';
+import { differsFromLive, type PlannedConfiguration } from './plan';
 
 /**
  * Returns warnings about the effects of an accepted creation or update that its changed fields do not show. Deleted
@@ -50,24 +51,33 @@ export function describeConsequences(
   ];
 }
 
+/** Adds the warning of {@link describeReplicaChange} to each update, and marks the moves that need a confirmation. */
+export async function annotateReplicaChanges(items: readonly PlannedConfiguration[]): Promise<PlannedConfiguration[]> {
+  // The change of a consumer can recreate its stream too.
+  const recreated = new Set(items.flatMap(({ change }) => (change.recreation === 'planned' ? change.stream : [])));
+  return await mapYielding(items, (item): PlannedConfiguration => {
+    if (!differsFromLive(item)) return item;
+    const { change } = item;
+    const isRecreation = recreated.has(change.stream);
+    if (findRisk(item, isRecreation) === 'move')
+      return { ...item, change: { ...change, unsafeMove: true, warnings: [interestMoveWarning, ...change.warnings] } };
+    const warning = describeReplicaChange(item, isRecreation);
+    return warning === undefined ? item : { ...item, change: { ...change, warnings: [warning, ...change.warnings] } };
+  });
+}
+
 /**
- * Returns the failure that a stream or consumer no longer survives if its update removes replicas, or the risk of adding them.
+ * Returns the failure that a stream or consumer no longer survives if its update removes replicas, or the risk of its new replicas.
  *
  * @param isRecreation Whether the stream is recreated, which pauses its publishers.
  */
-export function describeReplicaChange(
-  { change, live, liveStream, wanted, server }: PlannedConfiguration,
-  isRecreation: boolean,
-): string | undefined {
+export function describeReplicaChange(item: PlannedConfiguration, isRecreation: boolean): string | undefined {
+  const { change, live, liveStream, wanted, server } = item;
   if (live === undefined || !server.clustered) return undefined;
-  // A consumer without a replica count has that of its stream.
-  const countReplicas = (config: JsonObject) =>
-    Number(integerField(config, 'num_replicas')) || (liveStream?.num_replicas ?? 1);
-  const before = countReplicas(live);
-  const after = countReplicas(wanted);
-  const hasInterestRetention = [live, wanted].some((config) => config['retention'] === 'interest');
-  if (before === 1 && after > 1 && hasInterestRetention && !isRecreation)
-    return describeInterestScaleUp(change.stream, server.version);
+  const risk = findRisk(item, isRecreation);
+  if (risk !== undefined) return describeNewReplicaRisk(risk, change.stream);
+  const before = countReplicas(live, liveStream);
+  const after = countReplicas(wanted, liveStream);
   if (after >= before) return undefined;
   const opening = `With ${countOf(after, 'replica')} instead of ${before}, ${change.kind} ${change.consumer ?? change.stream} no longer`;
   const contents = change.kind === 'stream' ? 'its messages' : 'its position';
@@ -76,6 +86,27 @@ export function describeReplicaChange(
   return failuresToLoseQuorum < Math.ceil(before / 2)
     ? `${opening} stays available during an outage of ${countOf(failuresToLoseQuorum, 'server')}.`
     : `${opening} has a copy of ${contents} after the loss of ${after} servers.`;
+}
+
+function findRisk(
+  { live, wanted, server }: PlannedConfiguration,
+  isRecreation: boolean,
+): ReturnType<typeof findNewReplicaRisk> {
+  if (live === undefined || !server.clustered || isRecreation) return undefined;
+  const placementOf = (config: JsonObject) => toNormalForm('stream', { placement: config['placement'] }).placement;
+  const placement = placementOf(wanted);
+  const replicaChange = {
+    hasInterestRetention: [live, wanted].some((config) => config['retention'] === 'interest'),
+    from: countReplicas(live),
+    to: countReplicas(wanted),
+    hasNewPlacement: placement !== null && !isSameValue('placement', placementOf(live), placement),
+  };
+  return findNewReplicaRisk(replicaChange, server.version);
+}
+
+/** A consumer without a replica count has that of its stream. */
+function countReplicas(config: JsonObject, stream?: StreamConfig): number {
+  return Number(integerField(config, 'num_replicas')) || (stream?.num_replicas ?? 1);
 }
 
 function describeRemovedSubjects(current: JsonObject, desired: JsonObject): string[] {

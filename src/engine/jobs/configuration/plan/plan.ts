@@ -34,7 +34,7 @@ export interface ConfigurationRequest extends ConfigurationSourceRequest {
 /** The inputs needed to apply a plan, other than the plan itself. */
 export interface ApplyRequest {
   settings: ConnectionSettings;
-  /** Names of the streams for which the user has confirmed that an update may delete messages, or recreate them. */
+  /** Names of the streams for which the user has confirmed that an update may delete or lose messages, or recreate them. */
   confirmed: string[];
   /** Absolute path of the undo folder. Each run saves the previous configuration in a new subfolder. */
   undoFolder: string;
@@ -127,10 +127,21 @@ export function isSent({ change }: PlannedConfiguration): boolean {
   return change.action === 'create' || change.action === 'update';
 }
 
-/** Returns the names of the streams from which an update deletes messages. Omits the recreated ones, which always get a safety backup. */
+/** Returns whether a change deletes messages or can lose them, so that it needs a confirmation. */
+export function mayLoseMessages({ deletes, unsafeMove }: PlannedChange): boolean {
+  return deletes !== undefined || unsafeMove === true;
+}
+
+/** Returns the names of the streams that can lose messages in an update. Omits the recreated ones, which always get a safety backup. */
 export function listLosingStreams(plan: ConfigurationPlan): string[] {
   const recreated = listRecreatedStreams(plan);
-  return listStreams(plan, ({ stream, deletes }) => deletes !== undefined && !recreated.includes(stream));
+  return listStreams(plan, (change) => mayLoseMessages(change) && !recreated.includes(change.stream));
+}
+
+/** Returns the names of the streams that can lose messages only because they are moved. */
+export function listMovedStreams(plan: ConfigurationPlan): string[] {
+  const deleting = new Set(listStreams(plan, ({ deletes }) => deletes !== undefined));
+  return listStreams(plan, ({ stream, unsafeMove }) => unsafeMove === true && !deleting.has(stream));
 }
 
 /** Returns the streams that lose messages and cannot be backed up first: memory streams before 2.15. */

@@ -1,7 +1,9 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import { withLiveInbox } from '../../../config/fields/withLiveInbox';
 import { entityKey } from '../../../config/names/entityKey';
+import { withLiveSpelling } from '../../../config/verdict/server/withLiveSpelling';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { findLiveConfig } from '../read/liveAccount';
 import { annotateMessagesAtRisk } from './messagesAtRisk';
 import { differsFromLive, type ConfigurationPlan, type ConfigurationRequest, type PlannedConfiguration } from './plan';
@@ -35,8 +37,10 @@ export async function planWithAndWithoutUpdates(
   { updateStreams, askServer = true, invalidFile, checkRecreation }: PlanOptions,
   signal: AbortSignal,
 ): Promise<EvaluatedPlan> {
-  const sources = configurations.map((each) =>
-    each.kind === 'consumer' ? { ...each, config: withLiveInbox(each.config, findLiveConfig(live, each)) } : each,
+  const sources = await mapYielding(configurations, (each) =>
+    each.kind === 'consumer'
+      ? { ...each, config: withLiveInbox(each.config, findLiveConfig(live, each)) }
+      : { ...each, config: withLiveSpelling(each.config, findLiveConfig(live, each)) },
   );
   const draft = await new Planner(live, await createServer()).planAll(sources, updateStreams, signal);
   const withoutValidation = { answers: new Map(), asked: { questions: 0, unasked: [] } };

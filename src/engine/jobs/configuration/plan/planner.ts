@@ -16,7 +16,7 @@ import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { findLiveConfig } from '../read/liveAccount';
 import { publishedCommandError } from './commandChecks';
-import { describeConsequences, describeReplicaChange } from './consequences';
+import { annotateReplicaChanges, describeConsequences } from './consequences';
 import { describeStartRemoval } from './obsoleteStarts';
 import type { PlannedConfiguration } from './plan';
 import type { PlanAccount } from './readPlanAccount';
@@ -77,7 +77,7 @@ export class Planner {
       await yielder.yieldIfDue();
       planned.push(this.plan(source, updateStreams));
     }
-    return planned;
+    return await annotateReplicaChanges(planned);
   }
 
   private toOutgoingConfiguration(
@@ -148,21 +148,13 @@ export class Planner {
     if (update.change.action !== 'refused' || recreation === undefined) return this.withConsequences(update, server);
     const lifted = compareWithServer(source.kind, live, source.config, { ...server, recreates: true });
     const recreated = this.createItemUnlessRejected(source, createItem, action, lifted.changes, server);
-    const item = recreation === 'planned' ? this.withConsequences(recreated, server, true) : update;
+    const item = recreation === 'planned' ? this.withConsequences(recreated, server) : update;
     return recreated.change.action === 'refused' ? item : { ...item, change: { ...item.change, recreation } };
   }
 
-  private withConsequences(
-    planned: PlannedConfiguration,
-    server: RuleContext,
-    isRecreation = false,
-  ): PlannedConfiguration {
+  private withConsequences(planned: PlannedConfiguration, server: RuleContext): PlannedConfiguration {
     if (planned.change.action === 'refused') return planned;
-    const warnings = [
-      describeReplicaChange(planned, isRecreation) ?? [],
-      describeConsequences(planned, server, this.live.streams),
-    ];
-    return warnings.flat().reduce(withWarning, planned);
+    return describeConsequences(planned, server, this.live.streams).reduce(withWarning, planned);
   }
 
   /**

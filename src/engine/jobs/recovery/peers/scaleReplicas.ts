@@ -33,14 +33,22 @@ export async function scaleReplicas(
     const text = `Reducing the replicas of stream ${unconfirmed.change.stream} requires the option ${optionName('confirm')} with its name.`;
     throw new BackupError('confirmationRequired', text, { option: 'confirm' });
   }
-  const { failed } = await applyConfiguration(request, plan, ctx);
+  const { applied, failed } = await applyConfiguration(request, plan, ctx);
+  // The caller has confirmed each reduction, so only an increase needs its warning.
+  const reduced = new Set(plan.items.flatMap(({ change }) => (reducesReplicas(change) ? change.stream : [])));
+  const warnings = new Map(
+    applied.flatMap(({ stream, warning }) => (warning && !reduced.has(stream) ? [[stream, warning]] : [])),
+  );
+  for (const text of warnings.values()) ctx.emit({ kind: 'message', level: 'warning', text });
   const errors = new Map(failed.map(({ stream, error }) => [stream, error]));
   const changed = streams.filter((name) => !errors.has(name));
   const awaited = changed.length === 0 ? undefined : await awaitReplicas({ settings, streams: changed }, ctx);
   const outcomes = streams.flatMap((name): ReplicaOutcome[] => {
     const error = errors.get(name);
-    if (error === undefined) return awaited?.streams.filter((outcome) => outcome.name === name) ?? [];
-    return [{ name, outcome: 'failed', replicas, current: 0, error }];
+    if (error !== undefined) return [{ name, outcome: 'failed', replicas, current: 0, error }];
+    const outcome = awaited?.streams.find((each) => each.name === name);
+    const warning = warnings.get(name);
+    return outcome === undefined ? [] : [{ ...outcome, ...(warning && { warning }) }];
   });
   return { streams: outcomes, seconds: (performance.now() - startTime) / 1000 };
 }

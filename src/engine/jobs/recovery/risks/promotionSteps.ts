@@ -130,7 +130,7 @@ export function buildFailbackSteps(mirror: SeenMirror, as: string): GuidedStep[]
         text: `No action is needed: ${origin} exists under its original name, and ${name} mirrors it again.`,
         why:
           `Servers that come back online delete their old data for it. If necessary, give ${origin} more replicas ` +
-          'or a different placement. Stop the publishers of an interest stream until its new replicas are current.',
+          'or a different placement. Both can lose messages of an interest stream, so follow the warnings of the plan.',
       },
     ];
   }

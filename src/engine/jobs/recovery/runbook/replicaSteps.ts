@@ -1,6 +1,6 @@
 import type { StreamRecovery } from '../../../results/recoveryResults';
 import { groupBy } from '../../../util/groupBy';
-import { describeInterestScaleUp } from '../../server/interestAdvice';
+import { describeNewReplicaRisk, findNewReplicaRisk } from '../../server/interestAdvice';
 import { isOffline } from '../risks/peerStates';
 import {
   describeAvailable,
@@ -137,9 +137,10 @@ export const backUpHealthyStreamsRule: StepRule = {
 
 /** Returns a warning about the interest streams that have only one replica left, or an empty string. */
 function describeScaleUpRisk(names: readonly string[], { streams, report }: RunbookState): string {
-  const atRisk = lookUpStreams(names, streams).filter((each) => each.hasInterestRetention && each.peers.length === 1);
-  const warning = describeInterestScaleUp(formatNamesOrCount(namesOf(atRisk)), report.serverVersion);
-  return atRisk.length === 0 || warning === undefined ? '' : ` ${warning}`;
+  const atRisk = lookUpStreams(names, streams).filter(({ hasInterestRetention, peers, replicas }) =>
+    findNewReplicaRisk({ hasInterestRetention, from: peers.length, to: replicas }, report.serverVersion),
+  );
+  return atRisk.length === 0 ? '' : ` ${describeNewReplicaRisk('scaleUp', formatNamesOrCount(namesOf(atRisk)))}`;
 }
 
 /** Returns a warning if the placement rules for a spare server could not be checked, or an empty string. */
