@@ -9,7 +9,7 @@ import { repositoryRoot } from '../support/servers/tools';
 import { listAccountCases } from './accounts/accountCases';
 import { compareCase, type CaseResult, type ComparedCase, type ComparedTool, type Outcome } from './compareCase';
 import { listFolderCases } from './folders/folderCases';
-import { intendedDifferences } from './intendedDifferences';
+import { isIntended } from './intendedDifferences';
 import { listLocationCases } from './locations/locationCases';
 
 const parts: Record<string, (seed: number) => ComparedCase[]> = {
@@ -35,13 +35,14 @@ export async function compare(args: string[], getReleaseTool: (commit: string) =
   mkdirSync(logs, { recursive: true });
   console.log(`Comparing ${cases.length} cases of seed ${seed} with ${release.version}. Logs: ${relative('.', logs)}`);
 
+  const shared: string[] = [];
   const verdicts = await inParallel(cases, lanes, async ({ name, each }) => {
-    const intended = intendedDifferences.filter(
-      ({ releases, title }) => releases.includes(release.version) && title.test(each.title),
-    );
     try {
-      const isIntended = (name: string) => intended.some(({ fault }) => fault.test(name));
-      const result = await compareCase(each, { current, release }, isIntended);
+      const result = await compareCase(each, { current, release }, (fault) =>
+        isIntended(release.version, each.title, fault),
+      );
+      const faults = each.listSharedFaults?.(result.current, result.released) ?? [];
+      if (faults.length > 0) shared.push([`${name}: ${each.title}`, ...faults].join('\n  - '));
       writeFileSync(join(logs, `${name}.log`), formatLog(each.title, result));
       const verdict = result.regressions.size > 0 ? 'WORSE' : 'ok';
       console.log(`${verdict} ${name}: ${each.title}\n${formatResult(result)}`);
@@ -52,6 +53,7 @@ export async function compare(args: string[], getReleaseTool: (commit: string) =
       return 'ERROR';
     }
   });
+  if (shared.length > 0) console.log(`\nFaults that the release has too:\n${shared.sort().join('\n')}\n`);
   const count = (verdict: string) => verdicts.filter((each) => each === verdict).length;
   const minutes = (process.uptime() / 60).toFixed(1);
   console.log(
@@ -99,7 +101,7 @@ function readTool(folder: string): ComparedTool {
 }
 
 function formatResult({ current, released, regressions, unrepeated }: CaseResult): string {
-  const summarize = (outcomes: Outcome[]) => outcomes.map(({ summary }) => summary).join(' | ') || 'not needed';
+  const summarize = (outcomes: Outcome[]) => outcomes.map(({ summary }) => summary).join(' | ');
   return [
     `  now: ${summarize(current)}; release: ${summarize(released)}`,
     ...[...regressions].map(([name, detail]) => `  - ${name}: ${detail}`),

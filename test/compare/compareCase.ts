@@ -20,10 +20,10 @@ export interface ComparedCase<O extends Outcome = Outcome> {
   title: string;
   /** Runs the case on servers or accounts of its own. Throws only if the situation could not be created. */
   run(tool: ComparedTool): Promise<O>;
-  /** Returns whether an outcome is right whatever the release does, so that the release need not run. */
-  isFlawless?(outcome: O): boolean;
   /** Returns what is worse in `current` than in every one of the release's outcomes. */
   findRegressions(current: O, released: readonly O[]): Faults;
+  /** Returns the serious faults that are no regression, for the end of the report. */
+  listSharedFaults?(current: readonly O[], released: readonly O[]): string[];
 }
 
 export interface CaseResult {
@@ -49,13 +49,12 @@ export async function compareCase(
 ): Promise<CaseResult> {
   const result: CaseResult = { current: [], released: [], regressions: new Map(), unrepeated: new Map() };
   do {
-    const outcome = await each.run(tools.current);
-    result.current.push(outcome);
-    if (each.isFlawless?.(outcome) !== true) result.released.push(await each.run(tools.release));
+    result.current.push(await each.run(tools.current));
+    result.released.push(await each.run(tools.release));
     result.regressions.clear();
     result.unrepeated.clear();
-    const compared = result.current.filter((current) => each.isFlawless?.(current) !== true);
-    for (const [name, detail] of compared.flatMap((current) => [...each.findRegressions(current, result.released)])) {
+    const differences = result.current.flatMap((current) => [...each.findRegressions(current, result.released)]);
+    for (const [name, detail] of differences) {
       if (isIntended(name) || result.regressions.has(name)) continue;
       (result.unrepeated.delete(name) ? result.regressions : result.unrepeated).set(name, detail);
     }

@@ -10,6 +10,14 @@ export interface IntendedDifference {
   sentence: string;
 }
 
+/** Returns whether the changelog announces a difference from a release. A lost message is never intended. */
+export function isIntended(release: string, title: string, fault: string, differences = intendedDifferences): boolean {
+  return (
+    !/ loses | has fewer messages/.test(fault) &&
+    differences.some((each) => each.releases.includes(release) && each.title.test(title) && each.fault.test(fault))
+  );
+}
+
 export const intendedDifferences: readonly IntendedDifference[] = [
   {
     releases: ['0.7.0'],
@@ -47,20 +55,6 @@ export const intendedDifferences: readonly IntendedDifference[] = [
     title: /^a template of (sed|CMake) for the whole name, its \.json file/,
     fault: /no longer names/,
     sentence: 'name each template that they skip, except an obvious one next to its `.json` file.',
-  },
-  {
-    releases: ['0.8.0'],
-    // 0.8.0 kept the first copies of these followers, but lost their backlogs.
-    title: /^2\.1[0-4]\./,
-    fault: /interest (mirror|sourcing stream), a durable and a named consumer, .* delivers wrongly/,
-    sentence: 'Such a stream is uploaded as in 0.7.0, and the plan warns.',
-  },
-  {
-    releases: ['0.8.0'],
-    // 0.8.0 restored no stream at all.
-    title: /, restore, a leaf node .*, running publishers/,
-    fault: /interest stream, .* delivers wrongly/,
-    sentence: 'Behind such a leaf node, the stream cannot be closed, so the plan says to stop its publishers.',
   },
   {
     releases: ['0.8.0'],

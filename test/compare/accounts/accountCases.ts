@@ -1,8 +1,10 @@
 import { SeededRandom } from '../../support/mutation/seededRandom';
 import { hasArchiveV2, newestV1Version, newestVersion } from '../../support/servers/tools';
-import type { ComparedCase, Faults } from '../compareCase';
+import type { ComparedCase } from '../compareCase';
 import { coverPairs, type Combination } from '../coverPairs';
-import { runSituation, type AccountOutcome } from './runSituation';
+import { knownRaces } from '../knownRaces';
+import { findAccountRegressions, listSharedFaults, type AccountOutcome } from './judgeAccount';
+import { runSituation } from './runSituation';
 import { chooseShapes, type StreamShape } from './streamShapes';
 
 const dimensions = {
@@ -55,34 +57,23 @@ export function listAccountCases(replicas: number, seed: number): ComparedCase<A
       hasMemoryStreams: hasArchiveV2(version) && keepsMemory,
       hasMemoryConsumers: keepsMemory,
       needsSizeLimit: surroundings === 'just enough storage',
+      isStandalone: replicas === 1,
       // In a cluster, a hundred consumers cost as much as the rest of the account.
       hasHundredConsumers: replicas === 1 || random.oneIn(8),
     });
     const withheld = surroundings.includes('withholds') ? random.pick(changeRequests) : undefined;
     const situation = { ...combination, replicas, shapes, withheld, seed: random.intBelow(2 ** 31) };
+    const title = Object.values(combination)
+      .join(', ')
+      .replace('a request', withheld ?? '');
+    const races = knownRaces.filter(
+      (race) => race.versions.includes(version) && replicas > 1 && race.title.test(title),
+    );
     return {
-      title: Object.values(combination)
-        .join(', ')
-        .replace('a request', withheld ?? ''),
+      title,
       run: (tool) => runSituation(situation, tool),
-      isFlawless: ({ faults }) => faults.length === 0,
-      findRegressions: findAccountRegressions,
+      findRegressions: (current, released) => findAccountRegressions(current, released, races),
+      listSharedFaults: (current, released) => listSharedFaults(current, released, races),
     };
   });
-}
-
-/**
- * Returns the faults that the release does not have. If its command has failed, that may have left any stream in any
- * state, so only a fault that is newly hidden counts.
- */
-export function findAccountRegressions(current: AccountOutcome, released: readonly AccountOutcome[]): Faults {
-  const hasReleaseSucceeded = released.every(({ hasSucceeded }) => hasSucceeded);
-  const known = released.flatMap(({ faults }) => faults);
-  return new Map(
-    current.faults.flatMap(({ name, detail, isReported, race }): [string, string][] => {
-      const same = known.filter((fault) => fault.name === name || (race !== undefined && fault.race === race));
-      if (same.length === 0) return hasReleaseSucceeded || !isReported ? [[name, detail]] : [];
-      return !isReported && same.every((fault) => fault.isReported) ? [[`${name}, and nothing says so`, detail]] : [];
-    }),
-  );
 }

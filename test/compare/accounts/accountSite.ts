@@ -3,6 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { StreamConfig } from 'nats';
 import { buildToolEnv, startTool } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
 import { startCluster } from '../../support/servers/cluster';
@@ -28,10 +29,15 @@ export interface Disturbance {
 /** Time in milliseconds after which a run of the tool counts as hanging. */
 const hangTimeoutMs = 600_000;
 
+/** Matches the request that starts an upload, with its body. A plan's probe of that permission has no state. */
+const uploadRequest = /^H?PUB \S+\.STREAM\.RESTORE\.(\w+) .*\r\n(\{.*"state".*\})\r$/gm;
+
 /** The servers of one run of a case, and a tool that reaches them through a relay. */
 export class AccountSite {
   /** The commands so far, with their output. */
   readonly transcript: string[] = [];
+  /** The configuration with which the tool has last uploaded each stream. */
+  readonly uploads = new Map<string, Partial<StreamConfig>>();
   private readonly root = realpathSync(mkdtempSync(join(tmpdir(), 'compare-')));
   /** The latest process of each server. */
   private servers: NatsServer[] = [];
@@ -110,6 +116,8 @@ export class AccountSite {
     let caused: Promise<unknown> | undefined;
     this.hold = (text) => {
       if (text.startsWith('CONNECT ')) redirect();
+      for (const [, stream = '', body = ''] of text.matchAll(uploadRequest))
+        this.uploads.set(stream, (JSON.parse(body) as { config: Partial<StreamConfig> }).config);
       if (disturbance?.request.test(text) !== true || remaining-- !== 0) return undefined;
       this.transcript.push(`# The next run is disturbed at ${disturbance.request.exec(text)?.[0]}`);
       return (caused = Promise.resolve(disturbance.cause(child)));

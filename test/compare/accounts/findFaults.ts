@@ -1,24 +1,17 @@
 import assert from 'node:assert/strict';
-import { RetentionPolicy, type NatsConnection } from 'nats';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { NatsConnection } from 'nats';
 import { messageOf } from '../../../src/engine/errors';
 import { findOperations } from '../../../src/engine/jobs/journal/findOperations';
 import type { Situation } from './accountCases';
 import { listStreamNames, settle } from './accountClient';
 import type { AccountSite } from './accountSite';
+import type { AccountFault } from './judgeAccount';
 import { describeShape, isVolatile } from './streamShapes';
 import type { UsedStream } from './usedStream';
 
-const wrongDelivery = 'delivers wrongly';
-
-export interface AccountFault {
-  /** Description of the fault, with its stream. It is the same in every run. */
-  name: string;
-  detail: string;
-  /** Present if the fault is a race that can hit any stream with the same value. */
-  race?: string | undefined;
-  /** Whether the user has learned of a problem, by the command's exit code or a record of an unfinished operation. */
-  isReported: boolean;
-}
+/** Time in milliseconds from the end of the command to a crash. A longer one would let a metadata snapshot hide its faults. */
+const crashDelayMs = 5000;
 
 export interface CommandRun {
   label: string;
@@ -47,6 +40,7 @@ export interface UsedAccount {
  */
 export async function findFaults(account: UsedAccount): Promise<AccountFault[]> {
   const { situation, site, nc, commands } = account;
+  const crashTime = situation.afterward === 'a crash' ? Date.now() + crashDelayMs : undefined;
   const failed = commands.filter(({ codes }) => codes.at(-1) !== 0);
   const { operations } = await findOperations(site.location);
   const faults: AccountFault[] = [];
@@ -54,27 +48,18 @@ export async function findFaults(account: UsedAccount): Promise<AccountFault[]> 
     name: string,
     body: () => unknown,
     isReported = failed.length + operations.length > 0,
-    race?: string,
+    kind: AccountFault['kind'] = 'other',
   ) =>
     (async () => await body())().then(
       () => true,
-      (error: unknown) => !faults.push({ name, detail: messageOf(error).split('\n')[0]!, isReported, race }),
+      (error: unknown) => !faults.push({ name, kind, detail: messageOf(error).split('\n')[0]!, isReported }),
     );
-  /** Runs a step for each stream, and returns the streams that have passed it. */
-  const checkEach = async (streams: UsedStream[], fault: string, step: (stream: UsedStream) => Promise<void>) => {
-    const passes = await Promise.all(
-      streams.map((stream) => {
-        const isReported =
-          failed.some(({ names }) => names.includes(stream.name)) ||
-          operations.some((operation) => operation.stream === stream.name);
-        const { retention, role, consumers } = stream.shape;
-        // An open upload loses the first messages of about two in three interest streams, and of other ones in each run.
-        const isRace = retention === RetentionPolicy.Interest && fault === wrongDelivery;
-        const race = isRace ? `${role} ${consumers}` : undefined;
-        return check(`${describeShape(stream.shape)} ${fault}`, () => step(stream), isReported, race);
-      }),
-    );
-    return streams.filter((_, index) => passes[index]);
+  const isReportedFor = ({ name }: UsedStream) =>
+    failed.some(({ names }) => names.includes(name)) || operations.some(({ stream }) => stream === name);
+  const checkStream = (stream: UsedStream, fault: string, step: () => Promise<void>, kind?: 'outage') =>
+    check(`${describeShape(stream.shape)} ${fault}`, step, isReportedFor(stream), kind);
+  const drain = async (stream: UsedStream) => {
+    for (const fault of await stream.drain()) faults.push({ ...fault, isReported: isReportedFor(stream) });
   };
 
   for (const { label, codes } of commands) {
@@ -87,6 +72,7 @@ export async function findFaults(account: UsedAccount): Promise<AccountFault[]> 
       'A failing command rejects publishers',
       () => assert.doesNotMatch(site.transcript.join(), /Publishers were rejected/),
       false,
+      'outage',
     );
   await check('An operation is unfinished', () => assertNone(operations.map(({ stream }) => stream)));
   await check('A temporary stream remains', async () => {
@@ -94,20 +80,37 @@ export async function findFaults(account: UsedAccount): Promise<AccountFault[]> 
     const expected = [...account.others, ...account.streams.map(({ name }) => name)];
     assertNone(names.filter((name) => !expected.includes(name)));
   });
-  const configured = await checkEach(account.streams, 'is missing or changed', (each) => each.checkConfig());
-  await checkEach(configured, 'lacks a consumer or its replicas', (each) => each.checkConsumers());
-  const open = await checkEach(configured, 'rejects publishers', (each) => each.publish('later', 1));
+  const restarts = crashTime !== undefined || situation.replicas === 1;
+  const lost = account.streams.filter(({ shape }) => restarts && isVolatile(shape));
+  const lasting: UsedStream[] = [];
+  await Promise.all(
+    account.streams.map(async (each) => {
+      each.deadline = crashTime;
+      if (!(await checkStream(each, 'is missing or changed', () => each.checkConfig(), 'outage'))) return;
+      const [, isOpen] = await Promise.all([
+        checkStream(each, 'lacks a consumer or its replicas', () => each.checkConsumers()),
+        checkStream(each, 'rejects publishers', () => each.publish('later', 1), 'outage'),
+      ]);
+      if (isOpen && lost.includes(each)) await drain(each);
+      else if (isOpen) lasting.push(each);
+      each.deadline = undefined;
+    }),
+  );
 
-  const drain = (streams: UsedStream[]) => checkEach(streams, wrongDelivery, (each) => each.drain());
-  const movesLeaders = situation.afterward === 'new leaders' && situation.replicas > 1;
-  const volatile = open.filter(({ shape }) => !movesLeaders && isVolatile(shape));
-  await drain(volatile);
-  if (movesLeaders) await checkEach(open, 'keeps its leaders', (each) => each.moveLeaders());
-  else await (situation.afterward === 'a crash' ? site.crash() : site.restartFirstServer());
-  const lasting = open.filter((stream) => !volatile.includes(stream));
-  await drain(await checkEach(lasting, 'rejects publishers afterward', (each) => each.publish('last', 1)));
+  if (crashTime !== undefined) {
+    await delay(Math.max(0, crashTime - Date.now()));
+    site.transcript.push(`# The servers crash ${Date.now() - crashTime + crashDelayMs} ms after the command`);
+    await site.crash();
+  } else if (restarts) await site.restartFirstServer();
+  await Promise.all(
+    lasting.map(async (each) => {
+      // After a crash, the replica that got the upload could otherwise lead, and hide what the others lack.
+      if (situation.replicas > 1) await checkStream(each, 'keeps its leaders', () => each.moveLeaders());
+      if (await checkStream(each, 'rejects publishers afterward', () => each.publish('last', 1), 'outage'))
+        await drain(each);
+    }),
+  );
 
-  const lost = account.streams.filter(({ shape }) => !movesLeaders && isVolatile(shape));
   const selection = lost.flatMap(({ name }) => ['--exclude', name]);
   for (const command of [account.backup, ['status']])
     await check(`The next ${command[0]} fails`, async () => {

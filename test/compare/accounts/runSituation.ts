@@ -6,19 +6,15 @@ import { messageOf } from '../../../src/engine/errors';
 import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { SeededRandom } from '../../support/mutation/seededRandom';
 import type { ToolRun } from '../../support/sweep/sweepSite';
-import type { ComparedTool, Outcome } from '../compareCase';
+import type { ComparedTool } from '../compareCase';
 import type { Situation } from './accountCases';
 import { deleteStream, requestApi, settle, withPlainClient } from './accountClient';
 import { AccountSite, type Disturbance } from './accountSite';
-import { findFaults, type AccountFault, type CommandRun } from './findFaults';
+import { findFaults, type CommandRun } from './findFaults';
+import type { AccountOutcome } from './judgeAccount';
+import { readProtections } from './readProtections';
 import { buildOriginConfig, describeShape, originName } from './streamShapes';
 import { UsedStream } from './usedStream';
-
-export interface AccountOutcome extends Outcome {
-  /** Whether the last attempt of each command has exited with 0. */
-  hasSucceeded: boolean;
-  faults: AccountFault[];
-}
 
 /** A memory stream that is in no backup, and that its application declares again. */
 const bystander = { name: 'BYSTANDER', subjects: ['bystander'], storage: StorageType.Memory };
@@ -83,6 +79,7 @@ class SituationRun {
       await this.runCommand('The command', [...others.map(toName), ...origin], false, this.chooseDisturbance()),
     ]);
     const seconds = Math.round((performance.now() - startTime) / 1000);
+    const protections = readProtections(situation.shapes, site);
 
     const faults = await findFaults({
       situation,
@@ -94,13 +91,14 @@ class SituationRun {
       others: [originName, bystander.name],
     });
     const lines = [
-      ...situation.shapes.map(describeShape),
+      ...situation.shapes.map(describeShape).map((each) => `${each}: ${JSON.stringify(protections.get(each))}`),
       ...site.transcript,
       ...faults.map(({ name, detail }) => `Fault: ${name}: ${detail}`),
     ];
     return {
       hasSucceeded: commands.every(({ codes }) => codes.at(-1) === 0),
       faults,
+      protections,
       summary: `exit ${commands.map(({ codes }) => codes.join(', then ')).join(' and ')} after ${seconds} s, ${faults.length} faults`,
       transcript: lines.join('\n'),
     };
@@ -131,6 +129,8 @@ class SituationRun {
       '--yes',
       ...names.flatMap((name) => ['--confirm', name]),
     ]);
+    if (followsKill && choice === 'finish' && this.situation.earlier === 'a killed replace')
+      for (const stream of this.streams) if (names.includes(stream.name)) stream.waiveNewMessages();
     return { label, names, codes: [code, (await site.runInSurroundings(buildArgs(true))).code] };
   }
 
@@ -156,10 +156,10 @@ class SituationRun {
     const subscriptions = await inParallel(streams, 8, async (stream) => {
       const { consumers, backlog } = stream.shape;
       await stream.declare();
-      const subscription = consumers === 'an ephemeral' ? await stream.subscribeEphemeral() : undefined;
+      const subscription = consumers.endsWith('an ephemeral') ? await stream.subscribeEphemeral() : undefined;
       await stream.publish('done', 1);
       await stream.awaitBacklog();
-      await stream.drain();
+      assert.deepEqual(await stream.drain(), []);
       if (backlog === 'a backlog') await stream.publish('waiting', consumers === 'a hundred' ? 3 : 10);
       await stream.awaitBacklog();
       return subscription;
@@ -192,6 +192,7 @@ class SituationRun {
       if (command === 'merge') await stream.purge();
       const isDeclared = command === 'repair' && !isFollower && afterWipe[index] !== 'missing';
       if (isDeclared && stream.shape.consumers !== 'an ephemeral') await stream.declare();
+      if (stream.shape.limit === 'a tight limit' && !this.hasOriginInBackup) await stream.publishUnwanted();
       if (isFollower && !this.hasOriginInBackup) await stream.publish('new', 2);
       else if (command === 'replace') await stream.publish('new', 2, 'removed');
       else if (command === 'merge') await stream.publish('new', 2);

@@ -29,7 +29,8 @@ export function hasLeafNode({ surroundings }: Situation): boolean {
 /** Returns the number of Raft groups that the account needs on each server, if the cluster is limited to that. */
 export function findMaxHaAssets({ surroundings, shapes }: Situation): number | undefined {
   if (surroundings !== 'just enough max_ha_assets') return undefined;
-  const consumers = shapes.reduce((sum, shape) => sum + Math.max(1, listConsumerConfigs(shape).length), 0);
+  const ephemerals = shapes.filter((shape) => shape.consumers.endsWith('an ephemeral')).length;
+  const consumers = shapes.flatMap(listConsumerConfigs).length + ephemerals;
   // The two others are the origin and the cluster's metadata.
   return shapes.length + consumers + 2;
 }

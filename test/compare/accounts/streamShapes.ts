@@ -11,29 +11,52 @@ const dimensions = {
   limit: ['no size limit', 'a size limit'],
 } as const;
 
-export interface StreamShape extends Combination<typeof dimensions> {
+/** The values that only an interest follower gets, because they decide its protection and nothing else. */
+const followerVariants = [
+  { consumers: 'a durable and an ephemeral', limit: 'a size limit' },
+  { consumers: 'a filtered', limit: 'a generous limit' },
+  { consumers: 'a filtered', limit: 'a tight limit' },
+  { consumers: 'a hundred', limit: 'a generous limit' },
+] as const;
+
+type Shape = Combination<typeof dimensions>;
+type FollowerVariant = (typeof followerVariants)[number];
+
+export interface StreamShape extends Omit<Shape, keyof FollowerVariant> {
   name: string;
+  consumers: (Shape | FollowerVariant)['consumers'];
+  limit: (Shape | FollowerVariant)['limit'];
 }
 
 export interface ShapeOptions {
   hasMemoryStreams: boolean;
   hasMemoryConsumers: boolean;
-  /** Whether every stream must have a size limit. */
+  /** Whether every stream must have a size limit of `maxBytes`. */
   needsSizeLimit: boolean;
   /** Whether one more stream gets a hundred consumers. */
   hasHundredConsumers: boolean;
+  isStandalone: boolean;
 }
 
 /** The stream that all mirrors and sourcing streams copy, each with a filter of its own. */
 export const originName = 'ORIGIN';
 export const maxBytes = 1024 * 1024;
+/** The `max_msgs` of a tight limit, which has room for all messages that a consumer needs. */
+export const tightMaxMessages = 30;
+
+const limitConfigs: Record<StreamShape['limit'], Partial<StreamConfig>> = {
+  'no size limit': {},
+  'a size limit': { max_bytes: maxBytes, max_msgs: 2000 },
+  'a generous limit': { max_bytes: 32 * maxBytes },
+  'a tight limit': { max_bytes: maxBytes, max_msgs: tightMaxMessages },
+};
 
 /** Returns the streams of one account. */
 export function chooseShapes(random: SeededRandom, options: ShapeOptions): StreamShape[] {
-  const isPossible = ({ storage, consumers, limit }: Combination<typeof dimensions>) =>
+  const isPossible = ({ storage, consumers, limit }: Omit<StreamShape, 'name'>) =>
     (options.hasMemoryConsumers || consumers !== 'a memory') &&
     (options.hasMemoryStreams || storage === StorageType.File) &&
-    (!options.needsSizeLimit || limit === 'a size limit');
+    (!options.needsSizeLimit || limitConfigs[limit].max_bytes === maxBytes);
   const few = coverPairs(dimensions, random, (shape) => isPossible(shape) && shape.consumers !== 'a hundred');
   // Interest streams race with their consumers, so each is also there with the other backlog.
   const racing = few
@@ -42,7 +65,17 @@ export function chooseShapes(random: SeededRandom, options: ShapeOptions): Strea
   const many = options.hasHundredConsumers
     ? [{ ...random.pick([...few, ...racing]), consumers: 'a hundred' } as const]
     : [];
-  return [...few, ...racing, ...many].map((shape, index) => ({ ...shape, name: `S${10 + index}` }));
+  const followers = followerVariants
+    .filter(({ consumers }) => options.isStandalone || consumers !== 'a hundred')
+    .map((variant) => ({
+      ...variant,
+      retention: RetentionPolicy.Interest as const,
+      role: random.pick(['mirror', 'sourcing stream'] as const),
+      backlog: 'a backlog' as const,
+      storage: StorageType.File as const,
+    }))
+    .filter(isPossible);
+  return [...few, ...racing, ...many, ...followers].map((shape, index) => ({ ...shape, name: `S${10 + index}` }));
 }
 
 export function describeShape({ name, storage, retention, role, consumers, backlog, limit }: StreamShape): string {
@@ -63,8 +96,7 @@ export function buildStreamConfig(shape: StreamShape, replicas: number): Partial
     mirror: { mirror: origin },
     'sourcing stream': { sources: [origin] },
   };
-  const limits = limit === 'a size limit' ? { max_bytes: maxBytes, max_msgs: 2000 } : {};
-  return { name, retention, storage, num_replicas: replicas, ...inputs[role], ...limits };
+  return { name, retention, storage, num_replicas: replicas, ...inputs[role], ...limitConfigs[limit] };
 }
 
 export function buildOriginConfig(replicas: number): Partial<StreamConfig> {
@@ -79,7 +111,10 @@ export function listConsumerConfigs(shape: StreamShape): (Partial<ConsumerConfig
   const withFilter = <T extends object>(config: T, index: number) => ({ ...config, filter_subject: subjects[index]! });
   switch (shape.consumers) {
     case 'a durable':
+    case 'a durable and an ephemeral':
       return [durable('durable')];
+    case 'a filtered':
+      return [withFilter(durable('durable'), 0)];
     case 'a named':
       return [named];
     case 'a durable and a named':

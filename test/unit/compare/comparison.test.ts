@@ -1,22 +1,12 @@
 import assert from 'node:assert/strict';
-import { findAccountRegressions } from '../../compare/accounts/accountCases';
-import { compareCase, type ComparedCase } from '../../compare/compareCase';
+import { compareCase, type ComparedCase, type Outcome } from '../../compare/compareCase';
 import { coverPairs } from '../../compare/coverPairs';
 import { findFolderDifferences } from '../../compare/folders/folderCases';
-import { intendedDifferences } from '../../compare/intendedDifferences';
+import { intendedDifferences, isIntended } from '../../compare/intendedDifferences';
+import { knownRaces } from '../../compare/knownRaces';
 import { findLocationRegressions } from '../../compare/locations/locationCases';
 import { readPage } from '../../support/manual';
 import { SeededRandom } from '../../support/mutation/seededRandom';
-
-/** Returns the outcome of a run. A fault that ends with `!` was reported to the user. */
-function toOutcome(faults: string[], hasSucceeded = true) {
-  return {
-    summary: '',
-    transcript: '',
-    hasSucceeded,
-    faults: faults.map((each) => ({ name: each.replace('!', ''), detail: '', isReported: each.endsWith('!') })),
-  };
-}
 
 describe('the comparison with a release', () => {
   it('covers every possible pair of values with few combinations', () => {
@@ -32,36 +22,22 @@ describe('the comparison with a release', () => {
     assert.ok(chosen.length <= 14, `${chosen.length} combinations`);
   });
 
-  for (const [title, current, released, expected] of [
-    ['reports a fault that the release lacks', toOutcome(['loss', 'limit']), toOutcome(['limit']), ['loss']],
-    ['reports a fault that is newly hidden', toOutcome(['loss']), toOutcome(['loss!']), ['loss, and nothing says so']],
-    ['excuses a reported fault if the release fails too', toOutcome(['a!'], false), toOutcome(['b!'], false), []],
-    ['reports a hidden fault even if the release fails', toOutcome(['a']), toOutcome(['b!'], false), ['a']],
-  ] as const)
-    it(title, () => assert.deepEqual([...findAccountRegressions(current, [released]).keys()], expected));
-
-  it('excuses a race only if the release loses it in a stream of the same kind', () => {
-    const lose = (...streams: [name: string, race: string][]) => ({
-      ...toOutcome([]),
-      faults: streams.map(([name, race]) => ({ name, race, detail: '', isReported: false })),
-    });
-    const regressions = findAccountRegressions(lose(['A', 'mirror'], ['B', 'stream']), [lose(['C', 'mirror'])]);
-    assert.deepEqual([...regressions.keys()], ['B']);
-  });
-
   for (const [title, current, release, expected] of [
-    ['does not run the release for a flawless case', [[]], [], []],
-    ['reports a fault that appears in two of three runs', [['loss'], [], ['loss']], [[], []], ['loss']],
-    ['passes a fault that appears only once', [['loss'], [], []], [[]], []],
+    ['runs the release once for a flawless case', [[]], [[]], []],
+    ['reports a fault that appears in two of three runs', [['loss'], [], ['loss']], [[], [], []], ['loss']],
+    ['passes a fault that appears only once', [['loss'], [], []], [[], [], []], []],
     ['excuses a race that the release shows in a repetition', [['loss'], ['loss']], [[], ['loss']], []],
     ['does not repeat an intended difference', [['intended']], [[]], []],
   ] as [string, string[][], string[][], string[]][])
     it(title, async () => {
-      const each: ComparedCase<ReturnType<typeof toOutcome>> = {
+      const each: ComparedCase<Outcome & { faults: string[] }> = {
         title,
-        run: ({ version }) => Promise.resolve(toOutcome((version === 'now' ? current : release).shift()!)),
-        isFlawless: ({ faults }) => faults.length === 0,
-        findRegressions: findAccountRegressions,
+        run: ({ version }) =>
+          Promise.resolve({ summary: '', transcript: '', faults: (version === 'now' ? current : release).shift()! }),
+        findRegressions: ({ faults }, released) =>
+          new Map(
+            faults.filter((name) => !released.some((run) => run.faults.includes(name))).map((name) => [name, '']),
+          ),
       };
       const tools = { current: { version: 'now', file: '' }, release: { version: 'release', file: '' } };
       const { regressions } = await compareCase(each, tools, (fault) => fault === 'intended');
@@ -111,6 +87,27 @@ describe('the comparison with a release', () => {
     const changelog = readPage('CHANGELOG.md').replaceAll(/\s+/g, ' ');
     assert.deepEqual(
       intendedDifferences.filter(({ sentence }) => !changelog.includes(sentence)),
+      [],
+    );
+  });
+
+  it('accepts no lost message as an intended difference', () => {
+    const differences = [{ releases: ['0.9.0'], title: /./, fault: /./, sentence: '' }];
+    const faults = ['A loses its backlog', 'A loses new messages', 'A has fewer messages', 'A is no longer closed'];
+    assert.deepEqual(
+      faults.filter((fault) => isIntended('0.9.0', 'a case', fault, differences)),
+      ['A is no longer closed'],
+    );
+  });
+
+  it('accepts only races that have a row with their versions among the known faults', () => {
+    const rows = readPage('docs/reference/known-faults.md').split('\n');
+    const isListed = ({ row, versions }: (typeof knownRaces)[number]) => {
+      const listed = rows.find((each) => each.includes(`**${row}**`))?.split('|')[2];
+      return versions.every((version) => listed?.includes(version));
+    };
+    assert.deepEqual(
+      knownRaces.filter((race) => !isListed(race)),
       [],
     );
   });
