@@ -44,7 +44,7 @@ export async function planIntakeWarnings(
 
 /** Returns whether replacing its subjects would stop a stream from receiving any message. Changes nothing. */
 export async function canStopIntake(api: JetStreamApi, config: StreamConfig): Promise<boolean> {
-  if (buildCopiedMessageWarnings(config).length > 0) return false;
+  if (copiesMessages(config)) return false;
   return !acceptsPublishes(config) || (await canBlockPublishers(api, config));
 }
 
@@ -63,18 +63,17 @@ export function acceptsPublishes({ subjects = [], sealed }: StreamConfig): boole
   return subjects.length > 0 && sealed !== true;
 }
 
+export function copiesMessages({ mirror, sources = [], sealed }: StreamConfig): boolean {
+  return sealed !== true && (mirror !== undefined || sources.length > 0);
+}
+
 /**
  * Returns a warning for a mirror or sourcing stream, which keeps copying messages even after publishers are blocked.
  * Returns no warning for other streams.
  */
-export function buildCopiedMessageWarnings({ name, mirror, sources = [], sealed }: StreamConfig): string[] {
-  if (sealed === true || (mirror === undefined && sources.length === 0)) return [];
-  return [
-    describeLateMessageRisk(
-      name,
-      `the stream keeps copying from ${mirror === undefined ? 'its sources' : 'its origin'} until then`,
-    ),
-  ];
+export function buildCopiedMessageWarnings(config: StreamConfig): string[] {
+  const reason = `the stream keeps copying from ${config.mirror === undefined ? 'its sources' : 'its origin'} until then`;
+  return copiesMessages(config) ? [describeLateMessageRisk(config.name, reason)] : [];
 }
 
 /**

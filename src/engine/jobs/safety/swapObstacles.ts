@@ -11,7 +11,7 @@ import { orDenial } from '../../nats/api/orDenial';
 import { generateUnusedName } from '../../nats/connection/readOnly';
 import { retry } from '../../util/async/retry';
 import { fenceNameOf } from '../../util/fenceName';
-import { acceptsPublishes, buildCopiedMessageWarnings, canBlockPublishers } from './intakeWarnings';
+import { acceptsPublishes, canBlockPublishers, copiesMessages } from './intakeWarnings';
 
 /** The streams with which a fence shares its account. */
 interface FenceNeighbors {
@@ -39,7 +39,7 @@ export interface SingleReplicaNeeds {
 export async function findClosingObstacle(api: JetStreamApi, config: StreamConfig): Promise<string | undefined> {
   if (!api.rules.supportsClosedUpload)
     return `nats-server ${api.rules.version} opens a stream before it can be checked`;
-  if (buildCopiedMessageWarnings(config).length > 0) return 'a mirror or sourcing stream cannot be closed';
+  if (copiesMessages(config)) return 'a mirror or sourcing stream cannot be closed';
   if (!acceptsPublishes(config)) return 'the name of a sealed stream cannot be reserved';
   return (await canBlockPublishers(api, config)) ? undefined : 'the stream cannot be updated to close and open it';
 }

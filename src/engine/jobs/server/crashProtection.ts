@@ -40,22 +40,13 @@ export async function protectRestoredStream(
 }
 
 /**
- * Declares a closed interest stream again if it has gained replicas since its upload. The replay then starts from this declaration
+ * Declares a closed interest stream again that has gained replicas since its upload. The replay then starts from this declaration
  * instead of the upload with one replica (`addStream` of `recoveryUpdates`). One request is enough, because the opening follows it.
  *
- * @param open The configuration with which the stream will be opened.
  * @throws BackupError as {@link sendLiveConfig}
  */
-export async function protectScaledStream(
-  api: JetStreamApi,
-  uploaded: StreamConfig,
-  open: StreamConfig,
-): Promise<boolean> {
-  const isScaled = uploaded.num_replicas !== open.num_replicas;
-  if (!isScaled || open.retention !== 'interest' || !api.rules.crashUndoesInterestScaleUp) return true;
-  return await sendLiveConfig(api, open.name, async (config) => {
-    await api.createStream(config);
-  });
+export function protectScaledStream(api: JetStreamApi, stream: string): Promise<boolean> {
+  return sendLiveConfig(api, stream, (config) => api.createStream(config));
 }
 
 /** Protects a stream that was updated after its restore. No deletion may be pending, or it could return empty. Never throws. */
@@ -91,7 +82,7 @@ export function describeCrashRisk(streams: readonly string[]): string {
 async function sendLiveConfig(
   api: JetStreamApi,
   stream: string,
-  send: (config: StreamConfig) => Promise<void>,
+  send: (config: StreamConfig) => Promise<unknown>,
 ): Promise<boolean> {
   for (let attempt = 1; attempt <= maxUnansweredAttempts; attempt += 1) {
     const { config } = await api.streamInfo(stream);

@@ -65,20 +65,12 @@ describe('the protection of a restored stream from a crash', () => {
     );
   });
 
-  it('declares only an interest stream again that was scaled up from 2.12 to 2.14, and reports a denial', async () => {
-    const protect = (version: string, retention: string, uploadedReplicas: number) => {
-      const config = { ...restored, retention, num_replicas: 3 };
-      const api = {
-        rules: serverRules(version),
-        streamInfo: () => Promise.resolve({ config }),
-        createStream: () => Promise.reject(new BackupError('permissionDenied', 'Denied.')),
-      };
-      return protectScaledStream(api as unknown as JetStreamApi, { ...config, num_replicas: uploadedReplicas }, config);
+  it('reports that the declaration of a scaled stream was denied', async () => {
+    const api = {
+      streamInfo: () => Promise.resolve({ config: restored }),
+      createStream: () => Promise.reject(new BackupError('permissionDenied', 'Denied.')),
     };
-    for (const version of ['2.12.15', '2.14.11']) assert.equal(await protect(version, 'interest', 1), false);
-    for (const version of ['2.10.29', '2.15.4']) assert.equal(await protect(version, 'interest', 1), true);
-    assert.equal(await protect('2.14.11', 'interest', 3), true);
-    assert.equal(await protect('2.14.11', 'workqueue', 1), true);
+    assert.equal(await protectScaledStream(api as unknown as JetStreamApi, 'ORDERS'), false);
   });
 
   it('warns if a stream has disappeared since it was opened', async () => {

@@ -1,14 +1,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findRelaxedLimits } from '../../../../src/engine/jobs/restore/checks/findRelaxedLimits';
-import {
-  dependsOnInterest,
-  mayDiscardNewMessages,
-  needsSingleReplica,
-} from '../../../../src/engine/jobs/restore/plan/planClosedSwap';
-import type { PlannedUpload } from '../../../../src/engine/jobs/restore/plan/restorePlan';
-import { acceptsPublishes, buildCopiedMessageWarnings } from '../../../../src/engine/jobs/safety/intakeWarnings';
+import { chooseUploadMethod } from '../../../../src/engine/jobs/restore/plan/chooseUploadMethod';
+import type {
+  PlannedUpload,
+  UploadConditions,
+  UploadMethod,
+} from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { serverRules } from '../../../../src/engine/nats/api/serverRules';
 import { repositoryRoot } from '../../../support/servers/tools';
 
@@ -64,22 +62,14 @@ const backups: Record<string, Backup> = {
   "follower's consumer": { consumers: [durable, sourcing] },
 };
 
-const usual = {
-  operation: 'restore' as 'restore' | 'repair' | 'swap',
-  canUpdate: true,
-  canClose: true,
-  canFence: true,
-  canScaleUp: true,
-  hasRoomForCopies: false,
-};
-const conditions: Record<string, Partial<typeof usual>> = {
+const conditions: Record<string, Partial<UploadConditions>> = {
   usual: {},
   repair: { operation: 'repair' },
   swap: { operation: 'swap' },
-  'swap, no fence': { operation: 'swap', canFence: false },
-  'no fence': { canFence: false },
-  'no update': { canUpdate: false, canClose: false },
-  'no scale-up': { canScaleUp: false },
+  'swap, no fence': { operation: 'swap', hasFenceObstacle: true },
+  'no fence': { hasFenceObstacle: true },
+  'no update': { isUpdateDenied: true, hasClosingObstacle: true },
+  'no scale-up': { hasScaleUpObstacle: true },
   room: { hasRoomForCopies: true },
 };
 
@@ -94,40 +84,29 @@ G: under a SwapGuard; C: closed; 1: one replica first; D: declared again; L: tem
 The remaining risks are !p for published messages and !c for copied ones.
 `;
 
-function decide(stream: object, backup: Backup, changes: object, target: string): string {
+function decide(stream: object, backup: Backup, changes: Partial<UploadConditions>, target: string): UploadMethod {
   const [kind = '', version = '', format] = target.split(' ');
   const { consumers = [], omitted = [], messages = 1, expiring } = backup;
-  const facts = { ...usual, ...changes };
-  const server = { rules: serverRules(`${version}.11`), clustered: kind !== 'S' };
-  const isFollowed = !server.clustered && format === 'v1' && consumers.includes(sourcing);
   const upload = {
     config: { name: 'ORDERS', retention: 'interest', num_replicas: kind === 'R3' ? 3 : 1, ...stream },
     summary: { format, messages, firstSeq: 1n, consumers, expiring },
     source: { missingConsumers: omitted },
-    keepsRetention: !facts.canUpdate && !isFollowed,
-    hasRoomForCopies: facts.hasRoomForCopies,
   } as unknown as PlannedUpload;
-  const { config } = upload;
-  const isFollower = buildCopiedMessageWarnings(config).length > 0;
-  const canClose = facts.canClose && server.rules.supportsClosedUpload && !isFollower && acceptsPublishes(config);
-  const isAtRisk = needsSingleReplica(upload) || dependsOnInterest(upload);
-  const isRequired = facts.operation === 'swap' || (facts.operation === 'repair' && isAtRisk);
-  const mayDiscard = mayDiscardNewMessages(server, upload);
-  const isGuarded = isRequired || (mayDiscard && canClose && facts.canFence);
-  const isClosed = isGuarded && canClose;
-  const isSingle = isClosed && facts.canScaleUp && needsSingleReplica(upload);
-  const sent = { ...upload, config: isSingle ? { ...config, num_replicas: 1 } : config };
-  const limits = findRelaxedLimits({ ...sent, missingConsumers: upload.source.missingConsumers }, server);
-  const marks = {
-    G: isGuarded,
-    C: isClosed,
-    '1': isSingle,
-    D: isSingle && config.retention === 'interest' && server.rules.crashUndoesInterestScaleUp,
-    L: limits.some(({ field }) => field === 'retention'),
-    '!p': mayDiscard && !isClosed && acceptsPublishes(config),
-    '!c': mayDiscard && isFollower,
-  };
-  return [...'GC1DL', '!p', '!c'].filter((mark) => marks[mark as keyof typeof marks]).join('') || '-';
+  const server = { rules: serverRules(`${version}.11`), clustered: kind !== 'S' };
+  return chooseUploadMethod(upload, { ...server, operation: 'restore', hasRoomForCopies: false, ...changes });
+}
+
+function toCell({ temporaryRetention, risks, ...method }: UploadMethod): string {
+  const marks = [
+    method.isGuarded && 'G',
+    method.isClosed && 'C',
+    method.hasOneReplicaFirst && '1',
+    method.isDeclaredAgain && 'D',
+    temporaryRetention && 'L',
+    risks.published && '!p',
+    risks.copied && '!c',
+  ];
+  return marks.filter(Boolean).join('') || '-';
 }
 
 /** Returns each distinct result, with the names of the inputs that lead to it. */
@@ -143,7 +122,9 @@ function groupByResult<T>(inputs: Record<string, T>, evaluate: (input: T) => str
 function buildTable(): string {
   const toColumns = (cells: string[]) => `    ${cells.map((cell) => cell.padEnd(11)).join('')}`;
   const buildRows = (stream: object, backup: Backup) =>
-    groupByResult(conditions, (changes) => toColumns(targets.map((target) => decide(stream, backup, changes, target))))
+    groupByResult(conditions, (changes) =>
+      toColumns(targets.map((target) => toCell(decide(stream, backup, changes, target)))),
+    )
       .map(([names, cells], index) => `${cells}${index === 0 ? 'otherwise' : names}\n`)
       .join('');
   const sections = Object.entries(streams).flatMap(([name, stream]) => [
@@ -159,5 +140,15 @@ describe('the method of an upload', () => {
     // Review the file's diff afterward, because it lists every situation that a changed rule reaches.
     if (process.env['JETSTREAM_TEST_UPDATE_TABLE']) writeFileSync(tableFile, table);
     assert.equal(table, readFileSync(tableFile, 'utf8'));
+  });
+
+  it('never gains limits retention by losing its closing', () => {
+    for (const stream of Object.values(streams))
+      for (const [name, backup] of Object.entries(backups))
+        for (const target of targets) {
+          const isRelaxed = (hasClosingObstacle: boolean) =>
+            decide(stream, backup, { hasClosingObstacle }, target).temporaryRetention !== undefined;
+          assert.ok(isRelaxed(false) || !isRelaxed(true), `${JSON.stringify(stream)}, ${name}, ${target}`);
+        }
   });
 });

@@ -27,10 +27,6 @@ export interface StreamToRestore {
   missingConsumers: readonly ConsumerSnapshot[];
   /** Whether the archive holds the live stream's own messages. The plan of the edit counts what its limits remove. */
   isRecreation?: boolean;
-  /** See `PlannedUpload.keepsRetention`. */
-  keepsRetention?: boolean | undefined;
-  /** See `PlannedUpload.hasRoomForCopies`. */
-  hasRoomForCopies?: boolean | undefined;
   isRepair?: boolean | undefined;
 }
 

@@ -10,6 +10,7 @@ import { statisticsOfArchive } from '../../sets/verify/archiveStatistics';
 import { estimateGapBytes } from '../checks/storedBytes';
 import { rewriteArchive, type RewrittenArchive } from '../rewrite/rewriteArchive';
 import { addedConsumersOf } from './addOmittedConsumers';
+import { withMethod } from './chooseUploadMethod';
 import { describeConversion } from './effects/describeUploadLoss';
 import { archivePathOf, type PlannedStream, type PlannedUpload, type RestorePlan } from './restorePlan';
 
@@ -55,8 +56,6 @@ export function withCopy(planned: UploadedStream, archive: RewrittenArchive): Up
   delete upload.download;
   const { source, summary, rewritten: earlier } = upload;
   const { path, remove, copy, state } = archive;
-  // `listV1Variants` allows the conversion of an interest stream only because of the temporary retention.
-  if (copy.summary.format !== summary.format) delete upload.keepsRetention;
   // The plan's summary has the configurations that the consumers get during the upload.
   const configs = new Map(summary.consumers.map((each) => [each.name, each.config]));
   const archived = copy.summary.consumers.map((each) => ({ ...each, config: configs.get(each.name) ?? each.config }));
@@ -68,17 +67,20 @@ export function withCopy(planned: UploadedStream, archive: RewrittenArchive): Up
   // The plan's size includes the consumers that are added during the upload.
   const uncompressedBytes = Math.max(copy.summary.uncompressedBytes, summary.uncompressedBytes);
   const changes = { ...earlier?.changes, ...archive.changes };
+  // `listV1Variants` allows the conversion of an interest stream only because of the temporary retention.
+  const conditions = copy.summary.format === summary.format ? {} : { isUpdateDenied: false };
+  const copied = {
+    ...upload,
+    ...copy,
+    laterEnd: undefined,
+    source: { ...source, state },
+    summary: { ...copy.summary, consumers, uncompressedBytes, exact: copy.summary.exact || summary.exact },
+    rewritten: { ...archive, originalState: source.state, ...earlier, path, remove, copy, state, changes },
+  };
   return {
     ...planned,
     expected: { ...statisticsOfArchive(copy.summary), consumers: planned.expected.consumers },
-    upload: {
-      ...upload,
-      ...copy,
-      laterEnd: undefined,
-      source: { ...source, state },
-      summary: { ...copy.summary, consumers, uncompressedBytes, exact: copy.summary.exact || summary.exact },
-      rewritten: { ...archive, originalState: source.state, ...earlier, path, remove, copy, state, changes },
-    },
+    upload: withMethod(copied, conditions),
   };
 }
 

@@ -19,12 +19,16 @@ import {
   findClosingObstacle,
   findFenceObstacle,
   findConsumerObstacle,
+  orFalseWithoutReply,
   type SingleReplicaNeeds,
 } from '../../safety/swapObstacles';
-import { acceptsPublishes } from '../../safety/intakeWarnings';
+import { probeSubjectSwap } from '../../safety/intakeWarnings';
 import { hasResettablePolicy } from '../../server/consumerPositioning';
-import { copiesMessages, copiesWhileLoading, findRelaxedLimits } from '../checks/findRelaxedLimits';
+import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
 import { minPeakBytesOf } from '../checks/listUploadVariants';
+import { chooseUploadMethod } from './chooseUploadMethod';
+import { buildInterestRetentionWarnings } from './effects/interest';
+import { hasRoomForCopies, listStreamSizes } from './hasRoomForCopies';
 import type { RestoreTarget } from './readTarget';
 import { subtractStreamUsage } from './replacement';
 import {
@@ -33,104 +37,83 @@ import {
   type PlannedStream,
   type PlannedUpload,
   type RestoreRequest,
+  type UploadMethod,
 } from './restorePlan';
 
-/** Marks the missing streams that are restored closed, and warns about each stream for which a step of that is impossible. */
+/** Gathers the facts for {@link chooseUploadMethod}, stores its result, and warns about each step of it that is impossible. */
 export async function planClosedSwaps(
   api: JetStreamApi,
   streams: PlannedStream[],
   listing: StreamListing,
-  { isRepair, followsDeletion, isTrial, liveBackup, plannedEarlier = [] }: RestoreRequest,
+  { isRepair, isRecreation, followsDeletion, isTrial, liveBackup, plannedEarlier = [] }: RestoreRequest,
 ): Promise<PlannedStream[]> {
-  // These plans are steps of a swap that is already running.
-  if (isTrial === true || liveBackup !== undefined) return streams;
   const configs = uploadsOf([...plannedEarlier, ...streams]).map(({ config }) => config);
+  const sizes = listStreamSizes(listing.streams, [...plannedEarlier, ...streams]);
+  const { rules, clustered } = api;
   return await inParallel(streams, maxConcurrentApiRequests, async (planned) => {
     const { name, action, upload } = planned;
-    if (upload === undefined) return planned;
+    if (upload === undefined || isTrial) return planned;
+    const { config } = upload;
     const fence = findListedFence(listing, name);
     if (action !== 'restore' && action !== 'replace' && action !== 'merge') return reportLeftFence(planned, fence);
     const isMissing = action === 'restore';
-    const isAtRisk = planned.isFollowed === true || needsSingleReplica(upload) || dependsOnInterest(upload);
-    const isAlwaysClosed =
-      !isMissing ||
-      hasFence(listing, name) ||
-      followsDeletion ||
-      (isRepair && isAtRisk) ||
-      upload.needsOneIdentity ||
-      planned.followerWaitSeconds;
-    if (!isAlwaysClosed && !mayDiscardNewMessages(api, upload)) return keepOpen(planned);
+    const isFollowed = planned.followerWaitSeconds ?? (isRepair && planned.isFollowed);
+    const isSwap = !isMissing || hasFence(listing, name) || followsDeletion || isFollowed;
+    const operation = isSwap ? 'swap' : isRepair ? 'repair' : 'restore';
+    const hasRoom = hasRoomForCopies(config, sizes);
+    let method = chooseUploadMethod(upload, { rules, clustered, operation, hasRoomForCopies: hasRoom });
+    const denied = chooseUploadMethod(upload, { ...method.conditions, isUpdateDenied: true });
+    // A recreation and a merge upload the live stream's own messages, and must keep all of them.
+    if (method.temporaryRetention && !denied.temporaryRetention && !isRecreation && !planned.merge)
+      method = (await mayUpdate(api, config)) ? method : denied;
+    // With a live backup, this plan is a step of a merge that is already running.
+    const mayClose = liveBackup === undefined && (method.isGuarded || method.risks.published || method.risks.copied);
     // A repair does not run in the order of its plan.
-    const earlier = isRepair ? [] : configs.slice(0, configs.indexOf(upload.config));
-    const closingObstacle = await findClosingObstacle(api, upload.config);
+    const earlier = isRepair ? [] : configs.slice(0, configs.indexOf(config));
+    const closingObstacle = mayClose ? await findClosingObstacle(api, config) : undefined;
     const fenceObstacle =
-      closingObstacle ??
-      (fence
-        ? undefined
-        : await findFenceObstacle(api, upload.config, { isMissing, listing, planned: configs, earlier }));
-    if (!isAlwaysClosed && fenceObstacle !== undefined)
-      return keepOpen(planned, describeOpenUpload(upload.config, fenceObstacle));
-    const needs = findSingleReplicaNeeds(planned);
-    const obstacle = fenceObstacle ?? (needs && (await findConsumerObstacle(api, upload.config, needs)));
+      !mayClose || fence || closingObstacle
+        ? closingObstacle
+        : await findFenceObstacle(api, config, { isMissing, listing, planned: configs, earlier });
+    const obstacles = { hasClosingObstacle: Boolean(closingObstacle), hasFenceObstacle: Boolean(fenceObstacle) };
+    method = chooseUploadMethod(upload, { ...method.conditions, ...obstacles });
+    const decided = { ...upload, method };
+    const needs = mayClose ? findSingleReplicaNeeds(decided, planned) : undefined;
+    const obstacle = fenceObstacle ?? (needs && (await findConsumerObstacle(api, config, needs)));
     const warnings = [
       ...(isMissing && !followsDeletion && fence && isRaised(fence) ? [describeFence(fence)] : []),
       ...(fence === undefined && hasFence(listing, name) && !followsDeletion
         ? [`An operation on stream ${name} did not finish, and its safety backup may have newer messages.`]
         : []),
       ...planned.warnings,
-      ...describeAwaitedFollowers(planned, closingObstacle === undefined),
-      ...(obstacle !== undefined && upload.needsOneIdentity
-        ? [`The streams that source ${name} may copy messages again when its leader changes.`]
-        : []),
-      ...(copiesMessages(upload.config) && mayDiscardNewMessages(api, upload)
-        ? [describeLostCopies(upload.config)]
-        : []),
-      ...(obstacle === undefined ? [] : [`Stop the applications that use ${name} first, because ${obstacle}.`]),
+      ...buildInterestRetentionWarnings(decided),
+      ...(method.temporaryRetention ? [describeRelaxedLimit(method.temporaryRetention)] : []),
+      ...describeAwaitedFollowers(planned, method.isClosed),
+      ...(obstacle === undefined ? [] : describeObstacle(upload, method, obstacle)),
     ];
-    return { ...planned, warnings, ...(isMissing && { isClosed: true }), ...(isRepair && { isRepair }) };
+    const guard = method.isGuarded && { ...(isMissing && { isClosed: true as const }), ...(isRepair && { isRepair }) };
+    return { ...planned, upload: decided, warnings, ...guard };
   });
 }
 
-/**
- * Returns whether a plain upload acknowledges messages that an interest stream then discards, because it lacks their consumer.
- * A consumer that the archive lacks is created after the stream has opened. Replicas get all consumers that late, and so does a
- * standalone server from a V1 archive.
- */
-export function mayDiscardNewMessages(api: Pick<JetStreamApi, 'clustered' | 'rules'>, upload: PlannedUpload): boolean {
-  const { config, summary, source } = upload;
-  const isFollower = copiesMessages(config);
-  const isReplicated = api.clustered && (config.num_replicas ?? 1) > 1;
-  const copiesEarly = api.clustered
-    ? isFollower && isReplicated
-    : copiesWhileLoading(config, summary, source.missingConsumers);
-  if (!dependsOnInterest(upload) || !(acceptsPublishes(config) || copiesEarly)) return false;
-  if (isReplicated && !isFollower) return true;
-  const limits = findRelaxedLimits({ ...upload, missingConsumers: source.missingConsumers }, api);
-  if (limits.some(({ field }) => field === 'retention')) return false;
-  return isReplicated || source.missingConsumers.length > 0 || (!api.clustered && summary.format === 'v1');
+function mayUpdate(api: JetStreamApi, config: StreamConfig): Promise<boolean> {
+  return orFalseWithoutReply(async () => (await probeSubjectSwap(api, config))?.code !== 'permissionDenied');
 }
 
-/** Returns whether a stream keeps a new message only because of the consumers that it is restored with. */
-export function dependsOnInterest(upload: PlannedUpload): boolean {
-  return upload.config.retention === 'interest' && listNeededConsumers(upload).length > 0;
-}
-
-function describeOpenUpload(config: StreamConfig, obstacle: string): string {
+function describeObstacle(upload: PlannedUpload, { isGuarded, risks }: UploadMethod, obstacle: string): string[] {
+  const { name } = upload.config;
+  const lostCopies = risks.copied ? [`Stream ${name} can lose the first messages that it copies.`] : [];
+  const stop = risks.published ? [`Stop the publishers of ${name} first, or it can lose their first messages.`] : [];
+  if (!isGuarded)
+    return [
+      [...stop, ...lostCopies, `It cannot stay closed until its consumers are ready, because ${obstacle}.`].join(' '),
+    ];
+  const repeats = `The streams that source ${name} may copy messages again when its leader changes.`;
   return [
-    ...(acceptsPublishes(config)
-      ? [`Stop the publishers of ${config.name} first, or it can lose their first messages.`]
-      : []),
-    ...(copiesMessages(config) ? [describeLostCopies(config)] : []),
-    `It cannot stay closed until its consumers are ready, because ${obstacle}.`,
-  ].join(' ');
-}
-
-function describeLostCopies({ name }: StreamConfig): string {
-  return `Stream ${name} can lose the first messages that it copies.`;
-}
-
-function keepOpen(planned: PlannedStream, ...warnings: string[]): PlannedStream {
-  return { ...planned, warnings: [...planned.warnings, ...describeAwaitedFollowers(planned, false), ...warnings] };
+    ...(upload.needsOneIdentity ? [repeats] : []),
+    ...lostCopies,
+    `Stop the applications that use ${name} first, because ${obstacle}.`,
+  ];
 }
 
 /** Offers to remove the fence of a plain restore that was killed after it had opened the stream, which now just exists. */
@@ -153,17 +136,12 @@ function describeAwaitedFollowers({ name, awaitedFollowers }: PlannedStream, isC
   ];
 }
 
-/**
- * Returns whether a stream is uploaded with one replica first. Its followers would get the consumers last, and a client that
- * declares one before that makes it start again from the beginning (2.15) or stall (2.12 and 2.14). See also `needsOneIdentity`.
- */
-export function needsSingleReplica(upload: PlannedUpload): boolean {
-  return (upload.config.num_replicas ?? 1) > 1 && (upload.needsOneIdentity ?? listNeededConsumers(upload).length > 0);
-}
-
-/** Returns undefined unless the stream {@link needsSingleReplica}. */
-export function findSingleReplicaNeeds({ upload, variants }: PlannedStream): SingleReplicaNeeds | undefined {
-  if (upload === undefined || !needsSingleReplica(upload)) return undefined;
+/** Returns undefined unless the stream is uploaded with one replica first. */
+export function findSingleReplicaNeeds(
+  upload: PlannedUpload,
+  { variants }: PlannedStream,
+): SingleReplicaNeeds | undefined {
+  if (!upload.method?.hasOneReplicaFirst) return undefined;
   return {
     storedBytes: upload.summary.bytes,
     peakBytes: variants ? minPeakBytesOf(variants) : 0,

@@ -28,7 +28,6 @@ import { statisticsOfArchive } from '../../sets/verify/archiveStatistics';
 import { openBackup, type OpenedBackup } from '../../source/openBackup';
 import { checkAgainstServer } from '../checks/checkAgainstServer';
 import { replicasByPlacement } from '../checks/checkPlacement';
-import { findRelaxedLimits } from '../checks/findRelaxedLimits';
 import { checkMaxAge } from '../checks/limitRemovals';
 import { addStoredBytes, computeStoredBytes } from '../checks/storedBytes';
 import type { StoredBytes, TargetServer } from '../checks/targetServer';
@@ -40,7 +39,6 @@ import { ArchiveLookup } from './effects/archiveLookup';
 import { planDependents } from './effects/dependents';
 import { describeConversion, describeUploadLoss, mayDropByTtl } from './effects/describeUploadLoss';
 import { describeFilterEffects } from './effects/filterWarnings';
-import { buildInterestRetentionWarnings } from './effects/interest';
 import { warnOfRemoteFollowers } from './effects/warnOfRemoteFollowers';
 import { withOmittedEntries } from './effects/withOmittedEntries';
 import { isFilledByRun, streamNotEmptyError } from './emptyReplacement';
@@ -53,7 +51,6 @@ import { checkEarlierUpload, checkSkippedStream } from './partialStreams';
 import { listRepeatedRestores, planClosedSwaps, withoutClosedUploads } from './planClosedSwap';
 import { prepareUpload, raiseToOriginLimits, type PreparedStream, type PreparedUpload } from './prepareUpload';
 import { probeReplacements } from './probeReplacements';
-import { probeRetention } from './probeRetention';
 import { raiseConsumerLimit } from './raiseConsumerLimit';
 import { readTarget } from './readTarget';
 import { Declarations, withRepairDetails } from './freshStreams';
@@ -71,7 +68,6 @@ import { planServerOwnedObjects } from './serverOwnedObjects';
 import { planRollbackSpace, planServerSpace } from './space/planSpace';
 import { planUpdates } from './updateExisting';
 import { verifySources, type FindChanges } from './verifySources';
-import { withRoomForCopies } from './withRoomForCopies';
 
 /** A restore request whose source may be open already. */
 export type PlanRequest = Omit<RestoreRequest, 'source'> & { source: string | OpenedBackup };
@@ -202,14 +198,7 @@ async function createPlan(
       prepareUpload(each, { names, declared, isOwnBackup }, request, server),
     );
     const preparedStreams = raiseToOriginLimits(
-      [
-        ...merges.archives.map((each) => prepareMergedUpload(each, server)),
-        ...(await inParallel(
-          withRoomForCopies(uploads, listing.streams, earlierUploads),
-          maxConcurrentApiRequests,
-          async (each) => (request.isRecreation || listed.has(each.name) ? each : await probeRetention(api, each)),
-        )),
-      ],
+      [...merges.archives.map((each) => prepareMergedUpload(each, server)), ...uploads],
       server,
     ).map((each) => raiseConsumerLimit(each, server));
     const validations =
@@ -369,11 +358,10 @@ async function planStream(
       summary,
       state: toStreamState(source.state),
       missingConsumers,
-      keepsRetention: upload.keepsRetention,
-      hasRoomForCopies: upload.hasRoomForCopies,
       isRepair: request.isRepair,
+      isRecreation: request.isRecreation === true,
     };
-    const check = await checkAgainstServer({ ...toRestore, isRecreation: request.isRecreation === true }, server);
+    const check = await checkAgainstServer(toRestore, server);
     checkMaxAge(config, source.config, summary, server.now.getTime());
     const savedErrorMessage = source.manifestEntry?.error?.message;
     const incompleteWarnings =
@@ -389,7 +377,6 @@ async function planStream(
       isConverted ? describeConversion(upload) : [],
       incompleteWarnings,
       describeFilterEffects(upload),
-      buildInterestRetentionWarnings(upload, findRelaxedLimits(toRestore, server)),
       describeConsumerStarts(upload, server.rules),
     ].flat();
     return {

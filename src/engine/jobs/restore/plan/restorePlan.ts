@@ -31,6 +31,7 @@ import type { LossEvidence } from '../../server/streamAvailability';
 import { emptyStatistics } from '../../sets/verify/archiveStatistics';
 import type { UnfinishedOperation } from '../../journal/findOperations';
 import type { OpenedBackup } from '../../source/openBackup';
+import type { RelaxedLimit } from '../checks/findRelaxedLimits';
 import type { UploadVariant } from '../checks/listUploadVariants';
 import type { SizedStream } from '../checks/storedBytes';
 import type { NextSequence } from '../rewrite/nextSequence';
@@ -349,12 +350,37 @@ export interface PlannedUpload {
   rewritten?: RewrittenUpload;
   /** A V1 copy that was written before the stream was paused. It may end at an earlier sequence. */
   preparedV1?: RewrittenArchive | undefined;
-  /** Set if an interest stream is uploaded with its own retention, because the user could not set a temporary one back. */
-  keepsRetention?: true;
-  /** Set if a follower stays below its size limits, even if it copies all messages of its origins. */
-  hasRoomForCopies?: true;
+  /** Present if the plan has accepted the stream. Call `withMethod` after a change that can affect it. */
+  method?: UploadMethod;
   /** See `splitIntoSmallBlocks`. */
   usesSmallBlocks?: true;
+}
+
+/** The facts about an upload's target. An obstacle is absent until a request has found it. */
+export interface UploadConditions extends Pick<JetStreamApi, 'rules' | 'clustered'> {
+  /** A `swap` needs a guard for reasons of its own. A `repair` must survive a running application. */
+  operation: 'restore' | 'repair' | 'swap';
+  /** Whether a follower stays below its size limits, even if it copies all messages of its origins. */
+  hasRoomForCopies: boolean;
+  /** Whether the user could not set a temporary retention back. */
+  isUpdateDenied?: boolean;
+  hasClosingObstacle?: boolean;
+  hasFenceObstacle?: boolean;
+  hasScaleUpObstacle?: boolean;
+}
+
+/** The result of `chooseUploadMethod`. */
+export interface UploadMethod {
+  conditions: UploadConditions;
+  /** Whether the upload runs under a `SwapGuard`, which closes the stream if that is possible. */
+  isGuarded: boolean;
+  isClosed: boolean;
+  hasOneReplicaFirst: boolean;
+  /** Whether the stream needs `protectScaledStream` before it opens. */
+  isDeclaredAgain: boolean;
+  temporaryRetention: RelaxedLimit | undefined;
+  /** The new messages that an interest stream can still discard, because they arrive before its consumers. */
+  risks: Record<'published' | 'copied', boolean>;
 }
 
 /** Returns the path of the local file that is uploaded. */
@@ -512,6 +538,6 @@ export function listNeededConsumers(upload: PlannedUpload): ConsumerSnapshot[] {
   return upload.config.retention === 'interest' ? listConsumers(upload) : listDurableConsumers(upload);
 }
 
-function listConsumers({ summary, source }: PlannedUpload): ConsumerSnapshot[] {
+export function listConsumers({ summary, source }: PlannedUpload): ConsumerSnapshot[] {
   return [...summary.consumers, ...source.missingConsumers];
 }

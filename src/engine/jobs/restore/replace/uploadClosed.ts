@@ -8,6 +8,7 @@ import type { SwapGuard } from '../../safety/swapGuard';
 import { ServerMismatchError } from '../../server/knownServer';
 import { isOutage } from '../../server/outages';
 import { continueAfterOutage } from '../../server/withApi';
+import { withMethod } from '../plan/chooseUploadMethod';
 import { findSingleReplicaNeeds } from '../plan/planClosedSwap';
 import {
   createFailedResult,
@@ -89,10 +90,16 @@ async function uploadAndOpen(
   if (upload === undefined || planned.action === 'refused')
     return { result: createNotRestoredResult(planned), hadSingleReplica: false };
   const { config } = upload;
-  const needs = canBeSingle ? findSingleReplicaNeeds(planned) : undefined;
-  const closed = await guard.close(config, upload.summary.lastSeq, needs, ctx.signal);
-  const sent = closed === undefined ? upload : { ...upload, config: closed, openConfig: config, canRepeat };
-  const hadSingleReplica = sent.config.num_replicas !== config.num_replicas;
+  // The guard tests the obstacles again, because the plan may be minutes old.
+  const wanted = withMethod(upload, { operation: 'swap', hasClosingObstacle: false, hasScaleUpObstacle: !canBeSingle });
+  const closed = await guard.close(config, upload.summary.lastSeq, findSingleReplicaNeeds(wanted, planned), ctx.signal);
+  const hadSingleReplica = (closed ?? config).num_replicas !== config.num_replicas;
+  const sent = closed
+    ? withMethod(
+        { ...wanted, config: closed, openConfig: config, canRepeat },
+        { hasScaleUpObstacle: !hadSingleReplica },
+      )
+    : withMethod(wanted, { hasClosingObstacle: true });
   const { streams } = await uploadStreams(
     { ...request, assertOwner: guard.assertOwner, onReadable: guard.markReadable },
     { ...plan, server: guard.target.server, streams: [{ ...planned, action: 'restore', upload: sent }] },

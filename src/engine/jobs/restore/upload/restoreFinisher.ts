@@ -125,9 +125,9 @@ export class RestoreFinisher {
       const lagging = await this.awaitUploadedReplicas(upload, () =>
         withRetries(`Reading stream ${name}`, () => this.api.streamInfo(name)),
       );
-      const isScaleUpProtected = await withRetries(`Reading stream ${name}`, () =>
-        protectScaledStream(this.api, upload.config, upload.openConfig ?? upload.config),
-      );
+      const isScaleUpProtected =
+        !upload.method?.isDeclaredAgain ||
+        (await withRetries(`Reading stream ${name}`, () => protectScaledStream(this.api, name)));
       const nextSteps = [...(unreset.nextSteps ?? []), ...found.nextSteps, ...lagging.nextSteps];
       const { actual, explained, lost, notComparedBecause } = found;
       const differences = [...unreset.differences, ...found.differences, ...lagging.differences];

@@ -165,9 +165,10 @@ export class StreamRestorer {
     permits: UploadPermits,
   ): Promise<StreamRestoreResult> {
     const { name, upload, variants: [variant] = [] } = planned;
-    const { summary, source } = upload;
+    const { summary, source, method } = upload;
     const limits = [
       ...findRelaxedLimits({ ...upload, missingConsumers: source.missingConsumers }, this.api),
+      ...(method?.temporaryRetention ? [method.temporaryRetention] : []),
       ...(variant?.limits ?? []),
     ];
     const temporary = new TemporaryLimits(upload, limits);

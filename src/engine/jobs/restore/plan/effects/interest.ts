@@ -1,4 +1,3 @@
-import type { TemporaryValue } from '../../../../config/fields/temporaryValue';
 import { toStreamState } from '../../../../nats/api/replies';
 import type { PlannedUpload } from '../restorePlan';
 
@@ -10,13 +9,8 @@ import type { PlannedUpload } from '../restorePlan';
  *
  * In a cluster before 2.15, a snapshot may report fewer consumers than the stream had. Only the backup set's manifest
  * lists them then.
- *
- * @param relaxed The limits of the upload. With temporary limits retention, a late consumer misses nothing.
  */
-export function buildInterestRetentionWarnings(
-  { config, summary, source }: PlannedUpload,
-  relaxed: readonly TemporaryValue[],
-): string[] {
+export function buildInterestRetentionWarnings({ config, summary, source, method }: PlannedUpload): string[] {
   if (config.retention !== 'interest') return [];
   const lateConsumers = source.missingConsumers.map(({ name }) => name);
   const backedUpCount = summary.consumers.length + lateConsumers.length;
@@ -28,7 +22,8 @@ export function buildInterestRetentionWarnings(
     return [
       `${prefix} the backup contains only ${backedUpCount} of ${originalCount} consumers. ${waitForConsumersAdvice}`,
     ];
-  if (lateConsumers.length === 0 || relaxed.some(({ field }) => field === 'retention')) return [];
+  // With temporary limits retention, a late consumer misses nothing.
+  if (lateConsumers.length === 0 || method?.temporaryRetention) return [];
   return [
     `${prefix} ${lateConsumers.join(', ')} can be created only after the messages are restored. ${waitForConsumersAdvice}`,
   ];

@@ -1,38 +1,24 @@
 import { mirrorAndSourcesOf, originStreamNamesOf } from '../../../config/names/origins';
 import type { StreamConfig, StreamInfo } from '../../../model';
-import type { PreparedStream } from './prepareUpload';
-import type { PlannedUpload } from './restorePlan';
+import type { PlannedStream } from './restorePlan';
 
 type Size = Record<'messages' | 'bytes', number>;
 
 /** Allowance for the messages that publishers add to an origin during the upload of its follower. */
 const growthAllowance: Size = { messages: 10_000, bytes: 10_000_000 };
 
-/**
- * Marks the followers whose size limits are out of reach, even if they copy all messages of their origins.
- *
- * @param earlier The uploads that other plans of the same run restore.
- */
-export function withRoomForCopies(
-  streams: readonly PreparedStream[],
-  existing: readonly StreamInfo[],
-  earlier: readonly PlannedUpload[],
-): PreparedStream[] {
-  const uploads = [...earlier, ...streams.flatMap((each) => ('upload' in each ? each.upload : []))];
+/** Returns the size of each stream after the run, by name. */
+export function listStreamSizes(existing: readonly StreamInfo[], planned: readonly PlannedStream[]): Map<string, Size> {
   const sizes = new Map<string, Size>(existing.map(({ config, state }) => [config.name, state]));
   // An existing stream may be skipped, so the larger size counts.
-  for (const { config, summary } of uploads) {
+  for (const { config, summary } of planned.flatMap(({ upload }) => upload ?? [])) {
     const { messages = 0, bytes = 0 } = sizes.get(config.name) ?? {};
     sizes.set(config.name, { messages: Math.max(messages, summary.messages), bytes: Math.max(bytes, summary.bytes) });
   }
-  return streams.map((each) =>
-    'upload' in each && hasRoomForCopies(each.upload.config, sizes)
-      ? { ...each, upload: { ...each.upload, hasRoomForCopies: true } }
-      : each,
-  );
+  return sizes;
 }
 
-/** @param sizes The sizes of the follower and of the streams that it can copy, by name. */
+/** Returns whether the size limits of a follower are out of reach, even if it copies all messages of its origins. */
 export function hasRoomForCopies(config: StreamConfig, sizes: ReadonlyMap<string, Size>): boolean {
   const origins = originStreamNamesOf(config);
   // The size of an external origin is unknown.

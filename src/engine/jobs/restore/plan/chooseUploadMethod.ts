@@ -1,0 +1,114 @@
+import { mayHoldMarkedJobs } from '../../../archive/merge/failedJobs';
+import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
+import { isSourcingConsumer } from '../../../config/names/serverOwned';
+import type { ConsumerSnapshot, StreamConfig } from '../../../model';
+import { acceptsPublishes, copiesMessages } from '../../safety/intakeWarnings';
+import { hasInactiveTtls } from '../checks/limitRemovals';
+import {
+  listConsumers,
+  listNeededConsumers,
+  type PlannedUpload,
+  type UploadConditions,
+  type UploadMethod,
+} from './restorePlan';
+
+/** Number of consumers that a server loads before a follower starts to copy. Streams with 50 lost nothing, but those with 100 did. */
+const maxQuicklyLoadedConsumers = 20;
+
+/** Decides how a stream is uploaded. `test/fixtures/uploadMethods.txt` lists the results. */
+export function chooseUploadMethod(upload: PlannedUpload, conditions: UploadConditions): UploadMethod {
+  const { rules, clustered, operation } = conditions;
+  const { summary, source, needsOneIdentity = false, openConfig: config = upload.config } = upload;
+  const isInterest = config.retention === 'interest';
+  const isReplicated = (config.num_replicas ?? 1) > 1;
+  const isFollower = copiesMessages(config);
+  const needsConsumers = listNeededConsumers(upload).length > 0;
+
+  const needsGuard =
+    operation === 'swap' ||
+    needsOneIdentity ||
+    (operation === 'repair' && needsConsumers && (isInterest || isReplicated));
+  const hasObstacle = conditions.hasClosingObstacle || (conditions.hasFenceObstacle && !needsGuard);
+  const canClose = rules.supportsClosedUpload && acceptsPublishes(config) && !isFollower && !hasObstacle;
+  // Replicas get the consumers last. If a client declares one before that, it starts from the beginning (2.15) or stalls (2.12 and 2.14).
+  const canStartAlone = canClose && !conditions.hasScaleUpObstacle && (needsConsumers || needsOneIdentity);
+  const reason = isInterest && findRetentionReason({ ...upload, config }, conditions, isReplicated && !canStartAlone);
+
+  // Omitted consumers are created after the upload. Replicas get all consumers that late, and so does a standalone server from a V1 archive.
+  const hasLateConsumers =
+    isReplicated || source.missingConsumers.length > 0 || (!clustered && summary.format === 'v1');
+  const isExposed = isInterest && needsConsumers && hasLateConsumers && (!reason || (isReplicated && !isFollower));
+  const isClosed = canClose && (needsGuard || isExposed);
+  const hasOneReplicaFirst = isClosed && isReplicated && canStartAlone;
+  const published = isExposed && !isClosed && acceptsPublishes(config);
+  const copiesEarly = clustered ? isReplicated : copiesWhileLoading(upload);
+  return {
+    conditions,
+    isGuarded: needsGuard || isClosed,
+    isClosed,
+    hasOneReplicaFirst,
+    isDeclaredAgain: hasOneReplicaFirst && isInterest && rules.crashUndoesInterestScaleUp,
+    temporaryRetention: reason ? { field: 'retention', relaxed: 'limits', planned: 'interest', reason } : undefined,
+    risks: { published, copied: isExposed && isFollower && (published || copiesEarly) },
+  };
+}
+
+/** Decides again after the upload or a condition has changed. An upload that its plan has not accepted gets no method. */
+export function withMethod(upload: PlannedUpload, changes: Partial<UploadConditions> = {}): PlannedUpload {
+  const { method } = upload;
+  return method ? { ...upload, method: chooseUploadMethod(upload, { ...method.conditions, ...changes }) } : upload;
+}
+
+/** Returns why an interest stream gets limits retention for its upload, as a clause that continues "because". */
+function findRetentionReason(
+  upload: PlannedUpload,
+  { rules, clustered, hasRoomForCopies, isUpdateDenied }: UploadConditions,
+  startsReplicated: boolean,
+): string | false {
+  const { config, summary, source } = upload;
+  const consumers = listConsumers(upload);
+  const isStandaloneV1 = !clustered && summary.format === 'v1';
+  const isFollowed = isStandaloneV1 && summary.consumers.some((each) => isSourcingConsumer(each.config));
+  // Without that retention, a followed stream would lose its backlog. For the others, it is only a precaution.
+  if (!rules.canUpdateRetention || (isUpdateDenied && !isFollowed)) return false;
+  // A V2 restore ends by compacting the stream up to the ack floors (`checkInterestState`).
+  if (!clustered && summary.format === 'v2' && mayHoldMarkedJobs(config, summary))
+    return 'the server would otherwise remove the messages that have reached max_deliver';
+  // The server resets a follower's consumer as it loads it, and then removes the messages that no loaded consumer needs.
+  // `listV1Variants` also relies on this retention for a stream with inactive TTLs.
+  const isConverted = isStandaloneV1 && rules.readsArchiveV2 && hasInactiveTtls(summary, config);
+  if ((isFollowed && rules.supportsConsumerReset) || isConverted)
+    return 'the server would otherwise remove its messages before it has loaded all consumers';
+  // With limits retention, an ephemeral consumer gets one replica. If it keeps that, the other replicas remove its backlog.
+  const losesReplicas = startsReplicated && !consumers.every(isDurable);
+  const isCopyingEarly = clustered
+    ? startsReplicated && consumers.some(isDurable) && (!losesReplicas || rules.retentionUpdateScalesConsumers)
+    : isStandaloneV1 && copiesWhileLoading(upload);
+  const keepsBacklog = (clustered && hasRoomForCopies) || !mayEvictBacklog(config, consumers);
+  // A follower cannot be closed, and starts to copy immediately.
+  if (copiesMessages(config) && isCopyingEarly && keepsBacklog)
+    return clustered
+      ? 'its replicas would otherwise discard the messages that it copies before they have its consumers'
+      : 'the server would otherwise discard the messages that it copies before it has loaded all consumers';
+  // A new leader removes the messages that no existing consumer needs (`checkInterestState`).
+  const hasLateBacklog = summary.messages > 0 && summary.consumers.length > 0 && source.missingConsumers.length > 0;
+  if (!clustered || !hasLateBacklog || losesReplicas) return false;
+  return 'the server would otherwise remove the messages of the consumers that are created after the upload';
+}
+
+/** Returns whether a follower can start to copy before a standalone server has the consumers of its V1 archive, and those that it omits. */
+function copiesWhileLoading({ summary, source }: PlannedUpload): boolean {
+  return summary.consumers.length > maxQuicklyLoadedConsumers || source.missingConsumers.some(isDurable);
+}
+
+function isDurable({ config }: ConsumerSnapshot): boolean {
+  return config.durable_name !== undefined;
+}
+
+/** Returns whether the copied messages that a consumer does not need could push its backlog over a limit, under limits retention. */
+function mayEvictBacklog(config: StreamConfig, consumers: readonly ConsumerSnapshot[]): boolean {
+  const limits = [config.max_msgs, config.max_bytes, config.max_msgs_per_subject];
+  return (
+    limits.some((limit) => Number(limit) > 0) && consumers.some((each) => filterSubjectsOf(each.config).length > 0)
+  );
+}
