@@ -152,6 +152,18 @@ for (const [version, size, title] of [
     });
   });
 
+describe(`a plain restore of a replicated interest stream on ${describeServers(newestV1Version, 3)}`, () => {
+  const site = useSwapSite(newestV1Version, 3);
+
+  it('declares the stream again after its scale-up and before its opening @quick', async () => {
+    await loseStreams(site);
+    const { output, subjects } = await restoreAndWatch(site);
+    const changes = subjects.flatMap((each) => /^STREAM\.(RESTORE|UPDATE|CREATE)\.ORDERS$/.exec(each)?.[1] ?? []);
+    assert.deepEqual(changes.slice(changes.lastIndexOf('RESTORE')), ['RESTORE', 'UPDATE', 'CREATE', 'UPDATE']);
+    assert.doesNotMatch(output, /is offline/);
+  });
+});
+
 const withoutUpdates = buildDeniedUserConfig('no_update', '$JS.API.STREAM.UPDATE.*');
 
 describe(`a plain restore of an interest stream with a memory consumer on a cluster of nats-server ${newestV1Version}`, () => {

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
-import { setImmediate } from 'node:timers/promises';
+import { mock } from 'node:test';
+import timers, { setImmediate } from 'node:timers/promises';
 import { BackupError } from '../../../../src/engine/errors';
 import type { PlannedUpload } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { deleteIfUnavailable } from '../../../../src/engine/jobs/restore/replace/rollBackReplacement';
+import { cleanUpFailedRestore } from '../../../../src/engine/jobs/restore/upload/attempts/cleanUpFailedRestore';
 import { outlastFailedServer } from '../../../../src/engine/jobs/restore/upload/attempts/hiddenReplicas';
 import { removeUpload, type Cleanup } from '../../../../src/engine/jobs/restore/upload/attempts/removeUpload';
 import type { SwapGuard } from '../../../../src/engine/jobs/safety/swapGuard';
@@ -95,6 +97,38 @@ describe('the part that the server of a failed upload reports while other replic
     const wait = outlastFailedServer({ clustered: true } as JetStreamApi, upload, performance.now());
     assert.equal(await Promise.race([wait, setImmediate('waiting')]), undefined);
   });
+
+  for (const hiding of ['its part', '"not found"'])
+    it(`is outlasted by the cleanup after a lost connection, if that server replies with ${hiding}`, async () => {
+      let now = 0;
+      let isDeleted = false;
+      mock.method(performance, 'now', () => now);
+      mock.method(timers, 'setTimeout', (milliseconds: number) => setImmediate(void (now += milliseconds)));
+      const part = { config, state: buildStreamState({ first: 1, last: 12 }), cluster: { name: 'east', leader: 'n1' } };
+      const live = { config, state: buildStreamState({ first: 1, last: 31 }), cluster: { ...cluster, leader: 'n3' } };
+      const notFound = { error: { code: 404, err_code: 10059, description: 'stream not found' } };
+      const reply = () => (now >= 10_000 ? live : hiding === 'its part' ? part : notFound);
+      const api = {
+        clustered: true,
+        rules: { failedRestoreLeavesPartialStream: true },
+        connection: { apiSubject: () => '', request: () => Promise.resolve(Buffer.from(JSON.stringify(reply()))) },
+        findStream: (_: string, found = reply()) =>
+          Promise.resolve('state' in found ? { ...found, state: toStreamState(found.state) } : undefined),
+        listStreams: () => Promise.resolve({ missing: [config.name] }),
+        streamNames: () => Promise.resolve([config.name]),
+        deleteStream: () => Promise.resolve((isDeleted = true)),
+      };
+      const summary = { ...toStreamState(archived), consumers: [], format: 'v2' };
+      const ctx = createContext();
+      const leftBehind = await cleanUpFailedRestore(
+        api as unknown as JetStreamApi,
+        { config, summary, source: { state: archived } } as unknown as PlannedUpload,
+        { step: 'made', error: { code: 'connectionLost', message: '' } },
+        { isConfirmed: true, assertOwner: () => Promise.resolve(), ctx } as unknown as Cleanup,
+        ctx.signal,
+      ).finally(() => mock.restoreAll());
+      assert.deepEqual([leftBehind, isDeleted], ['unknown', false]);
+    });
 
   it('is not trusted by a rollback', async () => {
     const failureTime = performance.now() - 9800;
