@@ -61,5 +61,6 @@ export function isLoadedFromExistingFiles(
   // The stream is created for the restore, so a publisher's message is newer than the stream.
   if (parseTimeMs(state.lastTime) >= parseTimeMs(created)) return false;
   if (isRestoreFailureBeforeMessages(refusal ?? error) && state.lastSeq >= firstSeq) return true;
-  return !holdsOnlyArchiveData(state, upload);
+  // A mirror that has started to copy keeps the times of its origin's messages.
+  return upload.config.mirror === undefined && !holdsOnlyArchiveData(state, upload);
 }
