@@ -1,4 +1,4 @@
-import type { ArchiveSummary, ArchiveFileLocation, LaterEnd, ReplacedFile } from '../model';
+import type { ArchiveSummary, ArchiveFileLocation, LaterEnd, ReplacedFile, StreamConfig } from '../model';
 import type { ArchivedConsumer } from './bytes/consumerState';
 import { splitIntoSlices, S2Decoder } from './s2/s2Stream';
 import { s2Header, encodeUncompressedS2Chunk } from './s2/writeS2';
@@ -15,6 +15,10 @@ export interface ArchiveAdjustments extends Pick<ArchiveSummary, 'index' | 'ahea
   suspendsExpiry?: true;
   /** Whether a consumer must be changed so that the server accepts it; see `adaptConsumer`. */
   adaptsConsumers?: boolean;
+  /** The stream's own retention, which the consumers must suit even if the upload has a temporary one. */
+  retention?: StreamConfig['retention'];
+  /** See `replicateEphemeral`. */
+  ephemeralReplicas?: number | undefined;
   /** Consumers that the archive lacks. The other adjustments do not apply to them. */
   addedConsumers?: ArchivedConsumer[];
   /** Whether the `N.fss` files of a V1 archive are omitted; see `ServerRules.trustsSubjectFiles`. */

@@ -4,7 +4,7 @@ import { rewriteArchiveV1, rewriteArchiveV2, splitIntoSmallBlocks } from '../arc
 import type { ArchiveBytes } from '../archive/messages/readSections';
 import { gzipToS2 } from '../archive/s2/gzipToS2';
 import { prependConsumers } from '../archive/write/prependConsumers';
-import { adaptConsumer, suspendExpiry } from '../config/fields/consumerSettings';
+import { adaptConsumer, replicateEphemeral, suspendExpiry } from '../config/fields/consumerSettings';
 import { readChunks, type FileIdentity, type ReadOptions } from '../disk/archiveFile';
 import { readCompressionFormat, detectCompressionFormat } from '../disk/compressionFormat';
 import { withFileErrors } from '../disk/fileError';
@@ -124,15 +124,17 @@ export async function openArchiveForRestore(
   const changeConsumer = (consumer: ConsumerConfig) => {
     const subject = changes.redirectsConsumers && inactiveDeliverSubjectOf(stream, consumer);
     const changed = {
-      ...adaptConsumer(consumer, config, version),
+      ...adaptConsumer(consumer, { ...config, retention: changes.retention }, version),
+      ...replicateEphemeral(consumer, changes.ephemeralReplicas),
       ...(changes.suspendsExpiry && suspendExpiry(consumer)),
       ...(subject !== undefined && { deliver_subject: subject }),
     };
     return Object.keys(changed).length === 0 ? undefined : changed;
   };
   const { addedConsumers: added = [], laterEnd } = changes;
-  const changesConsumers =
-    changes.redirectsConsumers === true || changes.suspendsExpiry === true || changes.adaptsConsumers === true;
+  const changesConsumers = Boolean(
+    changes.redirectsConsumers ?? changes.suspendsExpiry ?? changes.ephemeralReplicas ?? changes.adaptsConsumers,
+  );
   const track = (sent: ArchiveStream['chunks']) =>
     memory.track(changes.usesSmallBlocks === true ? splitIntoSmallBlocks(sent) : sent);
   if (format === 'v2') {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { hasRoomForCopies } from '../../../../src/engine/jobs/restore/plan/hasRoomForCopies';
+import { hasRoomForCopies, suggestLimits } from '../../../../src/engine/jobs/restore/plan/hasRoomForCopies';
 
 describe("the estimate of a follower's room for its copies", () => {
   const mirror = { name: 'ORIGIN' };
@@ -20,5 +20,18 @@ describe("the estimate of a follower's room for its copies", () => {
   it('fails if the size of an origin is unknown', () => {
     assert.equal(hasRoom({ mirror: { ...mirror, external: { api: 'other' } } }, small), false);
     assert.equal(hasRoom({}), false);
+  });
+
+  it('suggests round limits that pass, and raises only those in reach', () => {
+    const sizes = new Map(Object.entries({ A: small, ORIGIN: { messages: 70_000, bytes: 4e6 } }));
+    const tight = { ...config, max_msgs: 100, max_msgs_per_subject: 5 };
+    assert.deepEqual(suggestLimits(tight, sizes), { max_msgs: 200_000 });
+    assert.equal(hasRoomForCopies({ ...tight, ...suggestLimits(tight, sizes) }, sizes), true);
+  });
+
+  it('suggests no limit at all if the size of an origin is unknown', () => {
+    const external = { ...config, max_msgs_per_subject: 5, mirror: { ...mirror, external: { api: 'other' } } };
+    assert.deepEqual(suggestLimits(external, new Map()), { max_bytes: -1, max_msgs_per_subject: -1 });
+    assert.deepEqual(suggestLimits(config, new Map([['A', small]])), { max_bytes: -1 });
   });
 });

@@ -80,8 +80,9 @@ const targets = [
 ];
 
 const legend = `How a stream is uploaded, by its consumers and its target. It has interest retention unless its heading names another.
-G: under a SwapGuard; C: closed; 1: one replica first; D: declared again; L: temporary limits retention.
-The remaining risks are !p for published messages and !c for copied ones.
+G: under a SwapGuard; C: closed; 1: one replica first; D: declared again; L: temporary limits retention;
+E: explicit replicas for ephemeral consumers.
+The remaining risks are !p for published messages, !c for the first copies, and !a for all copies because of a size limit.
 `;
 
 function decide(stream: object, backup: Backup, changes: Partial<UploadConditions>, target: string): UploadMethod {
@@ -103,8 +104,9 @@ function toCell({ temporaryRetention, risks, ...method }: UploadMethod): string 
     method.hasOneReplicaFirst && '1',
     method.isDeclaredAgain && 'D',
     temporaryRetention && 'L',
+    method.ephemeralReplicas && 'E',
     risks.published && '!p',
-    risks.copied && '!c',
+    risks.copied && (risks.copied === 'all' ? '!a' : '!c'),
   ];
   return marks.filter(Boolean).join('') || '-';
 }

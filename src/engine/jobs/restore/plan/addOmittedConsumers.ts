@@ -1,6 +1,11 @@
 import type { ArchivedConsumer } from '../../../archive/bytes/consumerState';
 import { mayLoseZeroPosition } from '../../../archive/merge/redefineConsumers';
-import { adaptConsumer, findProcessedSequences, startsAfterPosition } from '../../../config/fields/consumerSettings';
+import {
+  adaptConsumer,
+  findProcessedSequences,
+  replicateEphemeral,
+  startsAfterPosition,
+} from '../../../config/fields/consumerSettings';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { evaluateRestore } from '../../../config/verdict/evaluateConfiguration';
 import type { ConsumerSnapshot } from '../../../model';
@@ -67,7 +72,11 @@ export function addedConsumersOf({ summary, addedConsumers }: PlannedUpload): Co
 export function buildAddedConsumers(upload: PlannedUpload, version: string): ArchivedConsumer[] {
   return addedConsumersOf(upload).map(({ name, config, position: { delivered, ackFloor } }) => ({
     name,
-    config: { ...config, ...adaptConsumer(config, upload.config, version) },
+    config: {
+      ...config,
+      ...adaptConsumer(config, upload.config, version),
+      ...replicateEphemeral(config, upload.method?.ephemeralReplicas),
+    },
     state: { delivered, ackFloor, pending: [], redelivered: [] },
   }));
 }

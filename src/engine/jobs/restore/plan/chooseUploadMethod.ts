@@ -32,7 +32,9 @@ export function chooseUploadMethod(upload: PlannedUpload, conditions: UploadCond
   const canClose = rules.supportsClosedUpload && acceptsPublishes(config) && !isFollower && !hasObstacle;
   // Replicas get the consumers last. If a client declares one before that, it starts from the beginning (2.15) or stalls (2.12 and 2.14).
   const canStartAlone = canClose && !conditions.hasScaleUpObstacle && (needsConsumers || needsOneIdentity);
-  const reason = isInterest && findRetentionReason({ ...upload, config }, conditions, isReplicated && !canStartAlone);
+  const findReason = (given: UploadConditions) =>
+    isInterest && findRetentionReason({ ...upload, config }, given, isReplicated && !canStartAlone);
+  const reason = findReason(conditions);
 
   // Omitted consumers are created after the upload. Replicas get all consumers that late, and so does a standalone server from a V1 archive.
   const hasLateConsumers =
@@ -41,7 +43,10 @@ export function chooseUploadMethod(upload: PlannedUpload, conditions: UploadCond
   const isClosed = canClose && (needsGuard || isExposed);
   const hasOneReplicaFirst = isClosed && isReplicated && canStartAlone;
   const published = isExposed && !isClosed && acceptsPublishes(config);
-  const copiesEarly = clustered ? isReplicated : copiesWhileLoading(upload);
+  const losesCopies = isExposed && isFollower && (published || (clustered ? isReplicated : copiesWhileLoading(upload)));
+  // With limits retention, an ephemeral consumer gets one replica. If it kept that, the other replicas would remove its backlog.
+  const needsExplicitReplicas =
+    isReplicated && !canStartAlone && !rules.retentionUpdateScalesConsumers && !listConsumers(upload).every(isDurable);
   return {
     conditions,
     isGuarded: needsGuard || isClosed,
@@ -49,7 +54,11 @@ export function chooseUploadMethod(upload: PlannedUpload, conditions: UploadCond
     hasOneReplicaFirst,
     isDeclaredAgain: hasOneReplicaFirst && isInterest && rules.crashUndoesInterestScaleUp,
     temporaryRetention: reason ? { field: 'retention', relaxed: 'limits', planned: 'interest', reason } : undefined,
-    risks: { published, copied: isExposed && isFollower && (published || copiesEarly) },
+    ephemeralReplicas: reason && needsExplicitReplicas ? config.num_replicas : undefined,
+    risks: {
+      published,
+      copied: losesCopies && (findReason({ ...conditions, hasRoomForCopies: true }) ? 'all' : 'first'),
+    },
   };
 }
 
@@ -79,20 +88,18 @@ function findRetentionReason(
   const isConverted = isStandaloneV1 && rules.readsArchiveV2 && hasInactiveTtls(summary, config);
   if ((isFollowed && rules.supportsConsumerReset) || isConverted)
     return 'the server would otherwise remove its messages before it has loaded all consumers';
-  // With limits retention, an ephemeral consumer gets one replica. If it keeps that, the other replicas remove its backlog.
-  const losesReplicas = startsReplicated && !consumers.every(isDurable);
   const isCopyingEarly = clustered
-    ? startsReplicated && consumers.some(isDurable) && (!losesReplicas || rules.retentionUpdateScalesConsumers)
+    ? startsReplicated && consumers.some(isDurable)
     : isStandaloneV1 && copiesWhileLoading(upload);
-  const keepsBacklog = (clustered && hasRoomForCopies) || !mayEvictBacklog(config, consumers);
   // A follower cannot be closed, and starts to copy immediately.
-  if (copiesMessages(config) && isCopyingEarly && keepsBacklog)
+  if (copiesMessages(config) && isCopyingEarly && (hasRoomForCopies || !mayEvictBacklog(config, consumers)))
     return clustered
       ? 'its replicas would otherwise discard the messages that it copies before they have its consumers'
       : 'the server would otherwise discard the messages that it copies before it has loaded all consumers';
   // A new leader removes the messages that no existing consumer needs (`checkInterestState`).
   const hasLateBacklog = summary.messages > 0 && summary.consumers.length > 0 && source.missingConsumers.length > 0;
-  if (!clustered || !hasLateBacklog || losesReplicas) return false;
+  // An ephemeral consumer would get too few replicas. A closed upload starts with one anyway.
+  if (!clustered || !hasLateBacklog || (startsReplicated && !consumers.every(isDurable))) return false;
   return 'the server would otherwise remove the messages of the consumers that are created after the upload';
 }
 

@@ -5,6 +5,7 @@ import { stepsFieldOf, type NextStep } from '../../../nextStep';
 import { inParallel } from '../../../util/async/inParallel';
 import { fenceNameOf } from '../../../util/fenceName';
 import { joinNames } from '../../../util/text/format';
+import { optionName } from '../../../util/userTerms';
 import { findPlainRestores } from '../../journal/closedStreams';
 import {
   describeFence,
@@ -24,16 +25,18 @@ import {
 } from '../../safety/swapObstacles';
 import { probeSubjectSwap } from '../../safety/intakeWarnings';
 import { hasResettablePolicy } from '../../server/consumerPositioning';
+import { createDownServerWarner } from '../checks/downServers';
 import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
 import { minPeakBytesOf } from '../checks/listUploadVariants';
 import { chooseUploadMethod } from './chooseUploadMethod';
 import { buildInterestRetentionWarnings } from './effects/interest';
-import { hasRoomForCopies, listStreamSizes } from './hasRoomForCopies';
+import { hasRoomForCopies, listStreamSizes, suggestLimits } from './hasRoomForCopies';
 import type { RestoreTarget } from './readTarget';
 import { subtractStreamUsage } from './replacement';
 import {
   listNeededConsumers,
   uploadsOf,
+  withAdvice,
   type PlannedStream,
   type PlannedUpload,
   type RestoreRequest,
@@ -49,6 +52,7 @@ export async function planClosedSwaps(
 ): Promise<PlannedStream[]> {
   const configs = uploadsOf([...plannedEarlier, ...streams]).map(({ config }) => config);
   const sizes = listStreamSizes(listing.streams, [...plannedEarlier, ...streams]);
+  const warnOfDownServers = createDownServerWarner(api, listing.streams);
   const { rules, clustered } = api;
   return await inParallel(streams, maxConcurrentApiRequests, async (planned) => {
     const { name, action, upload } = planned;
@@ -89,10 +93,13 @@ export async function planClosedSwaps(
       ...buildInterestRetentionWarnings(decided),
       ...(method.temporaryRetention ? [describeRelaxedLimit(method.temporaryRetention)] : []),
       ...describeAwaitedFollowers(planned, method.isClosed),
+      ...warnOfDownServers(config),
       ...(obstacle === undefined ? [] : describeObstacle(upload, method, obstacle)),
     ];
     const guard = method.isGuarded && { ...(isMissing && { isClosed: true as const }), ...(isRepair && { isRepair }) };
-    return { ...planned, upload: decided, warnings, ...guard };
+    const result = { ...planned, upload: decided, warnings, ...guard };
+    if (method.risks.copied !== 'all') return result;
+    return warnOfSkippedCopies(result, (await mayUpdate(api, config)) ? suggestLimits(config, sizes) : undefined);
   });
 }
 
@@ -102,8 +109,9 @@ function mayUpdate(api: JetStreamApi, config: StreamConfig): Promise<boolean> {
 
 function describeObstacle(upload: PlannedUpload, { isGuarded, risks }: UploadMethod, obstacle: string): string[] {
   const { name } = upload.config;
-  const lostCopies = risks.copied ? [`Stream ${name} can lose the first messages that it copies.`] : [];
+  const lostCopies = risks.copied === 'first' ? [`Stream ${name} can lose the first messages that it copies.`] : [];
   const stop = risks.published ? [`Stop the publishers of ${name} first, or it can lose their first messages.`] : [];
+  if (!isGuarded && stop.length + lostCopies.length === 0) return [];
   if (!isGuarded)
     return [
       [...stop, ...lostCopies, `It cannot stay closed until its consumers are ready, because ${obstacle}.`].join(' '),
@@ -114,6 +122,16 @@ function describeObstacle(upload: PlannedUpload, { isGuarded, risks }: UploadMet
     ...lostCopies,
     `Stop the applications that use ${name} first, because ${obstacle}.`,
   ];
+}
+
+/** @param limits The limits that would allow the temporary retention. Undefined if the user could not set that back. */
+function warnOfSkippedCopies(planned: PlannedStream, limits: Record<string, number> | undefined): PlannedStream {
+  const warned = withAdvice(planned, {
+    text: `The consumers of ${planned.name} can skip all messages that it copies since the backup, because its size limit rules out the temporary limits retention that would protect them.`,
+  });
+  if (limits === undefined) return warned;
+  const remedy = `To prevent that, restore ${planned.name} alone, with ${optionName('config')} set to ${JSON.stringify(limits)}. Lower the limit again only after its consumers have finished the backlog.`;
+  return { ...warned, warnings: [...warned.warnings, remedy] };
 }
 
 /** Offers to remove the fence of a plain restore that was killed after it had opened the stream, which now just exists. */

@@ -379,8 +379,13 @@ export interface UploadMethod {
   /** Whether the stream needs `protectScaledStream` before it opens. */
   isDeclaredAgain: boolean;
   temporaryRetention: RelaxedLimit | undefined;
-  /** The new messages that an interest stream can still discard, because they arrive before its consumers. */
-  risks: Record<'published' | 'copied', boolean>;
+  /** The `num_replicas` that the consumers without a durable name have for as long as that retention. Default: their own. */
+  ephemeralReplicas: number | undefined;
+  /**
+   * The new messages that an interest stream can still discard, because they arrive before its consumers. `all` is the risk of
+   * a follower whose size limit is the only obstacle to the temporary retention.
+   */
+  risks: { published: boolean; copied: false | 'first' | 'all' };
 }
 
 /** Returns the path of the local file that is uploaded. */

@@ -1,6 +1,7 @@
 import {
   adaptConsumer,
   firstUnacknowledgedSequence,
+  replicateEphemeral,
   resumeAfterSequence,
 } from '../../../config/fields/consumerSettings';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
@@ -18,12 +19,14 @@ import { chooseRecreationStrategy, type RecreationStrategy } from '../plan/effec
  * the floor are redelivered. A consumer that is reset is on hold until it is in position. All consumers are created before
  * any is reset, because an interest stream removes messages that no consumer needs.
  *
+ * @param ephemeralReplicas See `replicateEphemeral`.
  * @returns Notes for the user about each consumer.
  */
 export async function recreateConsumers(
   api: JetStreamApi,
   stream: StreamConfig,
   missing: readonly ConsumerSnapshot[],
+  ephemeralReplicas?: number,
 ): Promise<Advice[]> {
   if (missing.length === 0) return [];
   const notes: Advice[] = [];
@@ -34,7 +37,11 @@ export async function recreateConsumers(
   const target = { rules: api.rules, stream, state: await readState(), canHold };
   const create = async (consumer: ConsumerSnapshot, strategy: RecreationStrategy): Promise<string> => {
     const [config, resumeText] = buildConsumerConfig(consumer, strategy);
-    const adapted = { ...config, ...adaptConsumer(config, stream, api.rules.version) };
+    const adapted = {
+      ...config,
+      ...adaptConsumer(config, stream, api.rules.version),
+      ...replicateEphemeral(config, ephemeralReplicas),
+    };
     await api.createConsumer(stream.name, strategy === 'move' && canHold ? withHold(adapted) : adapted);
     if (strategy !== 'atEnd' || (await readState()).lastSeq === target.state.lastSeq) return resumeText;
     // The consumer may have started after a new message.

@@ -12,6 +12,7 @@ import { protectRestoredStream, protectScaledStream } from '../../server/crashPr
 import type { retryRequest } from '../../server/retryRequest';
 import { statisticsOfState } from '../../sets/verify/archiveStatistics';
 import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
+import { checkInterestReplicas } from '../checks/downServers';
 import { predictLimitRemovals } from '../checks/limitRemovals';
 import { withChangedConsumers } from '../plan/effects/consumerRecreation';
 import { createFailedResult, type PlannedStream, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
@@ -97,7 +98,7 @@ export class RestoreFinisher {
         planned.exists ? undefined : Infinity,
       );
     const recreating = withRetries(`Creating the consumers of stream ${name}`, () =>
-      recreateConsumers(this.api, upload.config, upload.source.missingConsumers),
+      recreateConsumers(this.api, upload.config, upload.source.missingConsumers, upload.method?.ephemeralReplicas),
     );
     // The consumers may need a relaxed `max_consumers`, and the limits are set back even if creating them fails.
     const notes = await recreating.catch(() => []);
@@ -128,7 +129,8 @@ export class RestoreFinisher {
       const isScaleUpProtected =
         !upload.method?.isDeclaredAgain ||
         (await withRetries(`Reading stream ${name}`, () => protectScaledStream(this.api, name)));
-      const nextSteps = [...(unreset.nextSteps ?? []), ...found.nextSteps, ...lagging.nextSteps];
+      const downServers = await checkInterestReplicas(this.api, upload.openConfig ?? upload.config);
+      const nextSteps = [...(unreset.nextSteps ?? []), ...found.nextSteps, ...lagging.nextSteps, ...downServers];
       const { actual, explained, lost, notComparedBecause } = found;
       const differences = [...unreset.differences, ...found.differences, ...lagging.differences];
       const compared: Compared = differences.length === 0 ? 'equal' : 'differs';

@@ -329,6 +329,8 @@ export class StreamRestorer {
       ...(suspendsExpiry && { suspendsExpiry }),
       ...(laterEnd && { laterEnd }),
       ...(upload.usesSmallBlocks && { usesSmallBlocks: true }),
+      retention: config.retention,
+      ephemeralReplicas: upload.method?.ephemeralReplicas,
       addedConsumers: buildAddedConsumers(upload, rules.version),
       adaptsConsumers: summary.consumers.some(
         (each) => adaptConsumer(each.config, config, rules.version) !== undefined,

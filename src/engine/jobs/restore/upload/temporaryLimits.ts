@@ -1,20 +1,23 @@
+import { replicateEphemeral } from '../../../config/fields/consumerSettings';
 import { describePlannedValues } from '../../../config/fields/temporaryValue';
 import { hasPlaceholderSubject } from '../../../config/names/pausedSubject';
 import { BackupError, isBackupError, messageOf, toBackupError } from '../../../errors';
 import { isOutOfSpace } from '../../../nats/api/apiRequest';
-import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import type { Emit } from '../../../progress';
 import type { StreamRestoreResult } from '../../../results/runResults';
+import { inParallel } from '../../../util/async/inParallel';
 import { poll } from '../../../util/async/retry';
 import { joinFirstNames } from '../../../util/text/format';
 import { RecordedOperation } from '../../journal/recordedOperation';
 import type { KnownServer } from '../../server/knownServer';
 import { retryRequest } from '../../server/retryRequest';
 import type { RelaxedLimit } from '../checks/findRelaxedLimits';
-import { listDurableConsumers, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
+import { listConsumers, listDurableConsumers, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
 import { awaitGroups, groupPollIntervalMs, readConsumerGroups } from './readGroups';
+import { setConsumerReplicas } from './replicateStream';
 
 /** Time in which a cluster assigns the consumers of an archive, which it starts to do after its reply. */
 const consumerAssignmentTimeoutMs = 10_000;
@@ -78,8 +81,9 @@ export class TemporaryLimits {
         const { subjects } = hasPlaceholderSubject(config) ? (await api.streamInfo(config.name)).config : config;
         await api.updateStream({ ...config, ...(subjects && { subjects }) });
       });
+      const nextSteps = await unsetEphemeralReplicas(api, upload);
       await this.operation?.end();
-      return { differences: [] };
+      return { differences: [], ...(nextSteps.length > 0 && { nextSteps }) };
     } catch (thrown) {
       await this.writeDeferredRecord?.();
       await this.operation?.interrupt();
@@ -120,13 +124,34 @@ async function assertConsumersExist(api: JetStreamApi, upload: PlannedUpload, si
   throw new BackupError('restoredDiffers', text);
 }
 
-/** @throws BackupError `timeout` if a replica still lacks a durable consumer, and would discard its messages under interest retention. */
+/** @throws BackupError `timeout` if a replica still lacks a consumer, and would discard its messages under interest retention. */
 async function assertConsumersReplicated(api: JetStreamApi, upload: PlannedUpload, signal: AbortSignal): Promise<void> {
   const { name, num_replicas: replicas = 1 } = upload.config;
   if (replicas <= 1) return;
-  const current = { ...upload, config: { ...upload.config, retention: 'limits' as const } };
+  // Without an explicit number, an ephemeral consumer gets its replicas only with the retention.
+  const retention = upload.method?.ephemeralReplicas ? 'interest' : 'limits';
+  const current: PlannedUpload = { ...upload, config: { ...upload.config, retention } };
   if (await awaitGroups(() => readConsumerGroups(api, current, replicas), signal)) return;
   throw new BackupError('timeout', `The consumers of stream ${name} do not have all their replicas yet.`);
+}
+
+/** Gives the ephemeral consumers their own `num_replicas` again, and returns the advice for those that keep the upload's. Never throws. */
+async function unsetEphemeralReplicas(api: JetStreamApi, upload: PlannedUpload): Promise<string[]> {
+  const { name: stream } = upload.config;
+  const changed = listConsumers(upload).filter(({ config }) =>
+    replicateEphemeral(config, upload.method?.ephemeralReplicas),
+  );
+  const failed = await inParallel(changed, maxConcurrentApiRequests, ({ name }) =>
+    setConsumerReplicas(api, stream, name, 0).then(
+      () => [],
+      () => [name],
+    ),
+  );
+  if (failed.flat().length === 0) return [];
+  return [
+    `Set num_replicas to 0 in these consumers of ${stream}, or a request that creates one again is rejected: ${joinFirstNames(failed.flat(), 10)}. ` +
+      'The restore could not undo its temporary change, which needs the permission to create consumers.',
+  ];
 }
 
 async function listMissingConsumers(api: JetStreamApi, upload: PlannedUpload, signal: AbortSignal): Promise<string[]> {
