@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findDeniedRestoreSubject } from '../../../src/engine/nats/api/dryRun';
+import { findBlockedRestoreSubject } from '../../../src/engine/nats/api/findBlockedRestoreSubject';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { plainSettings } from '../../support/engine/engineRun';
@@ -18,7 +18,7 @@ describe('a ping that is pending when its connection closes @quick', () => {
 
   it('ends the permission check of a canceled restore', async () => {
     const { connection } = await connect();
-    const check = findDeniedRestoreSubject(await JetStreamApi.open(connection), 'ORDERS');
+    const check = findBlockedRestoreSubject(await JetStreamApi.open(connection), 'ORDERS');
     await Promise.all([assert.rejects(check, { code: 'cancelled' }), connection.cancel()]);
   }).timeout(15_000);
 

@@ -159,12 +159,15 @@ export function withPlainRestore(server: KnownServer, planned: readonly string[]
 
 /**
  * Returns a recorded identity without the address and the streams that have changed since. Call this only if the
- * operation's own fence proves the server. The account, API prefix and cluster must still agree in each check.
+ * operation's own fence proves the server. The account, API prefix and cluster must still agree in each check, unless the
+ * operation used a domain: they then describe only its route, and a rollback may need a more direct one.
  */
 export async function renewIdentity(recorded: KnownServer, api: JetStreamApi): Promise<KnownServer> {
-  const { addresses, created } = identifyServer(api, (await readStreams(api, recorded, [])).streams);
+  const current = identifyServer(api, (await readStreams(api, recorded, [])).streams);
+  const { addresses, created } = current;
   const changed = [...recorded.created].flatMap(([stream, time]) => (created.get(stream) === time ? [] : stream));
-  return { ...omitStreamFromIdentity(recorded, ...changed), addresses };
+  const known = recorded.apiPrefix === '$JS.API' ? recorded : { ...current, created: recorded.created };
+  return { ...omitStreamFromIdentity(known, ...changed), addresses };
 }
 
 /**

@@ -1,12 +1,9 @@
-import { setImmediate } from 'node:timers/promises';
 import { BackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { generateUnusedName } from '../connection/readOnly';
 import { requestExpectingRejection, serverCodes, type ApiRejection } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';
 import { listOf, objectOf } from './replies';
-import { parseSubject } from '../connection/subject';
-import { toNatsError } from '../connection/requestErrors';
 
 /** The server's validation result for a configuration that is not applied. */
 export type DryRunResult = { valid: true } | ({ valid: false } & ApiRejection);
@@ -118,33 +115,6 @@ export function isReservationDryRun(body: Uint8Array): boolean {
 export async function assertMayDelete(api: JetStreamApi, unusedName: string): Promise<void> {
   const operation = 'Checking the permission to delete a temporary stream';
   await requestExpectingRejection(api.connection, ['STREAM', 'DELETE', unusedName], operation, {});
-}
-
-/**
- * Returns a subject that the restore of a stream needs and that the user may not publish to. Sends an empty restore
- * request, which every server rejects, and an empty chunk for an upload that does not exist.
- */
-export async function findDeniedRestoreSubject(
-  { connection }: JetStreamApi,
-  stream: string,
-): Promise<string | undefined> {
-  const request = connection.apiSubject('STREAM', 'RESTORE', stream);
-  const uploadPrefix = `$JS.SNAPSHOT.RESTORE.${stream}`;
-  const chunk = parseSubject(`${uploadPrefix}.${generateUnusedName()}`);
-  const denied = new Set<string>();
-  const stopListening = connection.onPermissionError((_, subject) => denied.add(subject));
-  try {
-    for (const subject of [request, chunk]) connection.publish(subject, '', connection.newInbox());
-    await connection.flush();
-    // The errors have arrived, but the client passes them on through an asynchronous iterator.
-    await setImmediate();
-  } catch (error) {
-    throw toNatsError(error, `Checking the permissions to restore stream ${stream}`, connection.lostReason);
-  } finally {
-    stopListening();
-  }
-  if (denied.has(request)) return request;
-  return denied.has(chunk) ? `${uploadPrefix}.>` : undefined;
 }
 
 function toDryRunResult(rejection: ApiRejection | undefined, expectedCode: number, operation: string): DryRunResult {

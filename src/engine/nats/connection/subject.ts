@@ -41,6 +41,11 @@ function validateToken(token: string): string {
   throw new BackupError('invalidOption', text);
 }
 
+/** Returns an API subject as a server in its JetStream domain maps it. That server checks the permission for this form. */
+export function withoutDomain(subject: Subject): string {
+  return subject.replace(/^\$JS\.[^.]+\.API\./, '$$JS.API.');
+}
+
 /** The subject prefixes of a context. */
 interface SubjectPrefixes {
   /** Prefix of JetStream API requests. */

@@ -9,7 +9,7 @@ import type { ServerConnection } from '../connection/serverConnection';
 import { isApiReply } from '../connection/serverRequest';
 import { textOf, toStreamInfo } from '../api/replies';
 import type { ServerRules } from '../api/serverRules';
-import { parseSnapshotSubject, type Subject } from '../connection/subject';
+import { parseSnapshotSubject, withoutDomain, type Subject } from '../connection/subject';
 import { UploadWindow } from './uploadWindow';
 
 interface RestoreUpload {
@@ -226,7 +226,7 @@ function requestRestore(
 ): Promise<Subject> {
   const request = connection.apiSubject('STREAM', 'RESTORE', upload.stream);
   const inbox = connection.newInbox();
-  failure.watchSubjects(request, inbox);
+  failure.watchSubjects(request, withoutDomain(request), inbox);
   failure.unsubscribeFromReply();
   const reply = new Promise<Subject>((resolve, reject) => {
     failure.unsubscribeFromReply = connection.subscribe(inbox, (error, message) => {
@@ -235,7 +235,7 @@ function requestRestore(
         if (message.status?.code === 503) {
           throw new BackupError(
             'jetStreamNotEnabled',
-            `${operation}: no server responds to JetStream requests in this account.`,
+            `${operation}: no server responds to JetStream requests on "${request}" in this account.`,
           );
         }
         if (!isApiReply(message.data)) return;

@@ -40,6 +40,9 @@ export class UploadWindow {
   private pendingBytes = 0;
   private sequence = 0;
   private isProbing = false;
+  /** The subject of the chunks. */
+  private subject = '';
+  private hasAcknowledgment = false;
   private failure: BackupError | undefined;
   private notifyWaiter: () => void = () => undefined;
   private resolveEnd: ((data: Uint8Array) => void) | undefined;
@@ -90,6 +93,7 @@ export class UploadWindow {
   /** Publishes one chunk as soon as the window has room for it. */
   async send(subject: Subject, chunk: Uint8Array, acknowledged: (size: number) => void): Promise<void> {
     await this.waitUntil(() => this.hasCapacityFor(chunk.length));
+    this.subject = subject;
     const token = String(++this.sequence);
     if (this.pendingChunks.size === 0) this.lastActivity = performance.now();
     this.pendingChunks.set(token, { size: chunk.length, acknowledged });
@@ -162,6 +166,7 @@ export class UploadWindow {
     const entry = this.pendingChunks.get(token);
     if (entry === undefined) return;
     this.lastActivity = performance.now();
+    this.hasAcknowledgment = true;
     this.connection.recordAcknowledgment();
     entry.acknowledged(entry.size);
     this.removePendingChunk(token);
@@ -189,18 +194,22 @@ export class UploadWindow {
   private checkIdle(): void {
     if (this.pendingChunks.size === 0 || performance.now() - this.lastActivity < this.limit.idleTimeoutMs) return;
     const seconds = Math.round(this.limit.idleTimeoutMs / 1000);
-    const text =
-      `${this.operation}: the server sent no acknowledgment for ${seconds} s. It may be overloaded or down. ` +
-      'Restore the stream again.';
-    this.fail(new BackupError('stalled', text));
+    this.fail(this.stalledError(`the server sent no acknowledgment for ${seconds} s. It may be overloaded or down.`));
   }
 
   private abandonedError(): BackupError {
-    return new BackupError(
-      'stalled',
-      `${this.operation}: the server stopped accepting data. A server aborts a restore if it receives no chunk for 5 s, ` +
-        'if the leader is lost, or if it shuts down. Restore the stream again.',
+    return this.stalledError(
+      'the server stopped accepting data. A server aborts a restore if it receives no chunk for 5 s, if the leader is ' +
+        'lost, or if it shuts down.',
     );
+  }
+
+  private stalledError(cause: string): BackupError {
+    const advice = this.hasAcknowledgment
+      ? 'Restore the stream again.'
+      : `It has acknowledged no chunk on "${this.subject.replace(/[^.]+$/, '>')}". If a leaf node withholds this subject, ` +
+        "connect directly to the stream's server, and roll back or restore there. Otherwise, restore the stream again.";
+    return new BackupError('stalled', `${this.operation}: ${cause} ${advice}`);
   }
 
   /**

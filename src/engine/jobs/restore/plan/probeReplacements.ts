@@ -1,7 +1,8 @@
 import { BackupError, isBackupError } from '../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
-import { dryRunConsumer, findDeniedRestoreSubject } from '../../../nats/api/dryRun';
+import { dryRunConsumer } from '../../../nats/api/dryRun';
+import { findBlockedRestoreSubject } from '../../../nats/api/findBlockedRestoreSubject';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import { numberOf, objectOf } from '../../../nats/api/replies';
@@ -35,11 +36,15 @@ export async function probeReplacements(
 async function probePermissions(api: JetStreamApi, stream: string): Promise<BackupError | undefined> {
   // A read-only context can show a plan, but never runs it.
   if (api.connection.settings.readOnly === true) return undefined;
-  const subject = await findDeniedRestoreSubject(api, stream);
-  if (subject === undefined) return undefined;
+  const blocked = await findBlockedRestoreSubject(api, stream);
+  if (blocked === undefined) return undefined;
+  const subject = `"${blocked.subject}", which the restore and its rollback need`;
   const text =
-    `Stream ${stream} cannot be replaced, because the user has no permission to publish to "${subject}", which the ` +
-    'restore and its rollback need. Ask for this permission, or use a context that has it.';
+    blocked.cause === 'denied'
+      ? `Stream ${stream} cannot be replaced, because the user has no permission to publish to ${subject}. ` +
+        'Ask for this permission, or use a context that has it.'
+      : `Stream ${stream} cannot be replaced, because no server receives requests to ${subject}. ` +
+        "Allow this subject on the leaf node connection, or connect directly to the stream's server.";
   return new BackupError('permissionDenied', text);
 }
 
