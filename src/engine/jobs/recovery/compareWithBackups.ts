@@ -48,7 +48,7 @@ export async function compareWithBackups(request: ComparisonRequest, ctx: Operat
     const listed = await readLiveAccount(api);
     const backups = await request.readBackups();
     const { catalog, doubts = [] } = backups;
-    const live = await addMessageTimes(api, catalog, listed, request, ctx.signal);
+    const live = await addMessageTimes(api, catalog, listed, ctx.signal);
     // The safety backup of an unfinished operation can have newer messages than any restore point.
     const operations = [...(await findOperationWarnings(safetyFolder, settings.context))].filter(([name]) =>
       isStreamSelected(name, request),

@@ -16,7 +16,6 @@ import { inParallel } from '../../util/async/inParallel';
 import { Semaphore } from '../../util/async/semaphore';
 import { isLeaderless } from '../../util/isLeaderless';
 import { isServerTime } from '../../util/serverTime';
-import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 
 /** Maximum number of streams read concurrently. Network latency dominates these requests. */
 const maxConcurrentStreams = 512;
@@ -91,18 +90,18 @@ export async function readMessageTimes(
   return { times: found, precautions };
 }
 
-/** Adds the result of {@link readMessageTimes} for the selected streams to the state of an account. */
+/**
+ * Adds the result of {@link readMessageTimes} to the state of an account. It covers every stream, because the loss of a busy
+ * queue shows only in the rewind of another stream.
+ */
 export async function addMessageTimes(
   api: JetStreamApi,
   catalog: Catalog,
   live: LiveAccount,
-  selection: StreamSelection,
   signal: AbortSignal,
 ): Promise<LiveAccount> {
-  const states = await mapYielding(live.streams, ([name, info]) =>
-    info && !isLeaderless(info) && isStreamSelected(name, selection)
-      ? { info, sample: toLiveSample(info), time: live.time }
-      : [],
+  const states = await mapYielding(live.streams, ([, info]) =>
+    info && !isLeaderless(info) ? { info, sample: toLiveSample(info), time: live.time } : [],
   );
   const { times } = await readMessageTimes(api, catalog, states.flat(), signal);
   return { ...live, messageTimes: times };
