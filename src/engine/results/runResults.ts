@@ -105,6 +105,8 @@ export interface FoundReset {
   isEstimate?: true;
   /** Present if the stream survived and only lost messages, which an application may have deleted on purpose. */
   mayBeCleanup?: true;
+  /** Present if a queue with a partial loss would look the same after an unrecorded repair and the work of its consumers. */
+  mayBeRepaired?: true;
   /** Sentences that name both servers. Present if that backup came from another server or account than this one. */
   serverChange?: string;
   /** Present if the stream or its server does not seem to be the one that was backed up before. */

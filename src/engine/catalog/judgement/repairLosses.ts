@@ -1,7 +1,8 @@
 /** A repair records each loss before its first change. These functions decide what such a record means later. */
 import { isDataRestorePoint, type RestorePoint } from '../restorePoint';
-import { hasSurvived, type Loss, type TimedState } from './compareStates';
-import { mayBeSameDeployment } from './deployment';
+import { decodeSample, hasLimitsRetention, type StreamSample } from '../streamSample';
+import { findReusedSequence, hasSurvived, type Loss, type TimedState } from './compareStates';
+import { mayBeSameDeployment, mayBeSameServer, type Deployment } from './deployment';
 import type { StreamFinding, StreamObservation } from './records';
 
 /** Returns the loss that a repair has found, unless a later state has been recorded since. */
@@ -11,6 +12,27 @@ export function findReportedLoss(loss: StreamObservation['loss'], previous: Time
 
 export function isRepair({ isRestored, merge }: StreamObservation): boolean {
   return isRestored === true || merge?.backup !== undefined;
+}
+
+/** Returns whether a queue can be a restored state that its workers have drained since. No message then shows the restore. */
+export function mayBeDrainedRestore(restored: StreamSample, state: StreamSample | undefined): boolean {
+  if (state === undefined || restored.messages === 0 || hasLimitsRetention(state)) return false;
+  return findReusedSequence(restored, state) === undefined;
+}
+
+/**
+ * Returns whether operations at another address, or on a server that has another name since its restart, have repaired the
+ * queue that a run sees. On another process, a restore without a recorded loss may have been a trial.
+ */
+export function hasRepairedQueue(
+  operations: readonly StreamObservation[],
+  deployment: Deployment | undefined,
+  state: StreamSample | undefined,
+): boolean {
+  const last = operations.at(-1);
+  if (last?.target === undefined || !isRepair(last) || !mayBeSameServer(last.target, deployment)) return false;
+  if (last.target.serverId !== deployment?.serverId && !operations.some(({ loss }) => loss)) return false;
+  return mayBeDrainedRestore(decodeSample(last.sample ?? {}), state);
 }
 
 /**
@@ -43,6 +65,6 @@ export function toPartialLoss(
 
 /** Returns the finding that protects a restore point after a repair that is not proven to have reached its server. */
 export function toPrecaution(point: RestorePoint, repairedAt: number): Omit<StreamFinding, 'stream' | 'kind'> {
-  const reason = 'a repair was repeated, possibly on another server';
+  const reason = 'a repair may have reached another server';
   return { lastSeen: point.time, seenAt: repairedAt, reason, isEstimate: true, isPrecaution: true };
 }

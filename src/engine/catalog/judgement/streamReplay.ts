@@ -23,7 +23,14 @@ import { hasUnreadMessage } from './lastMessage';
 import { isStrayPoint } from './partialLosses';
 import { PartialLossTracker } from './partialLossTracker';
 import type { StreamFinding, StreamObservation, StreamVerdict } from './records';
-import { findReportedLoss, findUntiedLoss, isRepair, toPartialLoss, toPrecaution } from './repairLosses';
+import {
+  findReportedLoss,
+  findUntiedLoss,
+  hasRepairedQueue,
+  isRepair,
+  toPartialLoss,
+  toPrecaution,
+} from './repairLosses';
 import { sortSteps, type Run, type Step } from './replaySteps';
 
 /** An unbroken run of a stream's restore points between two resets. A restore of the lost messages resumes it. */
@@ -200,8 +207,12 @@ export class StreamReplay {
     if (isElsewhere && !endsWriteOff && !continuesRepair) return void this.pending.push(observation);
     const isJudged = this.rules.isJudged(this.tip?.time ?? this.lastSeen, time);
     this.applyObservation(observation, isJudged);
-    const point = continuesRepair && isRepair(observation) && !isJudged ? this.findLastDataPoint() : undefined;
-    if (point !== undefined) this.tracker.add(toPrecaution(point, time));
+    if (continuesRepair && isRepair(observation) && !isJudged) this.keepRepairedPoint(time);
+  }
+
+  private keepRepairedPoint(repairedAt: number): void {
+    const point = this.findLastDataPoint();
+    if (point !== undefined) this.tracker.add(toPrecaution(point, repairedAt));
   }
 
   private applyObservation(observation: StreamObservation, isJudged: boolean): void {
@@ -319,9 +330,11 @@ export class StreamReplay {
     for (const group of groups.values()) {
       const last = group.at(-1);
       if (last?.target === undefined) continue;
-      if (isSameDeployment(last.target, run.deployment) || (state && this.continuesResult(group, state)))
+      const isProven = isSameDeployment(last.target, run.deployment) || (state && this.continuesResult(group, state));
+      if (isProven || (!isJudged && hasRepairedQueue(group, run.deployment, state?.sample))) {
         for (const observation of group) this.applyObservation(observation, isJudged);
-      else (sample !== undefined && state === undefined ? undecided : dropped).push(...group);
+        if (!isProven) this.keepRepairedPoint(last.time);
+      } else (sample !== undefined && state === undefined ? undecided : dropped).push(...group);
     }
     this.pending = undecided;
     return dropped;

@@ -1,6 +1,7 @@
 import type { Catalog } from '../catalog';
 import { partialLossPeriodMs } from '../judgement/partialLosses';
 import { isAccepted } from '../judgement/streamHistory';
+import { adviseOnRepairedQueue } from './adviseOnRepairedQueue';
 
 /** Number of the latest partial losses of a stream that get a note. */
 const maxNamedLosses = 2;
@@ -43,16 +44,21 @@ export function describeLossesWithoutBackup(
 }
 
 function describePartialLosses({ histories }: Catalog, stream: string): QuietLossNote[] {
-  return (histories.get(stream)?.partialLosses ?? [])
+  const { partialLosses = [], latest } = histories.get(stream) ?? {};
+  return partialLosses
     .filter(({ salvaged }) => salvaged === undefined)
     .slice(-maxNamedLosses)
-    .map(({ seenAt, reason, isEstimate, isStray, before }) => ({
-      kind: isEstimate ? 'possibleLoss' : 'partialLoss',
-      stream,
-      text: isStray
-        ? `${stream}: A backup that seems to be from another server is kept for 30 days: ${before.set.directory}`
-        : `${stream}: It ${isEstimate ? 'may have lost' : 'lost'} messages before ${new Date(seenAt).toISOString()}: ${reason}. ${isEstimate ? 'Any' : 'The'} lost messages are in ${before.set.directory}`,
-    }));
+    .map(({ seenAt, reason, isEstimate, isStray, before }) => {
+      const sentences = isStray
+        ? [`A backup that seems to be from another server is kept for 30 days: ${before.set.directory}`]
+        : [
+            `It ${isEstimate ? 'may have lost' : 'lost'} messages before ${new Date(seenAt).toISOString()}: ${reason}.`,
+            adviseOnRepairedQueue('partialLoss', before, latest?.sample),
+            `${isEstimate ? 'Any' : 'The'} lost messages are in ${before.set.directory}`,
+          ];
+      const text = `${stream}: ${sentences.filter(Boolean).join(' ')}`;
+      return { kind: isEstimate ? 'possibleLoss' : 'partialLoss', stream, text };
+    });
 }
 
 function describeSalvages({ histories, input }: Catalog, stream: string): QuietLossNote[] {

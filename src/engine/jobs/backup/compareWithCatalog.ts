@@ -7,6 +7,7 @@ import type { Deployment } from '../../catalog/judgement/deployment';
 import { deferJudgement, judgeRun, type RunVerdicts } from '../../catalog/judgement/judgeRun';
 import { isStrayPoint } from '../../catalog/judgement/partialLosses';
 import type { StreamFinding } from '../../catalog/judgement/records';
+import { mayBeDrainedRestore } from '../../catalog/judgement/repairLosses';
 import type { Sighting } from '../../catalog/judgement/replaySteps';
 import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
 import { appendToHistory } from '../../catalog/logs/historyLog';
@@ -233,6 +234,7 @@ function toFoundReset(
     return undefined;
   const isVerified = catalog.isGood(point);
   const serverChange = kind === 'partialLoss' ? undefined : describeServerChange(point.set, deployment);
+  const mayBeRepaired = kind === 'partialLoss' && point.sample && mayBeDrainedRestore(point.sample, sighting?.sample);
   return {
     stream,
     reason,
@@ -241,6 +243,7 @@ function toFoundReset(
     messages: point.sample?.messages ?? 0,
     ...(isEstimate && { isEstimate }),
     ...(kind !== 'partialLoss' && mayBeCleanup(point, sighting?.sample) && { mayBeCleanup: true }),
+    ...(mayBeRepaired && { mayBeRepaired }),
     ...(serverChange !== undefined && { serverChange }),
   };
 }

@@ -1,3 +1,4 @@
+import { repairedQueueAdvice } from '../../catalog/queries/adviseOnRepairedQueue';
 import type { StreamInfo } from '../../model';
 import type { BackupResult, DeletedConsumers, FoundReset } from '../../results/runResults';
 import { countOf, joinFirstNames } from '../../util/text/format';
@@ -35,10 +36,10 @@ export function describeOtherLosses({
   const resetStreams = new Set(resets.map(({ stream }) => stream));
   const missing = missingStreams.filter((stream) => !resetStreams.has(stream));
   const warnings: string[] = [];
-  for (const { stream, reason, directory, isEstimate } of partialLosses.slice(0, maxListedStreams))
-    warnings.push(
-      `Stream ${stream} ${isEstimate ? 'may have lost' : 'lost'} messages: ${reason}. Its backup in ${directory} is kept for 30 days.`,
-    );
+  for (const { stream, reason, directory, isEstimate, mayBeRepaired } of partialLosses.slice(0, maxListedStreams)) {
+    const text = `Stream ${stream} ${isEstimate ? 'may have lost' : 'lost'} messages: ${reason}. Its backup in ${directory} is kept for 30 days.`;
+    warnings.push(mayBeRepaired ? `${text} ${repairedQueueAdvice.partialLoss}` : text);
+  }
   if (partialLosses.length > maxListedStreams)
     warnings.push(`In total, ${countOf(partialLosses.length, 'stream')} may have lost some of their messages.`);
   if (missing.length > 0) {

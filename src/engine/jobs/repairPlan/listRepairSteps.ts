@@ -117,6 +117,6 @@ export function listPartialLossSteps(streams: readonly string[]): NextStep[] {
   return streams.slice(0, maxPartialLossSteps).map((stream) => ({
     kind: 'repair',
     streams: [stream],
-    goal: `repair ${stream}, unless its messages were removed on purpose`,
+    goal: `repair ${stream}, unless its messages were removed on purpose or you have already repaired it`,
   }));
 }

@@ -2,6 +2,7 @@ import type { Catalog } from '../../catalog/catalog';
 import type { LossRecords } from '../../catalog/judgement/records';
 import { listRegularPoints, type StreamHistory } from '../../catalog/judgement/streamHistory';
 import { addLiveFindings, liveSampleOf, type LiveAccount } from '../../catalog/liveState';
+import { adviseOnRepairedQueue } from '../../catalog/queries/adviseOnRepairedQueue';
 import {
   describeForeignSet,
   describeNameChange,
@@ -136,7 +137,10 @@ function toStreamRepair(
   const cautions =
     remedy.reason === 'intact'
       ? []
-      : listCautions(catalog, history, choice, { action: remedy.action, foreignSet, doubts });
+      : [
+          ...listCautions(catalog, history, choice, { action: remedy.action, foreignSet, doubts }),
+          ...(mismatch ? [] : warnOfEarlierRepair(decision, live)),
+        ];
   const hasOnlyConfiguration = presence.kind === 'missing' && !history.points.some(isDataRestorePoint);
   const configuration =
     hasOnlyConfiguration && history.points.findLast((point) => catalog.isGood(point))?.set.directory;
@@ -216,6 +220,17 @@ function listCautions(
     ['noConsumers', createsStream && point.consumers === undefined && 'The backup was taken without consumers.'],
   ];
   return texts.flatMap(([kind, text]) => (text ? { kind, text } : []));
+}
+
+/** Returns the caution for a queue whose reported loss may have been repaired without a record. */
+function warnOfEarlierRepair(
+  { name, history, choice, loss }: Decision,
+  live: LiveAccount | undefined,
+): RepairCaution[] {
+  const isReported = loss ? !loss.isUnrecorded : history.partialLosses.length > 0;
+  const state = live ? liveSampleOf(live, name) : history.latest?.sample;
+  const text = isReported && adviseOnRepairedQueue(loss ? 'reset' : 'partialLoss', choice.base, state);
+  return text ? [{ kind: 'mayBeRepaired', text }] : [];
 }
 
 /** Describes the newest backup from before the loss that has further messages, but cannot be used. */

@@ -53,7 +53,7 @@ export const replaceResetStreamsRule: StepRule = {
           : `Restore ${formatNamesOrCount(restorable)} from before the loss, or accept the loss.`,
       why:
         `${singularOrPlural(names, 'The stream is', 'The streams are')} available but no longer ${singularOrPlural(names, 'holds', 'hold')} the messages that were backed up. ` +
-        'A repair keeps any messages that were published since. Accept the loss if it was intended.' +
+        'A repair keeps any messages that were published since. Accept the loss if it was intended, or if you have already repaired it.' +
         describeUnmergeable(leftOut.flatMap(({ name, usedFollower }) => (usedFollower ? [] : name))) +
         adviseOnUsedFollowers(leftOut)
           .map(({ text }) => ` ${text}`)

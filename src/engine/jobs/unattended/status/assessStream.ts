@@ -6,6 +6,7 @@ import type { JobRecord } from '../../../catalog/jobs/jobLog';
 import { findPointWithNewerMessages } from '../../../catalog/judgement/findPointWithNewerMessages';
 import { selectPartialLoss, supersededReason } from '../../../catalog/judgement/partialLosses';
 import { selectReset, type Reset, type StreamHistory } from '../../../catalog/judgement/streamHistory';
+import { adviseOnRepairedQueue } from '../../../catalog/queries/adviseOnRepairedQueue';
 import { describeServerChange } from '../../../catalog/queries/describeServerChange';
 import type { RestorePoint } from '../../../catalog/restorePoint';
 import type { StreamMismatch } from '../../../results/recoveryResults';
@@ -69,7 +70,7 @@ export function assessStream(
   const damaged = regularPoints.findLast((point) => isNewerThanLatest(point.time) && catalog.isDamaged(point));
   if (damaged !== undefined) findings.push(['damaged', describeDamage(catalog, damaged)]);
   for (const reset of resets)
-    findings.push(['reset', describeReset(reset, reset === resets.at(-1) ? mismatch : undefined)]);
+    findings.push(['reset', describeReset(reset, latest, reset === resets.at(-1) ? mismatch : undefined)]);
   const newer = resets.length === 0 ? undefined : findPointWithNewerMessages(salvaged, resets.at(-1)?.before);
   if (newer !== undefined) findings.push(['salvaged', `A salvaged set has newer messages: ${newer.set.directory}`]);
   // Only the job's record shows which streams a set with an archived manifest has.
@@ -143,13 +144,17 @@ function describeLostSet({ scope, lastSet }: JobRecord): string {
   return `The job "${job}" saved it at ${time}, but that set is missing or unreadable. Run the job again.`;
 }
 
-function describeReset({ reason, before, after, seenAt }: Reset, mismatch: StreamMismatch | undefined): string {
+function describeReset(
+  { reason, before, after, seenAt }: Reset,
+  latest: RestorePoint | undefined,
+  mismatch: StreamMismatch | undefined,
+): string {
   const backup =
     before === undefined
       ? 'It has no good backup from before the loss.'
       : `Its last good backup before ${mismatch ? 'that' : 'the loss'} has ${countOf(before.sample.messages, 'message')}: ${before.set.directory}`;
   const serverChange = describeServerChange(before?.set, after?.set.verdict?.deployment);
-  return [mismatch?.text ?? `It lost data: ${reason} (as of ${new Date(seenAt).toISOString()}).`, serverChange, backup]
-    .filter(Boolean)
-    .join(' ');
+  const loss = `It lost data: ${reason} (as of ${new Date(seenAt).toISOString()}).`;
+  const advice = mismatch ? undefined : adviseOnRepairedQueue('reset', before, latest?.sample);
+  return [mismatch?.text ?? loss, serverChange, advice, backup].filter(Boolean).join(' ');
 }
