@@ -17,10 +17,12 @@ eachServerTiered('a connection that cannot restore', (server) => {
   const cleanUp = useCleanUp();
   const replace = ['restore', '--existing', 'replace', '--confirm', 'ORDERS', '--yes'];
 
-  const startLeaf = async (...deniedExports: string[]) =>
-    cleanUp(await startHubAndLeaf(server().version, server().version, { leafDomain: 'leaf', deniedExports }), (each) =>
-      each.stop(),
-    );
+  async function startLeaf(...deniedExports: string[]) {
+    const { version } = server();
+    // From 2.10 on, a leaf node reports its name as that of a cluster.
+    const options = { leafDomain: 'leaf', leafConfig: 'server_name: leaf', deniedExports };
+    return cleanUp(await startHubAndLeaf(version, version, options), (each) => each.stop());
+  }
   const targetOf = (url: string) => ['--server', url, '--js-domain', 'hub', '--name', 'test'];
   const publish = (url: string, payload: string) =>
     withClient(url, async (nc, jsm) => {

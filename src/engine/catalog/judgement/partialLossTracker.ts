@@ -95,6 +95,12 @@ export class PartialLossTracker {
     if (point !== undefined) this.add({ lastSeen: point.time, seenAt, reason: supersededReason });
   }
 
+  /** Protects a restore point, without a report, after a repair that is not proven to have reached its server. */
+  addUnprovenRepair(point: DataRestorePoint | undefined, seenAt: number): void {
+    const reason = 'a repair may have reached another server';
+    if (point !== undefined) this.add({ lastSeen: point.time, seenAt, reason, isEstimate: true, isPrecaution: true });
+  }
+
   add(loss: Omit<StreamFinding, 'stream' | 'kind'>): void {
     this.findings.push({ ...loss, stream: this.stream, kind: 'partialLoss' });
   }

@@ -62,9 +62,3 @@ export function toPartialLoss(
   const doubt = { lastSeen: point.time, seenAt: state.time, reason, isEstimate: true } as const;
   return hasSurvived(point, state.sample) ? { ...doubt, isPrecaution: true } : doubt;
 }
-
-/** Returns the finding that protects a restore point after a repair that is not proven to have reached its server. */
-export function toPrecaution(point: RestorePoint, repairedAt: number): Omit<StreamFinding, 'stream' | 'kind'> {
-  const reason = 'a repair may have reached another server';
-  return { lastSeen: point.time, seenAt: repairedAt, reason, isEstimate: true, isPrecaution: true };
-}

@@ -23,14 +23,7 @@ import { hasUnreadMessage } from './lastMessage';
 import { isStrayPoint } from './partialLosses';
 import { PartialLossTracker } from './partialLossTracker';
 import type { StreamFinding, StreamObservation, StreamVerdict } from './records';
-import {
-  findReportedLoss,
-  findUntiedLoss,
-  hasRepairedQueue,
-  isRepair,
-  toPartialLoss,
-  toPrecaution,
-} from './repairLosses';
+import { findReportedLoss, findUntiedLoss, hasRepairedQueue, isRepair, toPartialLoss } from './repairLosses';
 import { sortSteps, type Run, type Step } from './replaySteps';
 
 /** An unbroken run of a stream's restore points between two resets. A restore of the lost messages resumes it. */
@@ -207,12 +200,8 @@ export class StreamReplay {
     if (isElsewhere && !endsWriteOff && !continuesRepair) return void this.pending.push(observation);
     const isJudged = this.rules.isJudged(this.tip?.time ?? this.lastSeen, time);
     this.applyObservation(observation, isJudged);
-    if (continuesRepair && isRepair(observation) && !isJudged) this.keepRepairedPoint(time);
-  }
-
-  private keepRepairedPoint(repairedAt: number): void {
-    const point = this.findLastDataPoint();
-    if (point !== undefined) this.tracker.add(toPrecaution(point, repairedAt));
+    if (continuesRepair && isRepair(observation) && !isJudged)
+      this.tracker.addUnprovenRepair(this.findLastDataPoint(), time);
   }
 
   private applyObservation(observation: StreamObservation, isJudged: boolean): void {
@@ -333,7 +322,7 @@ export class StreamReplay {
       const isProven = isSameDeployment(last.target, run.deployment) || (state && this.continuesResult(group, state));
       if (isProven || (!isJudged && hasRepairedQueue(group, run.deployment, state?.sample))) {
         for (const observation of group) this.applyObservation(observation, isJudged);
-        if (!isProven) this.keepRepairedPoint(last.time);
+        if (!isProven) this.tracker.addUnprovenRepair(this.findLastDataPoint(), last.time);
       } else (sample !== undefined && state === undefined ? undecided : dropped).push(...group);
     }
     this.pending = undecided;
