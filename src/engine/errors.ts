@@ -40,6 +40,8 @@ export type ErrorCode =
   | 'streamNotEmpty'
   /** A repair left a queue or a follower unchanged, because a stream on which it depends has failed. */
   | 'postponed'
+  /** Nothing was deleted, because the leader of an interest stream seems to lack messages that another replica has. */
+  | 'shortLeader'
   /** A key or object does not exist, is deleted, or lacks the requested revision. */
   | 'entryNotFound'
   /** An object's metadata is invalid, or its chunks do not match the metadata. */

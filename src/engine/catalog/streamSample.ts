@@ -215,6 +215,11 @@ export function decodeConsumers({ config }: StreamSample): Map<string, RecordedC
   );
 }
 
+/** Returns whether a backup read a leader that seemed to lack messages, so that it does not replace the earlier backups. */
+export function hasShortLeader(sample: StreamSample | undefined): boolean {
+  return sample?.config['short_leader'] === true;
+}
+
 export function hasLimitsRetention({ config }: Pick<StreamSample, 'config'>): boolean {
   return (textOf(config['retention']) || 'limits') === 'limits';
 }

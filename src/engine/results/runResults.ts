@@ -51,6 +51,8 @@ export interface StreamBackupResult extends Partial<ComparedArchive> {
   rolledBackConsumers?: string[];
   /** Durable consumers that skip new messages, because they are ahead of the live stream. Absent if there are none. */
   consumersAhead?: ConsumerAhead[];
+  /** Present if the backup may lack messages, because the stream's leader seems to have fewer than another replica. */
+  shortLeader?: ShortLeader;
   /** A warning if the saved configuration has the temporary limits of an interrupted restore. */
   temporaryLimits?: string;
   /** The actions that `temporaryLimits` advises. */
@@ -69,6 +71,19 @@ export interface StreamBackupResult extends Partial<ComparedArchive> {
   missingConsumers: string[];
   /** Reason why the stream failed or, if its backup was kept, what that backup lacks. */
   error?: PlainError;
+}
+
+/** A consumer of an interest stream that awaits more messages than the stream's leader has. */
+export interface ShortLeader {
+  /** Name of the server that leads the stream. */
+  leader: string;
+  /** Number of messages on that server. */
+  messages: number;
+  consumer: string;
+  /** Name of the server that leads the consumer, and should lead the stream. */
+  consumerLeader: string;
+  /** Number of messages that the consumer has not received or not acknowledged. */
+  awaited: number;
 }
 
 /** Outcome for one account in a backup of several accounts. */

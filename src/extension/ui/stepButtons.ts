@@ -245,6 +245,7 @@ function listShorterTitles(step: NextStep): string[] {
     backUp: t('Back Up Stream'),
     promoteMirror: t('Promote Mirror…'),
     removePeer: t('Remove Peer…'),
+    stepDown: t('Step Down Leader…'),
   };
   return [titles[step.kind] ?? []].flat();
 }

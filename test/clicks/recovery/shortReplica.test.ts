@@ -3,7 +3,9 @@ import { InterestCluster } from '../../support/application/interestCluster';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
 import { eventually } from '../../support/eventually';
+import { startCluster } from '../../support/servers/cluster';
 import { natsServerVersions } from '../../support/servers/tools';
+import { createSplitQueue, startShortLeaderRelay } from '../../support/streams/imitateShortLeader';
 import { openWithContexts } from '../../support/vscode/openWithContexts';
 import { locatePageButton } from '../../support/vscode/pages/locatePageButton';
 
@@ -62,5 +64,33 @@ describe('A short replica, by clicks', () => {
     await cluster.awaitReplicas(3);
     await cluster.moveLeadersTo('n4', short);
     assert.deepEqual(await cluster.countLostMessages(), {});
+  });
+
+  it('stops the deletion of the stream that it leads until the offered step-down has run', async () => {
+    const { url } = cleanUp(await startCluster({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    await createSplitQueue(url, 'JOBS');
+    const relay = cleanUp(await startShortLeaderRelay(url), (each) => each.cut());
+    const vscode = cleanUp(await openWithContexts(temp(), { prod: { url: relay.url } }), (each) => each.close());
+    const deleteStream = async () => {
+      await vscode.runContextMenuEntry('Contexts', /^JOBS/, 'Delete Stream…');
+      await vscode.pickQuickPick('Back up first, then delete');
+      await vscode.waitForInputPrompt(/Type JOBS/);
+      await vscode.typeInput('JOBS');
+    };
+    await vscode.openContainer('JetStream');
+    await vscode.runContextMenuEntry('Contexts', /^prod/, 'Back Up Account');
+    await vscode.waitForNotification(/The backup of stream JOBS may lack messages/);
+    await vscode.screenshot('short-leader-backup');
+
+    await vscode.expandTreeRow('Contexts', /^prod/);
+    await deleteStream();
+    const refusal = /A safety backup of stream JOBS would lack messages/;
+    await vscode.waitForNotification(refusal);
+    await vscode.screenshot('short-leader-deletion');
+    await vscode.clickNotification(refusal, 'Step Down Leader of JOBS…');
+    await vscode.answerDialog('Step Down Leader');
+    await vscode.waitForNotification(/JOBS in prod/);
+    await deleteStream();
+    await vscode.waitForNotification(/Deleted stream JOBS/);
   });
 });

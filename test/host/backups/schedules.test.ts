@@ -9,10 +9,13 @@ import { Schedules } from '../../../src/extension/services/schedules/schedules';
 import { readSchedules } from '../../../src/extension/services/schedules/scheduleSetting';
 import { createContextsBadge } from '../../../src/extension/views/contexts/contextsBadge';
 import { backdateSet, createBackup } from '../../support/disk/backupSetFixtures';
+import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
 import { eventually } from '../../support/eventually';
+import { startCluster } from '../../support/servers/cluster';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
+import { createSplitQueue, startShortLeaderRelay } from '../../support/streams/imitateShortLeader';
 import { withClient } from '../../support/streams/sampleStreams';
 import { createContextsTree } from '../../support/vscode/trees/contextsTree';
 import { writeContext } from '../../support/vscode/hostContext';
@@ -35,6 +38,7 @@ describe('backup schedules', () => {
     await writeSetting(undefined);
     await server.stop();
   });
+  const cleanUp = useCleanUp();
   const temp = useTempDir();
 
   const writeSetting = (value: object | undefined) =>
@@ -70,6 +74,16 @@ describe('backup schedules', () => {
       };
     };
   }
+
+  it('offer to move a leader that seems to lack messages', async () => {
+    const { url } = cleanUp(await startCluster({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    await createSplitQueue(url, 'JOBS');
+    writeContext(context, { url: cleanUp(await startShortLeaderRelay(url), (each) => each.cut()).url });
+    await commands.executeCommand('jetstream.refresh', {});
+    await schedule({});
+    await prompts.notification(/^The backup of stream JOBS may lack messages/, 'Step Down Leader of JOBS…');
+    await prompts.waitFor('dialog', /^Step down the leader of JOBS/);
+  });
 
   it('warn about a failed backup in a new window until a backup succeeds', async () => {
     // The backup of an account without streams fails.

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { promisify } from 'node:util';
 import type { BackupResult, RecoveryReport, RunbookStep } from '../../../src/engine';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
@@ -141,6 +142,46 @@ for (const version of natsServerVersions.slice(-2)) {
       assert.deepEqual(await cluster.countLostMessages(), {});
     });
 
+    it('keep every message if a short replica leads them, and the advice of a replace and a backup is followed', async () => {
+      const backUp = () => runWithJson<BackupResult>(0, 'backup', ...prod);
+      const listWarned = ({ streams }: BackupResult) =>
+        streams.flatMap(({ name, shortLeader }) => (shortLeader ? name : []));
+      await cluster.createStreams(streamCount);
+      await cluster.startPublishers();
+      const { result: first } = await backUp();
+      const earlier = first.directory ?? '';
+      assert.deepEqual(listWarned(first), []);
+      // A consumer with a filter awaits only half of the messages, so it shows only a larger gap.
+      const short = await cluster.makeReplicasShort((name) => cluster.listConsumers(name).length === 1);
+      const [stream = ''] = short;
+      await cluster.moveLeadersTo('n1');
+      await cluster.moveLeadersTo('n3', short, 'STREAM');
+
+      const replace = ['--stream', stream, '--existing', 'replace', '--yes', '--confirm', stream, ...prod];
+      const { out: refusal } = await run(1, 'restore', earlier, ...replace);
+      const move = /^ +(nats .*)/m.exec(refusal)?.[1] ?? assert.fail(refusal);
+      assert.equal(move, `nats stream cluster step-down ${stream} --preferred n1 --context prod`);
+
+      await cluster.stopClients();
+      const { result: warned, steps = [] } = await backUp();
+      assert.deepEqual([listWarned(warned), warned.partialLosses, warned.resets], [short, undefined, undefined]);
+      await run(0, 'prune', ...prod, '--keep-last', '1', '--yes');
+      await run(0, 'verify', earlier);
+      const commands = steps.map((step) => (step as { command?: string }).command ?? '');
+      assert.equal(commands[0], move);
+      for (const line of commands) await paste(line);
+      await cluster.awaitReplicas(3);
+
+      const { result: full, steps: further = [] } = await backUp();
+      assert.deepEqual([listWarned(full), full.partialLosses, full.resets, further], [[], undefined, undefined, []]);
+      await run(0, 'prune', ...prod, '--keep-last', '1', '--yes');
+      assert.ok(!existsSync(earlier));
+      await run(0, 'restore', full.directory ?? '', ...replace);
+      await cluster.awaitReplicas(3);
+      await cluster.moveLeadersTo('n3', [stream]);
+      assert.deepEqual(await cluster.countLostMessages(), {});
+    });
+
     it('lose messages if a short replica leads their consumers', async () => {
       const short = await startWithShortReplicas();
       await cluster.moveLeadersTo('n3');
@@ -157,6 +198,7 @@ for (const version of natsServerVersions.slice(-2)) {
         assert.doesNotMatch((await start(...assessArguments, '--json').ended).out, /shortReplica/);
       await scaling;
       await assess(0);
+      assert.doesNotMatch((await run(0, 'backup', ...prod)).out, /may lack messages/);
     });
 
     it('raise no alarm if a stuck replica keeps messages that were acknowledged', async () => {

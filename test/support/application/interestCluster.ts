@@ -135,13 +135,13 @@ export class InterestCluster {
     await this.system.flush();
   }
 
-  /** Replaces n3 under its name until it has dropped messages, and returns the streams that it has dropped them from. */
-  async makeReplicasShort(): Promise<string[]> {
+  /** Replaces n3 under its name until it has dropped messages of selected streams, and returns those streams. */
+  async makeReplicasShort(isSelected: (stream: string) => boolean = () => true): Promise<string[]> {
     for (let attempt = 1; attempt <= maxEmptyStarts; attempt += 1) {
       await this.server('n3').end();
       await this.restart('n3', 'empty');
       await this.awaitReplicas(3);
-      const short = await this.listShortStreams('n3');
+      const short = (await this.listShortStreams('n3')).filter(isSelected);
       if (short.length > 0) return short;
     }
     assert.fail('the empty server has dropped no message');
@@ -190,9 +190,14 @@ export class InterestCluster {
       });
   }
 
-  /** Makes a server the leader of the streams and of all their consumers. */
-  async moveLeadersTo(server: string, streams: readonly string[] = this.streams): Promise<void> {
-    const moves = this.listGroups(streams).map((group) =>
+  /** Makes a server the leader of the streams and of all their consumers, or `only` of one kind. */
+  async moveLeadersTo(
+    server: string,
+    streams: readonly string[] = this.streams,
+    only?: 'STREAM' | 'CONSUMER',
+  ): Promise<void> {
+    const groups = this.listGroups(streams).filter(({ kind }) => kind === (only ?? kind));
+    const moves = groups.map((group) =>
       eventually(async () => {
         if ((await this.readGroup(group)).leader === server) return;
         await requestApi(this.client, `${group.kind}.LEADER.STEPDOWN.${group.name}`, {

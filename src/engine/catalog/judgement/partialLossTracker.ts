@@ -1,6 +1,6 @@
 import { countOf } from '../../util/text/format';
 import type { DataRestorePoint, RestorePoint } from '../restorePoint';
-import { countSharedSequences, decodeOutline, type StreamSample } from '../streamSample';
+import { countSharedSequences, decodeOutline, hasShortLeader, type StreamSample } from '../streamSample';
 import { findPossibleRemoval, isRestoreOf, type TimedState } from './compareStates';
 import { findContentLoss, type ContentBaseline } from './findContentLoss';
 import { supersededReason } from './partialLosses';
@@ -29,7 +29,7 @@ export class PartialLossTracker {
 
   addPoint(point: DataRestorePoint): void {
     this.points.push(point);
-    this.startFrom(point);
+    if (this.baseline === undefined || !hasShortLeader(point.sample)) this.startFrom(point);
   }
 
   addSalvage(time: number): void {
@@ -63,7 +63,8 @@ export class PartialLossTracker {
    */
   compareContent(state: TimedState, point: RestorePoint | undefined): void {
     const { stream, baseline } = this;
-    if (baseline === undefined) return;
+    // Other replicas still have what a short leader lacks, so the first backup without one decides.
+    if (baseline === undefined || hasShortLeader(state.sample)) return;
     const lastSeen = baseline.point.time;
     const isKnown = this.findings.some(
       (each) => each.lastSeen === lastSeen && each.seenAt > baseline.time && !each.restoredAt && !each.isPrecaution,

@@ -2,6 +2,7 @@ import type { Catalog } from '../catalog';
 import { partialLossPeriodMs } from '../judgement/partialLosses';
 import { isAccepted } from '../judgement/streamHistory';
 import { adviseOnRepairedQueue } from './adviseOnRepairedQueue';
+import { hasShortLeader } from '../streamSample';
 
 /** Number of the latest partial losses of a stream that get a note. */
 const maxNamedLosses = 2;
@@ -17,7 +18,11 @@ export interface QuietLossNote {
 export function describeQuietLosses(catalog: Catalog, isSelected: (stream: string) => boolean): QuietLossNote[] {
   const streams = [...catalog.histories.keys()].filter(isSelected).sort();
   return [
-    ...streams.flatMap((stream) => [...describePartialLosses(catalog, stream), ...describeSalvages(catalog, stream)]),
+    ...streams.flatMap((stream) => [
+      ...describePartialLosses(catalog, stream),
+      ...describeShortLeader(catalog, stream),
+      ...describeSalvages(catalog, stream),
+    ]),
     ...describeLossesWithoutBackup(catalog, isSelected),
   ];
 }
@@ -59,6 +64,13 @@ function describePartialLosses({ histories }: Catalog, stream: string): QuietLos
       const text = `${stream}: ${sentences.filter(Boolean).join(' ')}`;
       return { kind: isEstimate ? 'possibleLoss' : 'partialLoss', stream, text };
     });
+}
+
+function describeShortLeader({ histories }: Catalog, stream: string): QuietLossNote[] {
+  const { latest, missingSince } = histories.get(stream) ?? {};
+  if (missingSince !== undefined || !hasShortLeader(latest?.sample)) return [];
+  const text = `${stream}: Its latest backup may lack messages, because its leader seemed to have fewer than another replica. Back it up again, which shows where to move the leader.`;
+  return [{ kind: 'possibleLoss', stream, text }];
 }
 
 function describeSalvages({ histories, input }: Catalog, stream: string): QuietLossNote[] {

@@ -10,10 +10,12 @@ import { isStreamSelected, type StreamSelection } from '../../util/streamSelecti
 import { countOf, joinFirstNames, joinNames } from '../../util/text/format';
 import type { Catalog } from '../catalog';
 import { findNewerSafetyBackup } from './findNewerSafetyBackup';
+import { findPointBeforeShortLeader } from '../findPointBeforeShortLeader';
 import { findPointWithNewerMessages } from '../judgement/findPointWithNewerMessages';
 import { isDeleted, listRegularPoints, type Reset, type StreamHistory } from '../judgement/streamHistory';
 import type { ContextBackups } from '../readLocation';
 import { isSalvaged, type DataRestorePoint } from '../restorePoint';
+import { hasShortLeader } from '../streamSample';
 
 /** The reasons for a choice of restore points, and the other ways to restore. */
 export interface Explanation {
@@ -168,6 +170,13 @@ export function explainChoice(choice: Choice, { notes, omissions, alternatives }
       );
       alternatives.push(toMergeStep(last));
     }
+  if (hasShortLeader(sample)) {
+    notes.push(
+      `The backup of stream ${stream} may lack messages, because its leader seemed to have fewer than another replica.`,
+    );
+    const fuller = findPointBeforeShortLeader(catalog, history.points, point);
+    if (fuller !== undefined) alternatives.push(toMergeStep(fuller));
+  }
   if (point.consumers === undefined) notes.push(describeOmittedConsumers(choice));
 }
 

@@ -4,6 +4,7 @@ import { mapYielding } from '../../util/async/eventLoopYielder';
 import { dayMs } from '../../util/dayMs';
 import { countOf, joinNames } from '../../util/text/format';
 import { Catalog } from '../catalog';
+import { findPointBeforeShortLeader } from '../findPointBeforeShortLeader';
 import { findLegacyLoss } from '../judgement/findLegacyLoss';
 import { groupCompetingPoints, isDeleted, type StreamHistory } from '../judgement/streamHistory';
 import { isDataRestorePoint, isSalvaged, type CatalogSet, type RestorePoint } from '../restorePoint';
@@ -20,6 +21,7 @@ export type KeepReason =
   | 'afterReset'
   | 'beforeKeyChange'
   | 'beforePartialLoss'
+  | 'beforeShortLeader'
   | 'precaution'
   | 'stray'
   | 'deleted'
@@ -45,6 +47,8 @@ const explanations: Readonly<Record<KeepReason, (streams: string, rule: Retentio
   lastReady: (streams) => `The newest backup of ${streams} that can be restored without a thaw.`,
   stray: (streams) => `A backup of ${streams} that seems to be from another server. It is kept for 30 days.`,
   beforePartialLoss: (streams) => `The last good backup of ${streams} before a loss of messages in the last 30 days.`,
+  beforeShortLeader: (streams) =>
+    `The last good backup of ${streams} from a leader that did not seem to lack messages.`,
   precaution: (streams) =>
     `The last good backup of ${streams} before another stream's loss or an unfinished repair in the last 30 days.`,
   deleted: (streams) => `The last backup of ${streams} before a deletion.`,
@@ -158,6 +162,7 @@ function retainStream(
       const isReady = isGood && catalog.listArchivedSets(point).length === 0;
       if (isReady && readySlots.assignSlot(point) !== undefined) keepToo(point, 'lastReady');
     }
+    keepToo(findPointBeforeShortLeader(catalog, group), 'beforeShortLeader');
   }
   for (const point of history.points)
     if (point.set.safety !== undefined) keep(point, evaluateSafetyBackup(point, history, catalog));

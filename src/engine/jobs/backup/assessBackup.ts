@@ -7,6 +7,7 @@ import { createConsumerStep, listPartialLossSteps } from '../repairPlan/listRepa
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
 import type { RunStatus } from '../run/exitCodes';
 import { describeConsumersAhead, listRewindSteps } from '../server/consumersAhead';
+import { adviseOnShortLeaders } from '../server/shortLeader';
 import { describeComparison } from './describeComparison';
 import { describeDeletedConsumers, describeOtherLosses, describeResets } from './describeLosses';
 
@@ -26,6 +27,7 @@ export function assessBackup(result: BackupResult, selection: StreamSelection = 
   const directories = sets.flatMap(({ directory }) => directory ?? []);
   const findings = [
     ...sets.flatMap((account) => findLosses(account, selection)),
+    ...findShortLeaderWarnings(streams),
     ...combineRepetitions(streams.flatMap(findStreamProblems), streams.length),
     ...toFindings('note', describeFullBackups(streams)),
     ...toFindings('note', [describeRolledBackConsumers(streams)], { brief: '' }),
@@ -91,6 +93,17 @@ function findLosses(account: AccountResult, selection: StreamSelection): Finding
     }),
     ...toFindings('note', [accepted], { context }),
   ];
+}
+
+function findShortLeaderWarnings(streams: readonly StreamBackupResult[]): Finding[] {
+  return [...groupBy(streams, ({ context }) => context)].flatMap(([context, own]) =>
+    adviseOnShortLeaders(own).map((advice): Finding => ({
+      ...advice,
+      severity: 'urgent',
+      kind: 'shortLeader',
+      context,
+    })),
+  );
 }
 
 function listConsumerSteps(deletedConsumers: readonly DeletedConsumers[]): NextStep[] {

@@ -30,6 +30,7 @@ import type { OperationContext } from '../run/operationContext';
 import { identifyDeployment } from '../server/knownServer';
 import { nameOf, Reconnection } from '../server/reconnection';
 import { ServerWatch } from '../server/serverWatch';
+import { adviseOnShortLeaders } from '../server/shortLeader';
 import { contextFolderOf, type BackupRequest, type StartedBackupRequest } from './backupRequest';
 import { BackupScheduler } from './backupScheduler';
 import {
@@ -75,6 +76,7 @@ export async function backup(options: BackupRequest, ctx: OperationContext): Pro
     ...describeResets(result.resets),
     ...describeOtherLosses(result),
     ...describeDeletedConsumers(result.deletedConsumers),
+    ...adviseOnShortLeaders(result.streams).map(({ text }) => text),
   ])
     ctx.emit({ kind: 'message', level: 'warning', text });
   return result;

@@ -53,6 +53,8 @@ export interface BackupRequest {
   toolVersion: string;
   /** The operation that this backup protects against. If present, the set is labeled as a safety backup. */
   safety?: SafetyReason;
+  /** Whether the safety backup belongs to the rollback of a swap, which a short leader must not stop. Default: false. */
+  isForRollback?: boolean | undefined;
   /** Whether only a plan reads the set, so that the consumers need no files besides the archive. Default: false. */
   isForPlanning?: boolean;
   /** See `Manifest.repairStarted`. */

@@ -1,7 +1,7 @@
 import type { BackupSetWriter } from '../../backupSet/write/writeSet';
 import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import { isUsersDurableConsumer } from '../../config/names/serverOwned';
-import { isBackupError, toBackupError, toPlainError, type BackupError } from '../../errors';
+import { isBackupError, skipUnlessCanceled, toBackupError, toPlainError, type BackupError } from '../../errors';
 import type { ConsumerConfig, ConsumerListing, ConsumerSnapshot, StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
@@ -15,6 +15,7 @@ import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import { findConsumersAhead } from '../server/consumersAhead';
 import { listUnavailableStreams } from '../server/findAssignedStream';
 import { hasNoConsumers } from '../server/hasNoConsumers';
+import { findShortLeader, shortLeaderError } from '../server/shortLeader';
 import type { BackupRequest } from './backupRequest';
 import type { StreamBackup } from './buildBackupManifest';
 import { mergeIntoErrorField, offlineConsumersError } from './incompleteBackup';
@@ -78,7 +79,10 @@ export async function writeConfigurations(
   set: BackupSetWriter,
   api: JetStreamApi,
   streams: StreamInfo[],
-  request: Pick<BackupRequest, 'consumers' | 'data' | 'safety' | 'configBeforePause' | 'isForPlanning'>,
+  request: Pick<
+    BackupRequest,
+    'consumers' | 'data' | 'safety' | 'configBeforePause' | 'isForPlanning' | 'isForRollback'
+  >,
   signal: AbortSignal,
 ): Promise<StreamBackup[]> {
   return await inParallel(streams, maxConcurrentStreams, async (listed) => {
@@ -95,6 +99,11 @@ export async function writeConfigurations(
         missing: offlineConsumers,
         unresponsiveReaders = [],
       } = isBackupError(listing) ? noConsumers : listing;
+      const shortLeader =
+        request.data && !request.isForPlanning
+          ? await findShortLeader(api, info, request.consumers ? consumers : undefined).catch(skipUnlessCanceled)
+          : undefined;
+      if (shortLeader !== undefined && needsFullestCopy(request)) throw shortLeaderError(name, shortLeader);
       await set.writeConfiguration(
         name,
         info.config,
@@ -105,6 +114,7 @@ export async function writeConfigurations(
       const result = {
         ...createEmptyStreamResult(name),
         ...(consumersAhead.length > 0 && { consumersAhead }),
+        ...(shortLeader && { shortLeader }),
         ...mergeIntoErrorField([offlineConsumersError(name, offlineConsumers)]),
       };
       const denial = isBackupError(listing) && { listingDenial: listing.message };
@@ -115,6 +125,11 @@ export async function writeConfigurations(
       return { result: createFailedStreamResult(name, error), info, missingConsumers: [] };
     }
   });
+}
+
+/** Returns whether the change that follows a backup can remove messages that the stream's leader lacks, and may be stopped. */
+function needsFullestCopy({ safety, isForRollback }: Pick<BackupRequest, 'safety' | 'isForRollback'>): boolean {
+  return safety !== undefined && safety !== 'copy' && safety !== 'deleteMessage' && !isForRollback;
 }
 
 /**
@@ -145,8 +160,14 @@ export function createEmptyStreamResult(name: string): StreamBackupResult {
 }
 
 /** Returns the basis for the result of a stream's archive: an empty result with the findings about the live consumers. */
-export function createArchiveResult({ result: { name, consumersAhead } }: StreamBackup): StreamBackupResult {
-  return { ...createEmptyStreamResult(name), ...(consumersAhead && { consumersAhead }) };
+export function createArchiveResult({
+  result: { name, consumersAhead, shortLeader },
+}: StreamBackup): StreamBackupResult {
+  return {
+    ...createEmptyStreamResult(name),
+    ...(consumersAhead && { consumersAhead }),
+    ...(shortLeader && { shortLeader }),
+  };
 }
 
 export function createFailedStreamResult(name: string, error: BackupError): StreamBackupResult {

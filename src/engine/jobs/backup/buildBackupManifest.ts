@@ -7,7 +7,7 @@ import { encodeLiveSample } from '../../catalog/streamSample';
 import type { PlainError } from '../../errors';
 import type { ArchiveSummary, ConsumerInfo, ConsumerSnapshot, JsonObject, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { StreamBackupResult } from '../../results/runResults';
+import type { ShortLeader, StreamBackupResult } from '../../results/runResults';
 import type { ReplacingMessage } from '../../transfer/threads/incrementTasks';
 import type { StartedBackupRequest } from './backupRequest';
 
@@ -39,8 +39,13 @@ export interface StreamBackup {
 export type ListedStream = StreamBackup & { info: StreamInfo };
 
 /** Returns the state that the manifest records for a stream. Without an archive, it is the state in the listing. */
-export function storedSampleOf(info: StreamInfo, archiveSample: JsonObject | undefined): JsonObject {
-  return archiveSample === undefined ? encodeLiveSample(info) : { ...archiveSample, created: info.created };
+export function storedSampleOf(
+  info: StreamInfo,
+  archiveSample: JsonObject | undefined,
+  shortLeader: ShortLeader | undefined,
+): JsonObject {
+  if (archiveSample === undefined) return encodeLiveSample(info);
+  return { ...archiveSample, created: info.created, ...(shortLeader && { short_leader: true }) };
 }
 
 /** Builds the manifest of a run. It contains no credentials. */
@@ -80,13 +85,20 @@ export function buildBackupManifest(
     ...(isChain && { chain: { depth: backups.reduce((max, { link }) => Math.max(max, link?.depth ?? 0), 0) } }),
     ...(judgement && { verdict: judgement.verdict }),
     streams: backups.map(
-      ({ result: { increment, error, consumersAhead, ...result }, info, link, summary, sample, missingConsumers }) => ({
+      ({
+        result: { increment, error, consumersAhead, shortLeader, ...result },
+        info,
+        link,
+        summary,
+        sample,
+        missingConsumers,
+      }) => ({
         ...result,
         ...(error && { error: toStoredError(error) }),
         ...(consumersAhead && { consumersAhead: consumersAhead.map(({ name }) => name) }),
         ...(isChain && info && { created: info.created }),
         ...(increment && link && { increment: link.increment }),
-        ...(info && { sample: storedSampleOf(info, sample) }),
+        ...(info && { sample: storedSampleOf(info, sample, shortLeader) }),
         ...verdictFieldOf(judgement?.streams.get(result.name)),
         ...(summary && buildConsumerPositionsField([...summary.consumers, ...missingConsumers], summary.lastSeq)),
         missingConsumers,

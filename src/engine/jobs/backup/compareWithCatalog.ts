@@ -190,7 +190,7 @@ function toSighting({ result, info, summary, sample: stored }: StreamBackup, sta
   if (outcome !== 'backedUp' || info === undefined || summary === undefined)
     return error?.code === 'streamNotFound' ? undefined : { time: startedAt.getTime(), sample: undefined };
   const archived = { messages, bytes, firstSeq: String(summary.firstSeq), lastSeq: String(summary.lastSeq) };
-  return { time, sample: decodeSample(storedSampleOf(info, stored), archived) };
+  return { time, sample: decodeSample(storedSampleOf(info, stored, result.shortLeader), archived) };
 }
 
 function describeJudgement(

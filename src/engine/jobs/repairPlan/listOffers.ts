@@ -1,10 +1,11 @@
 import type { Catalog } from '../../catalog/catalog';
-import { findLoss, hasMessageOf, isRestoreOf } from '../../catalog/judgement/compareStates';
+import { findLoss, hasMessageOf, hasSurvived, isRestoreOf } from '../../catalog/judgement/compareStates';
 import { mayBeSameDeployment, type Deployment } from '../../catalog/judgement/deployment';
 import { findPointWithNewerMessages } from '../../catalog/judgement/findPointWithNewerMessages';
 import type { StreamObservation } from '../../catalog/judgement/records';
 import type { StreamHistory } from '../../catalog/judgement/streamHistory';
 import { findNewerSafetyBackup, listObservations } from '../../catalog/queries/findNewerSafetyBackup';
+import { findPointBeforeShortLeader } from '../../catalog/findPointBeforeShortLeader';
 import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from '../../catalog/restorePoint';
 import { decodeSample, toLiveSample, type StreamSample } from '../../catalog/streamSample';
 import type { StreamInfo } from '../../model';
@@ -31,6 +32,12 @@ export function listOffers(
     offers.push({ kind, backup: toVerifiedBackup(other), text });
   if (base !== undefined) {
     for (const other of listBeforeOtherLosses(history, base)) offer('otherLoss', other, describeOtherLoss(other, base));
+    const fuller = findPointBeforeShortLeader(catalog, history.points, base);
+    // The other replicas of a stream that has survived still have those messages.
+    if (fuller !== undefined && !(live && hasSurvived(base, toLiveSample(live)))) {
+      const text = `The chosen backup may lack messages, because the stream's leader seemed to have fewer than another replica. The backup from ${toVerifiedBackup(fuller).startedAt} has ${countMessages(fuller)}.`;
+      offer('otherLoss', fuller, text);
+    }
     const safety = findNewerSafetyBackup(catalog, history, base);
     if (safety !== undefined && !isStillLive(catalog, safety, base, live))
       offer('safety', safety, `The safety backup from ${describeNewerMessages(safety)}`);

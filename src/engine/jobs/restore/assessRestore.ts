@@ -242,6 +242,7 @@ const streamCodes: ErrorCode[] = [
   'serverError',
   'cancelled',
   'postponed',
+  'shortLeader',
 ];
 
 function findStreamProblems(result: StreamRestoreResult, formatPath: (path: string) => string): Finding[] {

@@ -29,6 +29,7 @@ export interface Finding {
     | 'clients'
     | 'restart'
     | 'damage'
+    | 'shortLeader'
     | 'notDecrypted';
   stream?: string | undefined;
   /** True if the text of a `failed` or `canceled` finding is known to name its stream. */

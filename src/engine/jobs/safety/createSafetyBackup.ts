@@ -27,7 +27,7 @@ import {
 export interface SafetyBackupRequest
   extends
     ServerTarget,
-    Pick<BackupRequest, 'parallel' | 'configBeforePause' | 'repairStarted'>,
+    Pick<BackupRequest, 'parallel' | 'configBeforePause' | 'repairStarted' | 'isForRollback'>,
     Pick<OperationRecord, 'resolves'> {
   /** Absolute path of the folder that receives the safety backup. */
   safetyFolder: string;
@@ -70,7 +70,7 @@ export async function recordStreamChanges(
  * Creates and verifies a safety backup of a stream, and returns its folder.
  *
  * @throws BackupError if the backup is incomplete or its completeness cannot be confirmed; `keyRequired` if the user
- * could not decrypt it; {@link DamagedStreamError}.
+ * could not decrypt it; `shortLeader` if another replica seems to have more messages; {@link DamagedStreamError}.
  */
 export async function createSafetyBackup(
   request: SafetyBackupRequest,
@@ -90,6 +90,7 @@ export async function createSafetyBackup(
     toolVersion,
     safety,
     repairStarted: request.repairStarted,
+    isForRollback: request.isForRollback,
     configBeforePause,
     ...fullBackupOptions,
   };
@@ -111,7 +112,8 @@ export async function createSafetyBackup(
         : isRetryableSnapshotError(fromPlainError(saved.error))
     )
       throw new DamagedStreamError(stream, saved.error);
-    if (code === 'cancelled' || (code === 'notSupported' && !isIncomplete)) throw fromPlainError(saved.error);
+    if (code === 'cancelled' || code === 'shortLeader' || (code === 'notSupported' && !isIncomplete))
+      throw fromPlainError(saved.error);
     const text = `The safety backup of stream ${stream} ${isIncomplete ? 'is incomplete' : 'failed'}. ${message}`;
     // A timeout means that consumers did not respond, which has nothing to do with the messages.
     const lacksMessages = code === 'changedMeanwhile' || (isIncomplete && code !== 'timeout');

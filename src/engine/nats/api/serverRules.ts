@@ -108,6 +108,11 @@ export interface ServerRules {
   /** Whether the new replicas of an interest stream can drop its messages if it is moved, or scaled up from one replica (2.15+). */
   newReplicasDropInterestMessages: boolean;
   /**
+   * Whether a consumer's backlog exceeds the messages of its stream's leader only if that leader lacks some (2.14+). On 2.10.29,
+   * the backlog also stays too high after a filtered purge or a rollup.
+   */
+  backlogsShowShortLeader: boolean;
+  /**
    * Whether an interest stream that is empty when it is scaled up loses its new messages in a crash (2.12 to 2.14). Until the next snapshot
    * of the cluster's metadata, a restarted server deletes its new replica, repeats the scale-up, and applies those messages before it has the consumers.
    */
@@ -242,6 +247,7 @@ function buildRules(version: string): ServerRules {
     followerDetectsRewoundConsumer: isVersionAtLeast(15, 3),
     scaleUpKeepsPositions: isVersionAtLeast(11),
     newReplicasDropInterestMessages: isVersionAtLeast(15),
+    backlogsShowShortLeader: isVersionAtLeast(14),
     crashUndoesInterestScaleUp: isVersionAtLeast(12) && !isVersionAtLeast(15),
     supportsClosedUpload: isVersionAtLeast(10),
     supportsConsumerActions: isVersionAtLeast(10),

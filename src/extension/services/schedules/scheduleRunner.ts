@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Disposable } from 'vscode';
 import {
+  assessBackup,
   pruneSets,
   reportError,
   ScheduledBackup,
@@ -17,7 +18,7 @@ import { describeFoundLoss } from '../../ui/dataLoss';
 import { formatStreamNameOrCount, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
-import { createCommandAction, type Notifier } from '../../ui/notify';
+import { createCommandAction, createStepActions, type Notifier } from '../../ui/notify';
 import { createAlarmActions, isDisposableContext } from '../disposableContexts';
 import { listReleasedStreams } from '../../ui/texts/releasedStreams';
 import { formatDueTime, type ScheduleState } from '../../ui/texts/scheduleText';
@@ -146,6 +147,8 @@ export class ScheduleRunner implements Disposable {
             ),
         showHistory,
       );
+    for (const finding of assessBackup(result).findings)
+      if (finding.kind === 'shortLeader') notifier.warn(finding.text, ...createStepActions([finding], context));
     return result;
   }
 

@@ -63,7 +63,8 @@ export async function resolveOperation(
     throw new BackupError('confirmationRequired', text, { option: 'confirm' });
   }
   const resolves = { id: basename(folder), hasOriginal: plan.original !== undefined };
-  const target = { ...request, resolves, ...(plan.original && { server: plan.original.server }) };
+  const attempt = { ...request, resolves, isForRollback: plan.isRollback };
+  const target = { ...attempt, ...(plan.original && { server: plan.original.server }) };
   const removeLeftover = () =>
     deleteLeftover({ ...request, server: omitStreamFromIdentity(server, stream) }, stream, ctx);
   const released = await releaseStream(request, { ...plan, operation }, removeLeftover, ctx);
@@ -80,10 +81,10 @@ export async function resolveOperation(
   } else if (plan.merges !== undefined) {
     if (operation.limits !== undefined && !plan.isVacant)
       await withApi(request, ctx.signal, (api) => resetLimitsBeforeMerge(api, operation, request.safetyFolder));
-    const merged = await runMerges({ ...request, resolves }, plan.merges.requests, ctx);
+    const merged = await runMerges(attempt, plan.merges.requests, ctx);
     result = { isResolved: merged.streams.every(({ error }) => error === undefined), restore: merged };
   } else if (plan.restore !== undefined) {
-    const replaceRequest = { ...request, ...plan.restore.request, settings: request.settings, resolves };
+    const replaceRequest = { ...attempt, ...plan.restore.request, settings: request.settings };
     let restorePlan = plan.restore.plan;
     if (restorePlan === undefined) {
       await removeLeftover();

@@ -175,7 +175,7 @@ async function removeHalfCreatedStream(
     const text = `Stream ${name} exists, and was kept because it has messages, consumers or subjects that are not from the backup.`;
     throw new BackupError('streamExists', text);
   }
-  const deletion = new SafeDeletion(target, name, 'delete', ctx);
+  const deletion = new SafeDeletion({ ...target, isForRollback: true }, name, 'delete', ctx);
   await backUpAndDelete(deletion);
   await deletion.end();
   return deletion.report.savedIn;

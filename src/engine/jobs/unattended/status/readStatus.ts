@@ -44,6 +44,7 @@ const releases: Partial<Record<KeepReason, string>> = {
   afterReset: resolveReset,
   stray: 'Prune 30 days after the backups returned to the right server.',
   beforePartialLoss: 'Prune 30 days after the loss.',
+  beforeShortLeader: 'Back up again, after moving any leader that the backup warns of.',
   precaution: 'Prune 30 days after the loss or the repair.',
   deleted: `Prune with ${deletedRule}.`,
   beforeKeyChange: 'Verify a newer backup with the private key.',
