@@ -109,6 +109,11 @@ export function isCertificateError(error: unknown): boolean {
   return /CERT|UNABLE_TO_VERIFY/.test(systemCodeOf(error));
 }
 
+/** Returns whether a request failed because no connection could be established. */
+export function isUnreachable(error: unknown): boolean {
+  return unreachablePattern.test(systemCodeOf(error)) || (error instanceof StallError && !error.wasConnected);
+}
+
 export function diagnoseFailure(error: unknown, action: S3Action): Diagnosis {
   if (isBackupError(error)) return permanent(error.message);
   // The proxy may refuse an internal service in any way, so the direct connection decides whether to retry and wait.
@@ -199,7 +204,7 @@ function diagnoseTransport(error: unknown, { code = '' }: Failure, hasReply: boo
   if (code === 'EPROTO' || code.startsWith('ERR_SSL_')) {
     return { recovery: 'reconnect', text: 'the TLS connection failed. Check whether the endpoint uses https or http.' };
   }
-  if (unreachablePattern.test(code) || (error instanceof StallError && !error.wasConnected)) {
+  if (isUnreachable(error)) {
     const text = `the service is unreachable (${code || 'timeout'}). Check the endpoint and the network.`;
     return { recovery: 'reconnect', outage: 'suspected', text };
   }

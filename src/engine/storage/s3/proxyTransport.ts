@@ -6,7 +6,7 @@ import { unescape } from 'node:querystring';
 import type { Duplex } from 'node:stream';
 import { messageOf } from '../../errors';
 import { escapeInvisible } from '../../util/text/escape';
-import { isCertificateError, NoRouteError, systemCodeOf } from './diagnoseFailure';
+import { isCertificateError, isUnreachable, NoRouteError, systemCodeOf } from './diagnoseFailure';
 import { HttpTransport, StallError, withoutBrackets, type SendOptions } from './httpTransport';
 
 interface ProxySetting {
@@ -59,10 +59,10 @@ export class ProxyTransport {
   }
 
   async handle(request: HttpRequest, options: SendOptions = {}): Promise<{ response: HttpResponse }> {
-    const { protocol, hostname, port = 443 } = request;
+    const { protocol, hostname, port = protocol === 'https:' ? 443 : 80 } = request;
     this.isSilent = false;
-    if (protocol !== 'https:' || isException(this.setting.exceptions, hostname, port))
-      return await this.direct.handle(request, options);
+    if (isException(this.setting.exceptions, hostname, port)) return await this.direct.handle(request, options);
+    if (protocol !== 'https:') return await this.sendWithoutTls(request, options);
     const service = `${hostname}:${port}`;
     const routes = this.proxiedServices.has(service) ? (['proxy', 'direct'] as const) : (['direct', 'proxy'] as const);
     const errors: { direct?: unknown; proxy?: unknown } = {};
@@ -101,6 +101,16 @@ export class ProxyTransport {
     return {};
   }
 
+  private async sendWithoutTls(request: HttpRequest, options: SendOptions): Promise<{ response: HttpResponse }> {
+    try {
+      return await this.direct.handle(request, options);
+    } catch (error) {
+      if (!isUnreachable(error)) throw error;
+      const text = `${describeDirectFailure(error)}, and the proxy in ${this.setting.source} is not used for an http endpoint.`;
+      throw new NoRouteError(`${text} Check the endpoint and the network, or use https.`, error, undefined);
+    }
+  }
+
   /** @param wasDirect Whether the direct route has worked. A denial then counts as the failure of this route. */
   private async sendThroughProxy(
     request: HttpRequest,
@@ -109,7 +119,7 @@ export class ProxyTransport {
   ): Promise<{ response: HttpResponse }> {
     if (this.proxy === undefined) throw new Error('the proxy is not valid');
     const result = await this.proxy.transport.handle(request, options);
-    const isRefusal = isProxyReply(result.response);
+    const isRefusal = isProxyReply(request, result.response);
     if (!isRefusal && !(wasDirect && result.response.statusCode === 403)) return result;
     (result.response.body as IncomingMessage).destroy();
     throw new RefusalError(result.response.statusCode, !isRefusal);
@@ -165,7 +175,8 @@ class TunnelAgent extends HttpsAgent {
     tunnel.once('connect', ({ statusCode = 0 }, socket) => {
       if (statusCode >= 200 && statusCode < 300)
         return done(null, super.createConnection({ ...options, socket } as RequestOptions) as Duplex);
-      done(new RefusalError(statusCode), socket.destroy());
+      // tinyproxy rejects a wrong password with 401. Before the tunnel is open, that cannot be the service's reply.
+      done(new RefusalError(statusCode === 401 ? 407 : statusCode), socket.destroy());
     });
     tunnel.end();
   }
@@ -175,8 +186,14 @@ class TunnelAgent extends HttpsAgent {
  * Returns whether a reply comes from a proxy that inspects TLS. Such a proxy opens every tunnel, and then refuses the
  * request with a web page or plain text. The services send their errors as XML or JSON.
  */
-function isProxyReply({ statusCode, headers }: HttpResponse): boolean {
+function isProxyReply({ method }: HttpRequest, { statusCode, headers }: HttpResponse): boolean {
   if ('x-amz-request-id' in headers) return false;
+  // Google Cloud Storage labels even an empty success as HTML. A read needs an object's ETag, because a page can have one too.
+  const isFromService =
+    method === 'GET' || method === 'HEAD'
+      ? /^"?[\da-f]{32}\b/i.test(headers['etag'] ?? '')
+      : 'etag' in headers || statusCode === 204 || headers['content-length'] === '0';
+  if (statusCode < 300 && isFromService) return false;
   const type = headers['content-type'] ?? '';
   return type.startsWith('text/html') || (type.startsWith('text/plain') && (statusCode === 403 || statusCode >= 500));
 }
