@@ -50,7 +50,9 @@ export async function resolveSource(invocation: Invocation, signal: AbortSignal)
     newest,
     extraSets = [],
     warning,
-  } = meaning === 'sets' ? await findSetsToCopy(read) : { newest: await findLatestSet(read, { kind: meaning, name }) };
+  } = meaning === 'sets'
+    ? await findSetsToCopy(read, invocation.exclude)
+    : { newest: await findLatestSet(read, { kind: meaning, name }) };
   printLog(invocation, 'info', `The latest backup is ${newest}`);
   if (warning !== undefined) warnOfResult(invocation, warning);
   return { ...located, source: newest, extraSets };

@@ -11,6 +11,10 @@ export async function runCopy(invocation: Invocation, ctx: OperationContext): Pr
   const full = flags.full === true;
   const request = { source, extraSets, target, full, removesLeftovers: true, acceptsExistingCopy: true };
   if (flags.identity !== undefined && !full) throw usageError('The copy command uses --identity only with --full.');
+  if (invocation.exclude !== undefined && invocation.extraSets === undefined)
+    throw usageError(
+      'The copy command uses --exclude only to choose the sets for latest. A set is always copied as a whole.',
+    );
   try {
     const result = await copySets(request, ctx);
     const { status, summary, findings } = assessCopy(result);

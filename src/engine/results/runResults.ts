@@ -446,6 +446,8 @@ export type ExtraSetCopy = {
   source: string;
   /** The streams whose restore needs the set. */
   streams: string[];
+  /** Present if one of those streams has an open data loss. */
+  hasOpenLoss?: true;
 } & ({ copy: CopyBackupResult; error?: never } | { error: PlainError; copy?: never });
 
 export interface RenameBackupResult {

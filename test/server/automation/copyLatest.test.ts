@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync, statSync, truncateSync } from 'node:fs';
+import { cpSync, readdirSync, statSync, truncateSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { CopyBackupResult } from '../../../src/engine';
 import { testKey } from '../../support/encryption/testKeys';
@@ -18,6 +18,11 @@ describe('copy latest', () => {
   const namesOf = (sets: string[]) => sets.map((set) => basename(set));
   const assertCopied = (...sets: string[]) => assert.deepEqual(namesOf(site.listSets('offsite')), namesOf(sets));
   const copyOf = (set: string) => join(site.folder, 'offsite', 'prod', basename(set));
+
+  const archiveOf = (set: string, stream: string) => {
+    const data = join(set, 'data', stream);
+    return join(data, readdirSync(data).find((name) => name.endsWith('.s2')) ?? '');
+  };
 
   it('copies the sets of both jobs of an account, so that a repair returns every stream @quick', async () => {
     const orders = await site.backUp('--stream', 'ORDERS');
@@ -41,14 +46,14 @@ describe('copy latest', () => {
     assertCopied(newest);
   });
 
-  it('copies the set that a backup without data has displaced, and verifies it in the next run', async () => {
+  it('copies the set that a backup without data has displaced, and finds it in the next run', async () => {
     await site.backUp();
     const night = await site.backUp();
     const manual = await site.backUp('--no-data');
     const purpose = `${copyOf(night)}, which a restore of EVENTS and ORDERS needs.`;
     assert.ok((await site.run(0, ...copy)).includes(`Also copied ${purpose}`));
     assertCopied(night, manual);
-    assert.ok((await site.run(0, ...copy)).includes(`Also verified ${purpose}`));
+    assert.ok((await site.run(0, ...copy)).includes(`The target already has ${purpose}`));
   });
 
   it('copies the last set before an open loss, even if a restore would refuse to choose', async () => {
@@ -92,20 +97,44 @@ describe('copy latest', () => {
 
   it('names the way to do without a damaged extra set', async () => {
     const old = await site.backUp();
-    const data = join(old, 'data', 'EVENTS');
-    truncateSync(join(data, readdirSync(data).find((name) => name.endsWith('.s2')) ?? ''), 1);
+    truncateSync(archiveOf(old, 'EVENTS'), 1);
     await site.backUp('--stream', 'EVENTS');
     assert.match(await site.run(4, ...copy), /To do without that set, back up ORDERS again/);
     await site.backUp('--stream', 'ORDERS');
     await site.run(0, ...copy);
   });
 
+  it('omits the damaged set of a retired stream with the --exclude that its error names @quick', async () => {
+    truncateSync(archiveOf(await site.backUp(), 'EVENTS'), 1);
+    const newest = await site.backUp('--exclude', 'ORDERS');
+    assert.match(await site.run(4, ...copy), /back up ORDERS again, or omit retired streams with --exclude/);
+    await site.run(0, 'copy', 'latest', 'other', '--exclude', 'ORD*', '--exclude', 'EVENTS');
+    assert.deepEqual(namesOf(site.listSets('other')), namesOf([newest]));
+    assert.match(await site.run(2, 'copy', newest, 'other', '--exclude', 'ORDERS'), /--exclude only/);
+  });
+
+  it('does not advise --exclude for a damaged set from before an open loss @quick', async () => {
+    const before = await site.backUp();
+    await site.delete('ORDERS');
+    await site.create('ORDERS', 1);
+    await site.backUp();
+    truncateSync(archiveOf(before, 'EVENTS'), 1);
+    const output = await site.run(4, ...copy);
+    assert.match(output, /repair or accept any open data loss/);
+    assert.doesNotMatch(output, /--exclude/);
+  });
+
+  it('fails if another set has the name of an extra set in the target @quick', async () => {
+    const orders = await site.backUp('--stream', 'ORDERS');
+    cpSync(await site.backUp('--stream', 'EVENTS'), copyOf(orders), { recursive: true, preserveTimestamps: true });
+    assert.match(await site.run(1, ...copy), /is not an intact copy of the set/);
+  });
+
   it('fails after it has copied the other sets if the existing copy of an extra set is damaged', async () => {
     const events = await site.backUp('--stream', 'EVENTS');
     const orders = await site.backUp('--stream', 'ORDERS');
     await site.run(0, 'copy', orders, 'offsite');
-    const data = join(copyOf(orders), 'data', 'ORDERS');
-    const archive = join(data, readdirSync(data).find((name) => name.endsWith('.s2')) ?? '');
+    const archive = archiveOf(copyOf(orders), 'ORDERS');
     truncateSync(archive, statSync(archive).size - 1);
     const newest = await site.backUp('--no-data');
     assert.match(await site.run(1, ...copy), /is not an intact copy of the set/);

@@ -3,6 +3,7 @@ import { formatSetFolderName } from '../../backupSet/layout/layout';
 import { BackupError } from '../../errors';
 import { bucketOf } from '../../util/bucketNames';
 import { groupBy } from '../../util/groupBy';
+import { isStreamSelected } from '../../util/streamSelection';
 import { joinFirstNames } from '../../util/text/format';
 import type { Catalog } from '../catalog';
 import { isDeleted } from '../judgement/streamHistory';
@@ -20,16 +21,19 @@ export interface RequiredArchive {
 export interface ExtraSet {
   directory: string;
   streams: string[];
+  /** Present if one of the streams has an open data loss. */
+  hasOpenLoss?: true;
 }
 
 /**
  * Returns the newest set, and the regular sets with the other restore points that recover the streams: the latest good one, and
- * the last good one before each open loss. Deleted streams are left out.
+ * the last good one before each open loss. Deleted and excluded streams are left out.
  *
  * @throws BackupError as {@link findLatestSet}. The choice of the extra sets never fails.
  */
 export async function findSetsToCopy(
   readBackups: ReadBackups,
+  exclude?: readonly string[],
 ): Promise<{ newest: string; extraSets: ExtraSet[]; warning: string | undefined }> {
   const backups = await readBackups({ selectsChecked: ({ regularSets }) => regularSets.slice(0, 1) });
   const newest = await findLatestSet(() => Promise.resolve(backups));
@@ -37,11 +41,14 @@ export async function findSetsToCopy(
   const points = [...histories.values()]
     .filter((history) => !isDeleted(history))
     .flatMap(({ latest, resets }) => [latest, ...resets.map(({ before }) => before)])
-    .filter((point) => point !== undefined);
+    .filter((point) => point !== undefined)
+    .filter(({ stream }) => isStreamSelected(stream, { exclude }));
   const bySet = groupBy(points, ({ set }) => set.directory);
   const extraSets = regularSets.flatMap(({ directory }) => {
     const streams = bySet.get(directory)?.map(({ stream }) => stream);
-    return streams === undefined || directory === newest ? [] : { directory, streams: streams.sort() };
+    if (streams === undefined || directory === newest) return [];
+    const hasOpenLoss = streams.some((stream) => histories.get(stream)?.resets[0] !== undefined);
+    return { directory, streams: streams.sort(), ...(hasOpenLoss && { hasOpenLoss }) };
   });
   return { newest, extraSets, warning: describeIgnoredSets(backups, {}, new Map())[0] };
 }

@@ -28,16 +28,16 @@ function describeAncestors({ ancestors = [] }: CopyBackupResult): Finding[] {
   );
 }
 
-function describeExtraSet({ source, streams, copy, error }: ExtraSetCopy): Finding[] {
+function describeExtraSet({ source, streams, hasOpenLoss, copy, error }: ExtraSetCopy): Finding[] {
   const names = joinFirstNames(streams, 5);
   const purpose = `which a restore of ${names} needs`;
   if (error !== undefined) {
-    const advice = isDamageCode(error.code)
-      ? ` To do without that set, back up ${names} again, and repair or accept any open data loss.`
-      : '';
+    // An exclusion would also leave out the only backup from before a loss.
+    const step = hasOpenLoss ? 'and repair or accept any open data loss' : 'or omit retired streams with --exclude';
+    const advice = isDamageCode(error.code) ? ` To do without that set, back up ${names} again, ${step}.` : '';
     const text = `Could not copy ${source}, ${purpose}. ${error.message}${advice}`;
     return [{ severity: isTolerated(error) ? 'warning' : 'error', text }];
   }
-  const text = `Also ${copy.wasAlreadyCopied ? 'verified' : 'copied'} ${copy.directory}, ${purpose}.`;
+  const text = `${copy.wasAlreadyCopied ? 'The target already has' : 'Also copied'} ${copy.directory}, ${purpose}.`;
   return [...describeAncestors(copy), { severity: 'note', text }];
 }

@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { assertOutsideSets } from '../../../backupSet/check/assertOutsideSets';
 import { checkFiles } from '../../../backupSet/check/checkFiles';
 import { detectSetChanges } from '../../../backupSet/check/detectSetChanges';
@@ -15,7 +16,7 @@ import { ignoreUnreadable } from '../../../catalog/logs/catalogFolder';
 import { GapLog } from '../../../catalog/logs/gapLog';
 import { copyHistory } from '../../../catalog/logs/historyLog';
 import { VerificationLog } from '../../../catalog/logs/verificationLog';
-import { assessSet } from '../../../catalog/setHealth';
+import { assessSet, describeThawing, type SetHealth } from '../../../catalog/setHealth';
 import { withFileErrors } from '../../../disk/fileError';
 import { gitIgnoreName } from '../../../disk/gitIgnore';
 import { BackupError, toBackupError } from '../../../errors';
@@ -40,6 +41,8 @@ export interface CopySetRequest {
   removesLeftovers?: boolean;
   /** Whether to succeed if the target already holds an intact copy of the set. Default: false. */
   acceptsExistingCopy?: boolean;
+  /** Whether an existing copy is accepted without reading its archives, unless it shows damage. Default: false. */
+  trustsExistingCopy?: boolean;
 }
 
 /**
@@ -84,7 +87,7 @@ export async function readCopySource({ source, target }: CopySetRequest): Promis
 }
 
 async function copy(
-  { source, target, removesLeftovers = false, acceptsExistingCopy = false }: CopySetRequest,
+  { source, target, removesLeftovers = false, acceptsExistingCopy = false, trustsExistingCopy = false }: CopySetRequest,
   manifest: Manifest,
   ctx: OperationContext,
 ): Promise<CopyBackupResult> {
@@ -120,7 +123,12 @@ async function copy(
   if (isFree && removesLeftovers) await removeLeftovers(dirname(directory), ctx);
   if (!isFree || !(await locationOf(directory).writeCopy(setCopy).catch(explainMissingFile))) {
     if (!acceptsExistingCopy || (await isSameSet(directory, source))) throw alreadyExistsError(directory);
-    await withReadLock(directory, () => assertIntactCopy(setCopy), signal).catch(explainMissingFile);
+    const check = async () => {
+      const isTrusted =
+        trustsExistingCopy && (await matchesManifest(directory, manifest)) && (await isUndamaged(directory));
+      if (!isTrusted) await assertIntactCopy(setCopy);
+    };
+    await withReadLock(directory, check, signal).catch(explainMissingFile);
     return { ...buildResult(), wasAlreadyCopied: true };
   }
   await clearEarlierFailures(directory);
@@ -165,6 +173,10 @@ async function assertHasManifest(source: string): Promise<void> {
   if (await withFileErrors('read the backup', path, () => pathExists(path))) return;
   const text = `${source} is not a backup set, so it was not copied. Choose the folder that contains ${manifestName}.`;
   throw new BackupError('notABackup', text);
+}
+
+async function matchesManifest(set: string, expected: Manifest): Promise<boolean> {
+  return isDeepStrictEqual(await readManifest(set).catch(ignoreUnreadable), expected);
 }
 
 async function isSameSet(a: string, b: string): Promise<boolean> {
@@ -252,9 +264,25 @@ async function findMissingAncestors(set: string, manifest: Manifest, targetFolde
 }
 
 /** Reads no archive, so it finds only the damage that shows in the files' sizes and times, or that a verification recorded. */
-async function assertUndamaged(copy: string): Promise<void> {
+async function readHealth(copy: string): Promise<SetHealth> {
   const failures = await new VerificationLog().read(copy, 'failures');
-  const [problem] = [...assessSet(copy, await detectSetChanges(copy), failures).damage.values()].flat();
+  return assessSet(copy, await detectSetChanges(copy), failures);
+}
+
+/**
+ * Returns whether a copy matches its own manifest, as far as that shows without reading an archive.
+ *
+ * @throws BackupError `archived` if it shows no damage, but must be thawed; an error of the storage.
+ */
+export async function isUndamaged(copy: string): Promise<boolean> {
+  const { damage, archived } = await readHealth(copy);
+  if (damage.size > 0) return false;
+  if (archived.size > 0) throw new BackupError('archived', `Its copy ${copy} is archived. ${describeThawing(copy)}`);
+  return true;
+}
+
+async function assertUndamaged(copy: string): Promise<void> {
+  const [problem] = [...(await readHealth(copy)).damage.values()].flat();
   if (problem === undefined) return;
   const text = `The backup was not copied, because its increments need ${copy}, which is damaged. ${problem}`;
   throw new BackupError('archiveMismatch', `${text} Remove that folder, then copy again.`);

@@ -19,20 +19,20 @@ export interface CopySetsRequest extends CopySetRequest {
  * @throws BackupError as `copySet` or `copyStandaloneSet` for the source; `cancelled`
  */
 export async function copySets(request: CopySetsRequest, ctx: OperationContext): Promise<CopyBackupResult> {
-  const copy = (source: string) => (request.full ? copyStandaloneSet : copySet)({ ...request, source }, ctx);
-  const result = await copy(request.source);
+  const copy = request.full ? copyStandaloneSet : copySet;
+  const result = await copy(request, ctx);
   const ancestors = [...(result.ancestors ?? [])];
   const extraSets: ExtraSetCopy[] = [];
-  for (const { directory: source, streams } of request.extraSets) {
+  for (const { directory: source, ...purpose } of request.extraSets) {
     // This run has just copied and verified such a set for an increment.
     if (ancestors.some((each) => basename(each) === basename(source))) continue;
     try {
-      const copied = await copy(source);
+      const copied = await copy({ ...request, source, trustsExistingCopy: true }, ctx);
       ancestors.push(...(copied.ancestors ?? []));
-      extraSets.push({ source, streams, copy: copied });
+      extraSets.push({ source, ...purpose, copy: copied });
     } catch (error) {
       if (isCancelled(error)) throw error;
-      extraSets.push({ source, streams, error: toPlainError(error) });
+      extraSets.push({ source, ...purpose, error: toPlainError(error) });
     }
   }
   return extraSets.length === 0 ? result : { ...result, extraSets };

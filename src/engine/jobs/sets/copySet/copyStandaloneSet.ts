@@ -10,7 +10,7 @@ import { readSetConfigurations } from '../../../backupSet/sources/fromSet';
 import { alreadyExistsError } from '../../../backupSet/write/moveIntoPlace';
 import type { BackupSetWriter } from '../../../backupSet/write/writeSet';
 import { ignoreUnreadable } from '../../../catalog/logs/catalogFolder';
-import { BackupError } from '../../../errors';
+import { BackupError, toBackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import type { CopyBackupResult } from '../../../results/runResults';
 import { joinPath, resolvePath } from '../../../storage/address';
@@ -21,9 +21,10 @@ import { RunMeter } from '../../run/runMeter';
 import { chainBytesOf } from '../../source/fetchArchives';
 import { openBackup, type OpenedBackup } from '../../source/openBackup';
 import { buildVerifyTask } from '../verify/archiveStatistics';
+import { findDamage } from '../verify/assessVerification';
 import { recordDecryptedStreams } from '../verify/recordVerification';
 import { verifyBackup } from '../verify/verify';
-import { copyCatalogRecords, readCopySource, type CopySetRequest } from './copySet';
+import { copyCatalogRecords, isUndamaged, readCopySource, type CopySetRequest } from './copySet';
 
 /**
  * Writes a set's restore points as a new set of full, unencrypted archives, which the NATS CLI and every release can
@@ -37,7 +38,7 @@ export async function copyStandaloneSet(request: CopySetRequest, ctx: OperationC
 }
 
 async function copy(request: CopySetRequest, ctx: OperationContext): Promise<CopyBackupResult> {
-  const { source, target, acceptsExistingCopy = false } = request;
+  const { source, target, acceptsExistingCopy = false, trustsExistingCopy = false } = request;
   const startTime = performance.now();
   const finish = async (directory: string) => {
     const written = await readManifest(directory);
@@ -48,13 +49,12 @@ async function copy(request: CopySetRequest, ctx: OperationContext): Promise<Cop
   };
   const manifest = await readCopySource(request);
   const { context, started, streams } = manifest;
-  const existing = await findSetOfSameRun(contextFolderIn(target, context), manifest);
+  const existing = await findSetOfSameRun(contextFolderIn(target, context), manifest, trustsExistingCopy);
   if (existing !== undefined) {
     const { directory, isStandalone } = existing;
     if (!acceptsExistingCopy || !isStandalone || directory === source) throw alreadyExistsError(directory);
-    const { whole } = await verifyBackup({ source: directory, parallel: 1 }, ctx);
-    if (whole) return { ...(await finish(directory)), wasAlreadyCopied: true };
-    throw new BackupError('archiveMismatch', `${directory} already exists and is damaged. Remove it, then copy again.`);
+    if (!trustsExistingCopy || !(await isUndamaged(directory))) await assertVerifies(directory, ctx);
+    return { ...(await finish(directory)), wasAlreadyCopied: true };
   }
   const options = {
     backupFolder: target,
@@ -71,17 +71,33 @@ async function copy(request: CopySetRequest, ctx: OperationContext): Promise<Cop
   return await finish(directory);
 }
 
+async function assertVerifies(directory: string, ctx: OperationContext): Promise<void> {
+  const result = await verifyBackup({ source: directory, parallel: 1 }, ctx);
+  const problems = [...result.archives.flatMap((archive) => archive.problems), ...result.problems];
+  if (findDamage(problems).length > 0)
+    throw new BackupError('archiveMismatch', `${directory} already exists and is damaged. Remove it, then copy again.`);
+  if (problems[0] !== undefined) throw new BackupError(problems[0].code, problems[0].message);
+}
+
+/** @param rejectsArchived Whether to throw `archived` if the set can only be one whose manifest must be thawed. */
 async function findSetOfSameRun(
   contextFolder: string,
   { started }: Manifest,
+  rejectsArchived: boolean,
 ): Promise<{ directory: string; isStandalone: boolean } | undefined> {
   const time = formatSetFolderName(new Date(started));
+  let archived: BackupError | undefined;
+  const skipUnreadable = (error: unknown) => {
+    if (toBackupError(error).code === 'archived') archived = toBackupError(error);
+    return ignoreUnreadable(error);
+  };
   for (const name of (await listOptionalFolder(contextFolder))?.folders ?? []) {
     const directory = joinPath(contextFolder, name);
     const isCandidate = name.startsWith(time) && isSetFolderName(name);
-    const found = isCandidate ? await readManifest(directory).catch(ignoreUnreadable) : undefined;
+    const found = isCandidate ? await readManifest(directory).catch(skipUnreadable) : undefined;
     if (found?.started === started) return { directory, isStandalone: manifestVersionOf(found) === 1 };
   }
+  if (rejectsArchived && archived !== undefined) throw archived;
   return undefined;
 }
 
