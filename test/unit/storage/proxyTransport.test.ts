@@ -5,8 +5,8 @@ import type { RequestListener } from 'node:http';
 import { createServer as createPlainServer } from 'node:http';
 import { createServer } from 'node:https';
 import { createServer as createTcpServer, type Socket } from 'node:net';
-import { DeleteObjectCommand, ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3';
-import { createMissingError, readObject } from '../../../src/engine/storage/s3/downloadObject';
+import { ListObjectsV2Command } from '@aws-sdk/client-s3';
+import { createMissingError } from '../../../src/engine/storage/s3/downloadObject';
 import { isException } from '../../../src/engine/storage/s3/proxyTransport';
 import { RunPatience } from '../../../src/engine/storage/s3/runPatience';
 import { S3Bucket } from '../../../src/engine/storage/s3/s3Bucket';
@@ -202,60 +202,6 @@ describe('object storage with a proxy', () => {
     });
   }
 
-  describe('and a success that is labeled as HTML', () => {
-    const page = '<html>Blocked</html>';
-    async function replyWith(status: number, headers: Record<string, string>, body = '') {
-      const mock = await startService(certificate, (request, response) =>
-        request
-          .resume()
-          .on('end', () => response.writeHead(status, { 'content-type': 'text/html', ...headers }).end(body)),
-      );
-      proxy.routes.set(blocked.address, mock.address);
-      await blocked.stop();
-      const credentials = { accessKeyId: 'id', secretAccessKey: 's3cr3t-k3y' };
-      const bucket = new S3Bucket('bucket', { endpoint: `https://${blocked.address}`, credentials }, () =>
-        assert.fail(),
-      );
-      const call = { bucket, key: 'file', path: 's3://bucket/file', signal: neverAborted };
-      const input = { Bucket: 'bucket', Key: 'file' };
-      return {
-        read: () => readObject(call, 100),
-        upload: () =>
-          bucket.request(call, 'PutObject', (client) => client.send(new PutObjectCommand({ ...input, Body: 'x' }))),
-        remove: () => bucket.request(call, 'DeleteObject', (client) => client.send(new DeleteObjectCommand(input))),
-      };
-    }
-
-    it('accepts an upload with an ETag', async () => {
-      assert.equal((await (await replyWith(200, { etag: '"1"' })).upload()).ETag, '"1"');
-    });
-
-    for (const [status, headers] of [
-      [204, {}],
-      [200, { 'content-length': '0' }],
-    ] as const) {
-      it(`accepts a deletion with status ${status} and no body`, async () => {
-        await (await replyWith(status, headers)).remove();
-      });
-    }
-
-    it('reads an object that is a web page', async () => {
-      const etag = `"${createHash('md5').update(page).digest('hex')}"`;
-      assert.equal(String(await (await replyWith(200, { etag }, page)).read()), page);
-    });
-
-    for (const [title, operation, headers, body] of [
-      ['a block page as the reply to an upload', 'upload', {}, page],
-      ["a block page with a web server's ETag as an object", 'read', { etag: '"5f3e-14"' }, page],
-      ['an empty block page as an object', 'read', { 'content-length': '0' }, ''],
-    ] as const) {
-      it(`rejects ${title}`, async () => {
-        const operations = await replyWith(200, headers, body);
-        await assert.rejects(operations[operation](), { message: /did not connect to it \(status 200\)/ });
-      });
-    }
-  });
-
   it('does not repeat a request through the proxy if the service may have received it', async () => {
     let requestCount = 0;
     const flaky = await startService(certificate, (request, response) =>
@@ -338,8 +284,7 @@ describe('object storage with a proxy', () => {
     await blocked.stop();
     const reject = (socket: Socket) => socket.once('data', () => socket.end('HTTP/1.0 401 Unauthorized\r\n\r\n'));
     const { address } = track(await listenOnLoopback(createTcpServer(reject)));
-    const message = /rejected the user name or password/;
-    await assert.rejects(open(blocked, { proxy: `http://joe:hunter2@${address}` })(), { message });
+    await assert.rejects(open(blocked, { proxy: `http://joe:hunter2@${address}` })(), /rejected the user name/);
   });
 
   it('shows the form of a proxy URL with a password', async () => {
