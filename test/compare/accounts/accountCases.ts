@@ -29,8 +29,7 @@ const dimensions = {
   afterward: ['new leaders', 'a crash'],
 } as const;
 
-/** A missing `STREAM.RESTORE` looks like an outage of each stream, so its case would take twenty minutes. */
-const changeRequests = ['STREAM.CREATE', 'STREAM.UPDATE', 'STREAM.DELETE', 'STREAM.SNAPSHOT'];
+const changeRequests = ['STREAM.CREATE', 'STREAM.UPDATE', 'STREAM.DELETE', 'STREAM.SNAPSHOT', 'STREAM.RESTORE'];
 
 export interface Situation extends Combination<typeof dimensions> {
   /** With more than one, the servers are a cluster. */
@@ -63,7 +62,12 @@ export function listAccountCases(replicas: number, seed: number): ComparedCase<A
     });
     const withheld = surroundings.includes('withholds') ? random.pick(changeRequests) : undefined;
     const situation = { ...combination, replicas, shapes, withheld, seed: random.intBelow(2 ** 31) };
-    const title = Object.values(combination)
+    // 0.9.0 retries this request as an outage for each stream, so a whole account would take twenty minutes.
+    if (withheld === 'STREAM.RESTORE') {
+      situation.origin = 'a surviving origin';
+      situation.shapes = [{ ...shapes[0]!, role: 'stream', consumers: 'a durable', backlog: 'a backlog' }];
+    }
+    const title = Object.values({ ...combination, origin: situation.origin })
       .join(', ')
       .replace('a request', withheld ?? '');
     const races = knownRaces.filter(
