@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { findBlockedRestoreSubject } from '../../../src/engine/nats/api/findBlockedRestoreSubject';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
+import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { backUpStream, planReplace, readPayloads, runReplace } from '../../support/engine/replaceRun';
 import { useTool } from '../../support/engine/useTool';
@@ -19,7 +20,7 @@ eachServerTiered('a connection that cannot restore', (server) => {
 
   async function startLeaf(...deniedExports: string[]) {
     const { version } = server();
-    // From 2.10 on, a leaf node reports its name as that of a cluster.
+    // A leaf node reports its name as that of a cluster.
     const options = { leafDomain: 'leaf', leafConfig: 'server_name: leaf', deniedExports };
     return cleanUp(await startHubAndLeaf(version, version, options), (each) => each.stop());
   }
@@ -75,7 +76,9 @@ eachServerTiered('a connection that cannot restore', (server) => {
     assert.equal(replaced?.now, 'onlyInBackup');
     assert.match(error?.message ?? '', /"\$JS.SNAPSHOT.RESTORE.ORDERS.>".* connect directly .* roll back/);
     const direct = [...targetOf(hub.url), '--safety-directory', safetyFolder];
-    await tool.run(0, 'restore', '--resolve', 'roll-back', '--yes', ...direct);
+    // The fence of 2.9 has no metadata, so it cannot prove the server.
+    const rollback = isServerVersionAtLeast(hub.version, 10) ? ['--resolve', 'roll-back'] : [replaced.savedIn ?? ''];
+    await tool.run(0, 'restore', ...rollback, '--yes', ...direct);
     await publish(hub.url, 'later');
     assert.deepEqual(await readPayloads(hub.url, 'ORDERS'), [saved, 'new', 'later']);
   });
