@@ -99,8 +99,8 @@ for (const version of [newestV1Version, newestVersion])
       );
     });
 
-    it('warns in the plan even if no other stream reveals its name', async () => {
+    it('names that server in the result even if no other stream reveals it to the plan', async () => {
       const out = await restoreWithoutServer({ hasOtherStream: false });
-      assert.match(out, /A server of the cluster is offline\.[^]*Server n3 is offline.*\. Its replica of ORDERS/);
+      assert.match(out, /Server n3 is offline.*\. Its replica of ORDERS/);
     });
   });

@@ -7,7 +7,6 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { isUnresponsiveReplica } from '../../../nats/cluster/replicaHealth';
 import { poll } from '../../../util/async/retry';
 import { joinNames } from '../../../util/text/format';
-import { checkClusterSize } from './checkClusterSize';
 
 /** Time in which a new replica on a running server contacts its leader. It allows for two late heartbeats. */
 const firstContactTimeoutMs = 3000;
@@ -16,10 +15,7 @@ const checkAdvice =
   'Once it is back, assess the account with a system context before it leads the stream or a consumer: see "Heal a short replica" in the manual.';
 
 /** Returns a function that gives a plan's warnings for a stream. Only the existing streams can reveal a server's name. */
-export function createDownServerWarner(
-  api: JetStreamApi,
-  existing: readonly StreamInfo[],
-): (config: StreamConfig) => string[] {
+export function createDownServerWarner(existing: readonly StreamInfo[]): (config: StreamConfig) => string[] {
   const replicas = existing.flatMap(({ cluster }) => cluster?.replicas ?? []);
   const running = new Set([
     ...existing.map(({ cluster }) => cluster?.leader),
@@ -27,10 +23,9 @@ export function createDownServerWarner(
   ]);
   const names = new Set(replicas.flatMap(({ name }) => (running.has(name) ? [] : name)));
   return (config) => {
-    if (!isReplicatedInterest(config)) return [];
-    const isDown = names.size > 0 || checkClusterSize(config, api, existing) !== undefined;
+    if (names.size === 0 || !isReplicatedInterest(config)) return [];
     const risk = `If it gets a replica of ${config.name}, that replica can lack new messages.`;
-    return isDown ? [`${describeServers([...names])} ${risk} ${checkAdvice}`] : [];
+    return [`${describeServers([...names])} ${risk} ${checkAdvice}`];
   };
 }
 
@@ -56,6 +51,5 @@ function seemsDown(replica: ReplicaInfo): boolean {
 }
 
 function describeServers(names: readonly string[]): string {
-  if (names.length === 0) return 'A server of the cluster is offline.';
   return `${names.length === 1 ? 'Server' : 'Each of the servers'} ${joinNames(names)} is offline or not responding.`;
 }

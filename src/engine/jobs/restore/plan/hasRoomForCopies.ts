@@ -1,6 +1,6 @@
-import { mirrorAndSourcesOf, originStreamNamesOf } from '../../../config/names/origins';
+import { mirrorAndSourcesOf, originStreamNamesOf, sortOriginsFirst } from '../../../config/names/origins';
 import type { StreamConfig, StreamInfo } from '../../../model';
-import type { PlannedStream } from './restorePlan';
+import { uploadsOf, type PlannedStream } from './restorePlan';
 
 type Size = Record<'messages' | 'bytes', number>;
 type Sizes = ReadonlyMap<string, Size>;
@@ -8,13 +8,22 @@ type Sizes = ReadonlyMap<string, Size>;
 /** Allowance for the messages that publishers add to an origin during the upload of its follower. */
 const growthAllowance: Size = { messages: 10_000, bytes: 10_000_000 };
 
-/** Returns the size of each stream after the run, by name. */
+/** Returns the size of each stream after the run, by name. A restored follower counts with everything that it can copy. */
 export function listStreamSizes(existing: readonly StreamInfo[], planned: readonly PlannedStream[]): Sizes {
   const sizes = new Map<string, Size>(existing.map(({ config, state }) => [config.name, state]));
   // An existing stream may be skipped, so the larger size counts.
   for (const { config, summary } of planned.flatMap(({ upload }) => upload ?? [])) {
     const { messages = 0, bytes = 0 } = sizes.get(config.name) ?? {};
     sizes.set(config.name, { messages: Math.max(messages, summary.messages), bytes: Math.max(bytes, summary.bytes) });
+  }
+  for (const { config } of sortOriginsFirst(uploadsOf(planned), (upload) => upload.config)) {
+    const streams = [config.name, ...originStreamNamesOf(config)];
+    const sum = (unit: keyof Size) =>
+      streams.reduce(
+        (total, name) => total + (sizes.get(name)?.[unit] ?? Infinity),
+        hasOnlyLocalOrigins(config) ? 0 : Infinity,
+      );
+    sizes.set(config.name, { messages: sum('messages'), bytes: sum('bytes') });
   }
   return sizes;
 }
@@ -54,9 +63,7 @@ function hasOnlyLocalOrigins(config: StreamConfig): boolean {
  * messages of a subject that is needed, whatever the retention is.
  */
 function listReachableLimits(config: StreamConfig, sizes: Sizes): [field: string, needed: number][] {
-  const streams = [config.name, ...originStreamNamesOf(config)];
-  const estimate = (unit: keyof Size) =>
-    2 * streams.reduce((sum, name) => sum + (sizes.get(name)?.[unit] ?? Infinity), 0) + growthAllowance[unit];
+  const estimate = (unit: keyof Size) => 2 * (sizes.get(config.name)?.[unit] ?? Infinity) + growthAllowance[unit];
   return Object.entries({ max_msgs: estimate('messages'), max_bytes: estimate('bytes') }).filter(
     ([field, needed]) => Number(config[field]) > 0 && Number(config[field]) < needed,
   );

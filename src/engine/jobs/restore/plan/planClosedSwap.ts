@@ -52,7 +52,7 @@ export async function planClosedSwaps(
 ): Promise<PlannedStream[]> {
   const configs = uploadsOf([...plannedEarlier, ...streams]).map(({ config }) => config);
   const sizes = listStreamSizes(listing.streams, [...plannedEarlier, ...streams]);
-  const warnOfDownServers = createDownServerWarner(api, listing.streams);
+  const warnOfDownServers = createDownServerWarner(listing.streams);
   const { rules, clustered } = api;
   return await inParallel(streams, maxConcurrentApiRequests, async (planned) => {
     const { name, action, upload } = planned;
@@ -99,7 +99,10 @@ export async function planClosedSwaps(
     const guard = method.isGuarded && { ...(isMissing && { isClosed: true as const }), ...(isRepair && { isRepair }) };
     const result = { ...planned, upload: decided, warnings, ...guard };
     if (method.risks.copied !== 'all') return result;
-    return warnOfSkippedCopies(result, (await mayUpdate(api, config)) ? suggestLimits(config, sizes) : undefined);
+    return warnOfSkippedCopies(
+      result,
+      !isRecreation && (await mayUpdate(api, config)) ? suggestLimits(config, sizes) : undefined,
+    );
   });
 }
 
@@ -124,13 +127,13 @@ function describeObstacle(upload: PlannedUpload, { isGuarded, risks }: UploadMet
   ];
 }
 
-/** @param limits The limits that would allow the temporary retention. Undefined if the user could not set that back. */
+/** @param limits The limits that would allow the temporary retention. Undefined if the user cannot use them. */
 function warnOfSkippedCopies(planned: PlannedStream, limits: Record<string, number> | undefined): PlannedStream {
   const warned = withAdvice(planned, {
     text: `The consumers of ${planned.name} can skip all messages that it copies since the backup, because its size limit rules out the temporary limits retention that would protect them.`,
   });
   if (limits === undefined) return warned;
-  const remedy = `To prevent that, restore ${planned.name} alone, with ${optionName('config')} set to ${JSON.stringify(limits)}. Lower the limit again only after its consumers have finished the backlog.`;
+  const remedy = `To prevent that, restore ${planned.name} separately after its origins, with ${optionName('config')} set to ${JSON.stringify(limits)}. Lower the limit again only after its consumers have finished the backlog.`;
   return { ...warned, warnings: [...warned.warnings, remedy] };
 }
 
