@@ -4,7 +4,8 @@ import { rewriteArchiveV1, rewriteArchiveV2, splitIntoSmallBlocks } from '../arc
 import type { ArchiveBytes } from '../archive/messages/readSections';
 import { gzipToS2 } from '../archive/s2/gzipToS2';
 import { prependConsumers } from '../archive/write/prependConsumers';
-import { adaptConsumer, replicateEphemeral, suspendExpiry } from '../config/fields/consumerSettings';
+import { adaptConsumer, suspendExpiry } from '../config/fields/consumerSettings';
+import { replicateEphemeral } from '../config/fields/explicitReplicas';
 import { readChunks, type FileIdentity, type ReadOptions } from '../disk/archiveFile';
 import { readCompressionFormat, detectCompressionFormat } from '../disk/compressionFormat';
 import { withFileErrors } from '../disk/fileError';

@@ -23,6 +23,7 @@ export const swapSteps = {
   // The server has received the archive's data, but not the empty message that ends it.
   'in the middle of the upload': /PUB \$JS\.SNAPSHOT\.RESTORE\.ORDERS\.\S+ \S+ 0\r\n/,
   'directly after the upload': /stream_create_response[^\n]*"name": ?"ORDERS"/,
+  'before the retention is set back': /STREAM\.UPDATE\.ORDERS (?=[^]*"mirror")[^]*"retention":"interest"/,
   'before the comparison': /CONSUMER\.LIST\.ORDERS/,
   'before the replication': /STREAM\.UPDATE\.ORDERS [^]*_UPLOAD_.*"num_replicas":3/,
   'after the comparison': /stream_update_response.*phase\\":\\"verified/,
@@ -38,6 +39,7 @@ type StepHandler = (step: SwapStep, traffic: string) => Promise<unknown> | undef
 const predecessors: Partial<Record<SwapStep, SwapStep>> = {
   'during the safety backup': 'before the pause',
   'in the middle of the upload': 'before the upload',
+  'before the retention is set back': 'directly after the upload',
   'before the comparison': 'before the upload',
   'before the opening': 'before the upload',
 };

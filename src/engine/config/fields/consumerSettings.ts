@@ -19,13 +19,6 @@ export function suspendExpiry(config: ConsumerConfig): ConsumerConfig | undefine
   return inactiveThresholdMsOf(config) === Infinity ? undefined : { inactive_threshold: 365n * 86_400_000_000_000n };
 }
 
-/** Returns the field that gives a consumer without a durable name this many replicas, or undefined if it needs no change. */
-export function replicateEphemeral(config: ConsumerConfig, replicas: number | undefined): ConsumerConfig | undefined {
-  const isUnchanged =
-    replicas === undefined || config.durable_name !== undefined || config['num_replicas'] === replicas;
-  return isUnchanged ? undefined : { num_replicas: replicas };
-}
-
 /** Returns the start sequence of a consumer configuration, or 1 if it has none. */
 export function configuredStartSequence({ deliver_policy: policy, opt_start_seq: start }: ConsumerConfig): bigint {
   const hasStartSequence = policy === 'by_start_sequence' && (typeof start === 'number' || typeof start === 'bigint');

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { AckPolicy, RetentionPolicy, type ConsumerConfig } from 'nats';
+import { AckPolicy, RetentionPolicy, type ConsumerConfig, type ConsumerInfo } from 'nats';
 import { drainConsumer } from '../../../support/application/checkAftermath';
 import { backlog, describeServers, useSwapSite } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
@@ -131,6 +131,91 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version, newestVersion])
         };
         await Promise.all(names.map(check));
       }));
+  });
+
+for (const version of ['2.10.29', '2.12.15', newestV1Version])
+  describe(`a named consumer that is declared while its interest mirror has limits retention on nats-server ${version} @versions`, () => {
+    const site = useSwapSite(version, 3);
+    const named = { name: 'named', ack_policy: AckPolicy.Explicit, inactive_threshold: 3600e9 };
+    const restore = ['restore', '--stream', 'ORDERS'];
+    const declare = (name = 'named') =>
+      withClient(site.url(), (nc) =>
+        eventually(async () => {
+          const body = JSON.stringify({ stream_name: 'ORDERS', config: { ...named, name } });
+          const reply = await nc.request(`$JS.API.CONSUMER.CREATE.ORDERS.${name}`, body, { timeout: 2000 });
+          assert.equal(reply.json<{ error?: object }>().error, undefined);
+        }),
+      );
+    const awaitConsumer = () =>
+      withClient(site.url(), (nc) =>
+        eventually(async () => {
+          const reply = await nc.request('$JS.API.CONSUMER.INFO.ORDERS.named', '', { timeout: 2000 });
+          assert.ok(reply.json<ConsumerInfo>().cluster?.leader);
+        }),
+      );
+
+    beforeEach(async () => {
+      await withClient(site.url(), async (nc, jsm) => {
+        await jsm.streams.add({ name: 'ORIGIN' });
+        const mirror = { name: 'ORDERS', mirror: { name: 'ORIGIN' }, num_replicas: 3 };
+        await jsm.streams.add({ ...mirror, retention: RetentionPolicy.Interest });
+        await jsm.consumers.add('ORDERS', { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
+        await declare();
+        for (const payload of backlog)
+          await eventually(() => nc.jetstream().publish('ORIGIN', payload, { msgID: payload }));
+        await eventually(async () =>
+          assert.equal((await jsm.consumers.info('ORDERS', 'worker')).num_pending, backlog.length),
+        );
+      });
+      // Only the named consumer keeps the backlog now.
+      await drainConsumer(site.url(), 'ORDERS', 'worker');
+      await site.tool.run(0, 'backup', ...site.target());
+      await deleteStream(site.url(), 'ORDERS');
+    });
+
+    /** Asserts that the consumers have their own configuration, and get the backlog from another leader. */
+    async function assertKeepBacklog(...names: string[]): Promise<void> {
+      assert.equal((await site.readInfo()).config.retention, RetentionPolicy.Interest);
+      await withClient(site.url(), async (nc, jsm) => {
+        assert.equal((await site.readInfo()).state.consumer_count, 1 + names.length);
+        await moveLeader(nc, 'STREAM', 'ORDERS');
+        for (const name of names) {
+          await moveLeader(nc, 'CONSUMER', `ORDERS.${name}`);
+          const { config, cluster } = await jsm.consumers.info('ORDERS', name);
+          assert.deepEqual([config.num_replicas, cluster?.replicas?.length], [0, 2], name);
+          assert.doesNotMatch(JSON.stringify(config), /jetstream-backup/);
+          assert.deepEqual(await drainConsumer(site.url(), 'ORDERS', name), backlog, name);
+        }
+      });
+    }
+    const quick = version === newestV1Version ? ' @quick' : '';
+
+    it(`gets all replicas, and so does a new one${quick}`, async () => {
+      const { code, out } = await site.start(restore, (step) =>
+        step === 'directly after the upload'
+          ? awaitConsumer().then(() => Promise.all([declare(), declare('new')]))
+          : undefined,
+      ).ended;
+      assert.equal(code, 0, out);
+      await assertKeepBacklog('named', 'new');
+    });
+
+    it(`gets all replicas if that happens directly before the retention changes${quick}`, async () => {
+      const { code, out } = await site.start(restore, (step) =>
+        step === 'before the retention is set back' ? declare() : undefined,
+      ).ended;
+      assert.equal(code, 0, out);
+      assert.doesNotMatch(out, /may skip/);
+      await assertKeepBacklog('named');
+    });
+
+    it(`gets all replicas from the resolution of a killed restore${quick}`, async () => {
+      await site.kill(restore, 'directly after the upload');
+      await awaitConsumer();
+      await declare('new');
+      await site.run(0, 'restore', '--resolve', 'finish');
+      await assertKeepBacklog('named', 'new');
+    });
   });
 
 describe(`the restore of an interest mirror with more replicas on nats-server ${newestV1Version}`, () => {

@@ -1,7 +1,7 @@
 import type { TemporaryValue } from '../../../config/fields/temporaryValue';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { BackupError, isBackupError } from '../../../errors';
-import type { StreamInfo } from '../../../model';
+import type { StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import type { MessagesAtStake } from '../../../results/configurationResults';
@@ -9,6 +9,8 @@ import { minBigint } from '../../../util/bigintBounds';
 import { countOf } from '../../../util/text/format';
 import { countMessagesAtRisk } from '../../configuration/plan/messagesAtRisk';
 import type { OperationRecord } from '../../journal/operationRecord';
+import { returnToInterest } from '../../restore/upload/returnToInterest';
+import type { OperationContext } from '../../run/operationContext';
 import { findAssignedStream } from '../../server/findAssignedStream';
 import { assertSameServer, omitStreamFromIdentity } from '../../server/knownServer';
 
@@ -36,6 +38,7 @@ export async function applyLimitReset(
   api: JetStreamApi,
   operation: OperationRecord,
   isConfirmed: boolean,
+  ctx: OperationContext,
 ): Promise<void> {
   const live = await readStream(api, operation);
   const { limits, removesMessages } = await buildLimitReset(api, operation, live);
@@ -45,7 +48,11 @@ export async function applyLimitReset(
     throw new BackupError('confirmationRequired', text, { option: 'confirm' });
   }
   const values = Object.fromEntries(limits.map(({ field, planned }) => [field, planned]));
-  await api.updateStream({ ...withoutServerMetadata(live.config), ...values });
+  const update = async (changes: Partial<StreamConfig>) =>
+    void (await api.updateStream({ ...withoutServerMetadata(live.config), ...values, ...changes }));
+  if (!limits.some(({ field }) => field === 'retention')) return await update({});
+  for (const text of await returnToInterest(api, live.config, (retention) => update({ retention }), ctx.signal))
+    ctx.emit({ kind: 'message', level: 'warning', text, affectsResult: true });
 }
 
 async function readStream(api: JetStreamApi, { server, stream }: OperationRecord): Promise<StreamInfo | undefined> {

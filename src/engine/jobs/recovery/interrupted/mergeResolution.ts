@@ -73,6 +73,7 @@ export async function resetLimitsBeforeMerge(
   api: JetStreamApi,
   operation: UnfinishedOperation,
   location: string,
+  ctx: OperationContext,
 ): Promise<void> {
   const { limits, removesMessages } = await planLimitReset(api, operation);
   if (removesMessages) {
@@ -80,7 +81,7 @@ export async function resetLimitsBeforeMerge(
     const text = `Stream ${operation.stream} has outgrown ${fields}, which the interrupted merge had lifted. Set the limit that it should have, then try again.`;
     throw new BackupError('limitExceeded', text);
   }
-  await applyLimitReset(api, operation, false);
+  await applyLimitReset(api, operation, false, ctx);
   for (const { stream, folder } of await findInterruptedUploads(location, operation.context))
     if (stream === operation.stream) await removeRecord(folder);
 }

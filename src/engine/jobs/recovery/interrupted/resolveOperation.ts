@@ -76,11 +76,11 @@ export async function resolveOperation(
     warnings.push(...(await endBucketWithMessage(request, stream, ctx.emit)));
   } else if (plan.limitReset !== undefined) {
     await withApi(request, ctx.signal, (api) =>
-      applyLimitReset(api, plan.operation, request.confirmed.includes(stream)),
+      applyLimitReset(api, plan.operation, request.confirmed.includes(stream), ctx),
     );
   } else if (plan.merges !== undefined) {
     if (operation.limits !== undefined && !plan.isVacant)
-      await withApi(request, ctx.signal, (api) => resetLimitsBeforeMerge(api, operation, request.safetyFolder));
+      await withApi(request, ctx.signal, (api) => resetLimitsBeforeMerge(api, operation, request.safetyFolder, ctx));
     const merged = await runMerges(attempt, plan.merges.requests, ctx);
     result = { isResolved: merged.streams.every(({ error }) => error === undefined), restore: merged };
   } else if (plan.restore !== undefined) {

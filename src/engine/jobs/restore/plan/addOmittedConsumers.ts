@@ -1,11 +1,7 @@
 import type { ArchivedConsumer } from '../../../archive/bytes/consumerState';
 import { mayLoseZeroPosition } from '../../../archive/merge/redefineConsumers';
-import {
-  adaptConsumer,
-  findProcessedSequences,
-  replicateEphemeral,
-  startsAfterPosition,
-} from '../../../config/fields/consumerSettings';
+import { adaptConsumer, findProcessedSequences, startsAfterPosition } from '../../../config/fields/consumerSettings';
+import { replicateEphemeral } from '../../../config/fields/explicitReplicas';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { evaluateRestore } from '../../../config/verdict/evaluateConfiguration';
 import type { ConsumerSnapshot } from '../../../model';

@@ -9,7 +9,7 @@ import { awaitGroups, readConsumerGroups, readGroups } from './readGroups';
 import type { Shortfall } from './withShortfall';
 
 /** Name of the consumer of {@link holdMessages}. */
-const holderName = '_JETSTREAM_BACKUP_HOLD';
+export const holderName = '_JETSTREAM_BACKUP_HOLD';
 /** Time after which the server deletes that consumer if this process has not. */
 const holderLifetimeMs = 600_000;
 

@@ -1,9 +1,9 @@
 import {
   adaptConsumer,
   firstUnacknowledgedSequence,
-  replicateEphemeral,
   resumeAfterSequence,
 } from '../../../config/fields/consumerSettings';
+import { replicateEphemeral } from '../../../config/fields/explicitReplicas';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { messageOf, toBackupError } from '../../../errors';
 import type { ConsumerConfig, ConsumerSnapshot, StreamConfig } from '../../../model';

@@ -2,7 +2,6 @@ import { adaptConsumer } from '../../../config/fields/consumerSettings';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { BackupError, messageOf, toBackupError } from '../../../errors';
 import type { ConsumerSnapshot, StreamConfig } from '../../../model';
-import { serverCodes } from '../../../nats/api/apiRequest';
 import { type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { numberOf } from '../../../nats/api/replies';
 import { isTooLargeToPlace } from '../../../nats/api/serverTexts';
@@ -80,7 +79,8 @@ export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, 
   for (const { name: consumer, config } of consumers) {
     const own = numberOf(config['num_replicas']);
     try {
-      await setConsumerReplicas(api, name, consumer, own);
+      const live = await api.findConsumer(name, consumer);
+      if (live) await api.updateConsumer(name, { ...withoutServerMetadata(live.config), num_replicas: own });
     } catch (error) {
       shortfall.differences.push(...diffValues('configuration', `consumer ${consumer}: num_replicas`, own, 0));
       shortfall.nextSteps.push(
@@ -113,24 +113,6 @@ export function rejectDisturbedUpload({ config, canRepeat }: PlannedUpload): voi
       'changedMeanwhile',
       `A consumer of stream ${config.name} changed before the stream could be opened.`,
     );
-}
-
-/** Updates the `num_replicas` of a consumer, unless it has expired or was deleted. */
-export async function setConsumerReplicas(
-  api: JetStreamApi,
-  stream: string,
-  name: string,
-  replicas: number,
-): Promise<void> {
-  const live = await api.findConsumer(stream, name);
-  if (live === undefined) return;
-  // The configuration of an ephemeral consumer may lack its name.
-  const naming = live.config.durable_name === undefined && { name };
-  try {
-    await api.updateConsumer(stream, { ...withoutServerMetadata(live.config), ...naming, num_replicas: replicas });
-  } catch (error) {
-    if (toBackupError(error).serverCode !== serverCodes.consumerDoesNotExist) throw error;
-  }
 }
 
 async function scaleUp(api: JetStreamApi, stream: string, replicas: number): Promise<void> {

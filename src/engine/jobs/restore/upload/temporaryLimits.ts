@@ -1,23 +1,22 @@
-import { replicateEphemeral } from '../../../config/fields/consumerSettings';
 import { describePlannedValues } from '../../../config/fields/temporaryValue';
 import { hasPlaceholderSubject } from '../../../config/names/pausedSubject';
 import { BackupError, isBackupError, messageOf, toBackupError } from '../../../errors';
+import type { StreamConfig } from '../../../model';
 import { isOutOfSpace } from '../../../nats/api/apiRequest';
-import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import type { Emit } from '../../../progress';
 import type { StreamRestoreResult } from '../../../results/runResults';
-import { inParallel } from '../../../util/async/inParallel';
 import { poll } from '../../../util/async/retry';
 import { joinFirstNames } from '../../../util/text/format';
 import { RecordedOperation } from '../../journal/recordedOperation';
 import type { KnownServer } from '../../server/knownServer';
 import { retryRequest } from '../../server/retryRequest';
 import type { RelaxedLimit } from '../checks/findRelaxedLimits';
-import { listConsumers, listDurableConsumers, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
+import { listDurableConsumers, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
 import { awaitGroups, groupPollIntervalMs, readConsumerGroups } from './readGroups';
-import { setConsumerReplicas } from './replicateStream';
+import { returnToInterest } from './returnToInterest';
 
 /** Time in which a cluster assigns the consumers of an archive, which it starts to do after its reply. */
 const consumerAssignmentTimeoutMs = 10_000;
@@ -71,17 +70,19 @@ export class TemporaryLimits {
     const { upload, limits } = this;
     const { config } = upload;
     if (limits.length === 0) return { differences: [] };
+    const update = (changes: Partial<StreamConfig>) =>
+      retry(api.connection, `Updating stream ${config.name}`, signal, async () => {
+        // A client may have opened a closed upload. Closing it again would make it look as if it had accepted no message.
+        const { subjects } = hasPlaceholderSubject(config) ? (await api.streamInfo(config.name)).config : config;
+        await api.updateStream({ ...config, ...(subjects && { subjects }), ...changes });
+      });
     try {
+      let nextSteps: string[] = [];
       if (limits.some(({ field }) => field === 'retention')) {
         await assertConsumersExist(api, upload, signal);
         await assertConsumersReplicated(api, upload, signal);
-      }
-      await retry(api.connection, `Updating stream ${config.name}`, signal, async () => {
-        // A client may have opened a closed upload. Closing it again would make it look as if it had accepted no message.
-        const { subjects } = hasPlaceholderSubject(config) ? (await api.streamInfo(config.name)).config : config;
-        await api.updateStream({ ...config, ...(subjects && { subjects }) });
-      });
-      const nextSteps = await unsetEphemeralReplicas(api, upload);
+        nextSteps = await returnToInterest(api, config, (retention) => update({ retention }), signal);
+      } else await update({});
       await this.operation?.end();
       return { differences: [], ...(nextSteps.length > 0 && { nextSteps }) };
     } catch (thrown) {
@@ -124,34 +125,13 @@ async function assertConsumersExist(api: JetStreamApi, upload: PlannedUpload, si
   throw new BackupError('restoredDiffers', text);
 }
 
-/** @throws BackupError `timeout` if a replica still lacks a consumer, and would discard its messages under interest retention. */
+/** @throws BackupError `timeout` if a replica still lacks a durable consumer, and would discard its messages under interest retention. */
 async function assertConsumersReplicated(api: JetStreamApi, upload: PlannedUpload, signal: AbortSignal): Promise<void> {
   const { name, num_replicas: replicas = 1 } = upload.config;
   if (replicas <= 1) return;
-  // Without an explicit number, an ephemeral consumer gets its replicas only with the retention.
-  const retention = upload.method?.ephemeralReplicas ? 'interest' : 'limits';
-  const current: PlannedUpload = { ...upload, config: { ...upload.config, retention } };
+  const current = { ...upload, config: { ...upload.config, retention: 'limits' as const } };
   if (await awaitGroups(() => readConsumerGroups(api, current, replicas), signal)) return;
   throw new BackupError('timeout', `The consumers of stream ${name} do not have all their replicas yet.`);
-}
-
-/** Gives the ephemeral consumers their own `num_replicas` again, and returns the advice for those that keep the upload's. Never throws. */
-async function unsetEphemeralReplicas(api: JetStreamApi, upload: PlannedUpload): Promise<string[]> {
-  const { name: stream } = upload.config;
-  const changed = listConsumers(upload).filter(({ config }) =>
-    replicateEphemeral(config, upload.method?.ephemeralReplicas),
-  );
-  const failed = await inParallel(changed, maxConcurrentApiRequests, ({ name }) =>
-    setConsumerReplicas(api, stream, name, 0).then(
-      () => [],
-      () => [name],
-    ),
-  );
-  if (failed.flat().length === 0) return [];
-  return [
-    `Set num_replicas to 0 in these consumers of ${stream}, or a request that creates one again is rejected: ${joinFirstNames(failed.flat(), 10)}. ` +
-      'The restore could not undo its temporary change, which needs the permission to create consumers.',
-  ];
 }
 
 async function listMissingConsumers(api: JetStreamApi, upload: PlannedUpload, signal: AbortSignal): Promise<string[]> {
