@@ -130,7 +130,7 @@ function describeObstacle(upload: PlannedUpload, { isGuarded, risks }: UploadMet
 /** @param limits The limits that would allow the temporary retention. Undefined if the user cannot use them. */
 function warnOfSkippedCopies(planned: PlannedStream, limits: Record<string, number> | undefined): PlannedStream {
   const warned = withAdvice(planned, {
-    text: `The consumers of ${planned.name} can skip all messages that it copies since the backup, because its size limit rules out the temporary limits retention that would protect them.`,
+    text: `The consumers of ${planned.name} can skip all messages since the backup, because its size limit rules out the temporary limits retention that would protect them.`,
   });
   if (limits === undefined) return warned;
   const remedy = `To prevent that, restore ${planned.name} separately after its origins, with ${optionName('config')} set to ${JSON.stringify(limits)}. Lower the limit again only after its consumers have finished the backlog.`;
