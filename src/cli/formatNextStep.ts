@@ -11,7 +11,8 @@ import { asOfTimeOf, countOf, groupBy, joinNames } from '../engine/helpers';
 import { commandTable, fileSelection, placement, recipients, type CommandSpec } from './commandTable';
 import { findContext } from './findContext';
 import { connectionFlags, storageFlags } from './flags';
-import { formatFlag, hasConnectionFlags, hideSecrets, namesOf, quote, repeatFlags } from './formatFlags';
+import { formatFlag, hideSecrets, namesOf, quote, repeatFlags } from './formatFlags';
+import { formatNatsCommand, type NatsCommand } from './formatNatsCommand';
 import { formatRepairFlags, formatRestoreFlags, isCorrection } from './formatRestoreFlags';
 import { assertUsableSafetyLocation, findBackupLocation, findSafetyLocation } from './locations';
 import type { Outcome } from './output';
@@ -22,15 +23,10 @@ import { unnamedServer } from './resolveConnection';
 export type FormattedStep = NextStep & { goal: string; command: string };
 
 /** The words of a step's command, and the groups of options that it takes from the invocation. */
-interface Command {
+interface Command extends NatsCommand {
   goal: string;
-  words: string[];
   /** True if it is a command of the NATS CLI, because the tool has none for the step. */
   isNatsCli?: true;
-  /** True if that command needs a user of the system account. */
-  needsSystemContext?: true;
-  /** Arguments for the NATS CLI that follow all flags, because they can start with a hyphen. */
-  operands?: string[];
   /** True if the command needs no server. */
   isOffline?: true;
   /** True if the command rejects the flags of object storage. */
@@ -100,7 +96,9 @@ export async function formatNextSteps(
   for (const step of steps) {
     const command = toCommand(step, scope);
     if (command === undefined) continue;
-    const line = command.isNatsCli ? formatNatsCommand(command, scope) : await formatToolCommand(command, scope);
+    const line = command.isNatsCli
+      ? formatNatsCommand(command, invocation.flags, scope.context)
+      : await formatToolCommand(command, scope);
     formatted.push({ ...step, goal: step.goal ?? command.goal, command: line });
   }
   return formatted;
@@ -208,7 +206,8 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
         saves: step.existing === 'replace' || step.existing === 'merge' ? 'messages' : 'records',
       };
     case 'restoreConsumer': {
-      const { stream, consumer, source, until, needsStartSequence } = step;
+      const { stream, consumer, source, needsStartSequence } = step;
+      const until = step.needsUntil ? '<LAST PROCESSED SEQUENCE>' : step.until;
       const options = [
         ...formatFlag('stream', stream),
         ...formatFlag('consumer', consumer),
@@ -265,7 +264,12 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
     case 'promoteMirror':
       return {
         goal: `replace ${step.stream} with a copy of its mirror ${step.mirror}`,
-        ...restoreFrom(undefined, [...formatFlag('from-mirror', step.mirror), '--next-sequence', 'auto']),
+        ...restoreFrom(undefined, [
+          ...formatFlag('from-mirror', step.mirror),
+          ...formatFlag('assume-lost', step.assumeLost),
+          '--next-sequence',
+          'auto',
+        ]),
         saves: 'messages',
       };
     case 'removePeer':
@@ -277,9 +281,10 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
     case 'removeServer':
       return {
         goal: `remove ${step.server} from the cluster`,
-        words: ['server', 'cluster', 'peer-remove', step.server],
+        words: ['server', 'cluster', 'peer-remove', step.server, ...formatFlag('js-domain', step.domain)],
         isNatsCli: true,
         needsSystemContext: true,
+        contextPlaceholder: step.needsOtherContext && '<SYSTEM-CONTEXT WITHOUT A DOMAIN>',
       };
     case 'stepDown': {
       const { stream, consumer, preferred } = step;
@@ -386,20 +391,6 @@ async function formatToolCommand(command: Command, scope: Scope): Promise<string
     ? formatFlag('context', scope.context).map(quote)
     : await formatConnection(scope);
   return ['jetstream-backup', ...words.map(quote), ...connection].join(' ');
-}
-
-/** Formats a command of the NATS CLI, which combines connection flags with a context in a different way. */
-function formatNatsCommand(command: Command, { invocation: { flags }, context }: Scope): string {
-  const { words, operands, needsSystemContext } = command;
-  const ownContext = flags.server === undefined ? context : undefined;
-  const named = needsSystemContext ? (flags['system-context'] ?? '<SYSTEM-CONTEXT>') : ownContext;
-  const isComplete = needsSystemContext ?? (named !== undefined && !hasConnectionFlags(flags));
-  return [
-    'nats',
-    ...[...words, ...formatFlag('context', named)].map(quote),
-    ...(isComplete ? [] : ['<CONNECTION OPTIONS>']),
-    ...(operands ? ['--', ...operands.map(quote)] : []),
-  ].join(' ');
 }
 
 async function formatSafetyFlags({ saves }: Command, { invocation, source, name }: Scope): Promise<string[]> {

@@ -213,6 +213,13 @@ export { buildRunbook, type Runbook } from './jobs/recovery/runbook/runbook';
 export { unknownServersPlaceholder } from './jobs/recovery/runbook/serverSteps';
 export type { RunbookCommand, RunbookPhase, RunbookStep } from './jobs/recovery/runbook/step';
 export { listImmediateSteps } from './jobs/recovery/runbook/listImmediateSteps';
+export {
+  createPositionStep,
+  formatConsumerNames,
+  listLostConsumers,
+  warnOfLostConsumers,
+} from './jobs/recovery/risks/lostConsumers';
+export { describeLimitsInReach } from './jobs/recovery/risks/limitsInReach';
 export { toNextSteps } from './jobs/recovery/runbook/toNextSteps';
 export { assessSalvage } from './jobs/recovery/salvage/assessSalvage';
 export type { SalvageRequest } from './jobs/recovery/salvage/selectStoredStreams';

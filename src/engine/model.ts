@@ -458,6 +458,8 @@ export interface ConsumerListing {
   consumers: ConsumerInfo[];
   /** Names of existing consumers for which no server responded. */
   missing: string[];
+  /** True if there are missing consumers, and the cluster reports every replica of each as offline. */
+  areMissingOffline?: true;
   /** Names of the temporary consumers of backups for which no server responded. Absent if there are none. */
   unresponsiveReaders?: string[];
   /** True if the listing may omit a consumer. See `unsure` in {@link StreamListing}. */

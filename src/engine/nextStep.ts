@@ -38,10 +38,13 @@ type StepAction =
   /** Repeats the tool's backup with its options, and with those that its unsaved memory streams need. */
   | { kind: 'repeatBackup'; exclude: string[]; readsMemoryStreams: boolean }
   /** Replaces the lost origin `stream` with its mirror. */
-  | { kind: 'promoteMirror'; stream: string; mirror: string }
+  | { kind: 'promoteMirror'; stream: string; mirror: string; assumeLost?: string[] }
   | { kind: 'removePeer'; stream: string; server: string }
-  /** Removes a server from the cluster, and so from the streams of all accounts. */
-  | { kind: 'removeServer'; server: string }
+  /**
+   * Removes a server from the cluster, and so from the streams of all accounts. `domain` selects the cluster.
+   * `needsOtherContext` means that the NATS CLI rejects the domain of the system context.
+   */
+  | { kind: 'removeServer'; server: string; domain?: string; needsOtherContext?: true }
   /** Makes the leader of a stream or of its consumer step down. `preferred` names the next leader. */
   | { kind: 'stepDown'; stream: string; consumer?: string; preferred?: string }
   /** Turns a store directory into a backup set. Without `source`, the user specifies the directory. */
@@ -113,7 +116,9 @@ export interface RestoreConsumerStep {
   source?: string;
   /** Sequence of the last processed message, to use instead of a backup. With `0`, all messages are delivered. */
   until?: string;
-  /** True if the consumer can be moved only by giving it a start sequence. */
+  /** True if no backup has the position, so that the user must specify it. */
+  needsUntil?: true;
+  /** True if the consumer may need a start sequence to be moved. */
   needsStartSequence?: boolean;
 }
 

@@ -1,6 +1,6 @@
 /** Results of changes to a stream's replicas or leader. Plain JSON, as in `runResults.ts`. */
 import type { PlainError } from '../errors';
-import type { VerifiedBackup } from './recoveryResults';
+import type { LostConsumer, VerifiedBackup } from './recoveryResults';
 
 /** Outcome of a replica change for one stream. */
 export interface ReplicaOutcome {
@@ -77,6 +77,8 @@ export interface ServerRemovalPlan {
   moved: string[];
   /** Streams whose replica cannot move to any other server. They have one replica fewer until a server is added. */
   shrunk: string[];
+  /** Consumers that can lose their positions in the removal. Absent if there are none. */
+  lostConsumers?: (LostConsumer & { context: string; stream: string })[];
   /** Sentences that describe what could not be checked. */
   notSeen: string[];
   /** General warning that the plan may not cover every account. Unlike `notSeen`, it needs no confirmation. */

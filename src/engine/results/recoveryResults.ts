@@ -68,6 +68,33 @@ export interface ShortReplica {
   ledConsumers: string[];
 }
 
+/** A replica of an interest stream that shows no gap, on a server whose replica of another stream is short. */
+export type DoubtfulReplica = Omit<ShortReplica, 'missingMessages'>;
+
+/**
+ * A durable consumer with one replica that can lose its position in a peer removal. That replica is offline or, before
+ * nats-server 2.15, on any server.
+ */
+export interface LostConsumer {
+  name: string;
+  /** Absolute path of the last good set that has its position. Absent if there is none, or if the consumer responds. */
+  source?: string;
+  /** The sequence up to which it has processed all messages. Present if it responds. */
+  until?: string;
+}
+
+/** A storage limit that an account can reach, because the bytes of a lost server still count against it. */
+export interface LimitInReach {
+  storage: 'file' | 'memory';
+  /** Name of the limit tier, if the account has tiered limits. */
+  tier?: string;
+  /** The configured limit, and one that leaves room for the recovery, in bytes. */
+  limit: number;
+  advisedLimit: number;
+  /** Bytes that count against the limit, but that no responding server holds. */
+  lostBytes: number;
+}
+
 /** Start and end of a restore that may have left something on the server, by this machine's clock (RFC 3339). */
 export interface FailedRestore {
   began: string;
@@ -473,6 +500,10 @@ export interface SeenStream {
   differing?: string[];
   /** Replicas that lack messages which a consumer still awaits. Requires a system account. Absent if there are none. */
   shortReplicas?: ShortReplica[];
+  /** Present if a replica may have a gap that is too small to see, and two other servers have complete ones. */
+  doubtfulReplica?: DoubtfulReplica;
+  /** Consumers that can lose their positions when the offline peer is removed or replaced. Absent if there are none. */
+  lostConsumers?: LostConsumer[];
   /** Durable consumers whose position is beyond the stream's last sequence. Absent if there are none. */
   consumersAhead?: ConsumerAhead[];
   /** Present if a replace or delete has swapped the stream's subjects for a placeholder. */
@@ -543,6 +574,11 @@ export interface MetaQuorum {
   peers?: RecoveryPeer[];
   /** Other meta groups that respond on the same system account, such as those of leaf nodes. */
   others?: string[];
+  /** Present if one of {@link others} is a cluster. */
+  hasOtherClusters?: true;
+  /** JetStream domain of the group, and the one that the system context specifies. Each is absent if there is none. */
+  domain?: string;
+  systemContextDomain?: string;
 }
 
 /** Observed state of an account, from which every recovery status is derived. */
@@ -578,6 +614,8 @@ export interface RecoveryPicture {
    * {@link onlyInBackups}. Absent if there are none.
    */
   closedStreams?: (Advice & { name: string })[];
+  /** Storage limits to raise before a lost server's streams are recovered. Absent if there are none. */
+  limitsInReach?: LimitInReach[];
 }
 
 export interface RecoveryReport extends RecoveryPicture {

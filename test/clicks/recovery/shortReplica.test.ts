@@ -18,10 +18,9 @@ describe('A short replica, by clicks', () => {
     const cluster = cleanUp(await InterestCluster.start(natsServerVersions.at(-1) ?? ''), (each) => each.stop());
     await cluster.createStreams(24);
     await cluster.startPublishers();
-    const short = await cluster.makeReplicasShort();
-    const [stream = ''] = short;
+    const [stream = ''] = await cluster.makeReplicasShort();
     await cluster.stopClients();
-    await cluster.moveLeadersTo('n1', short.slice(1));
+    await cluster.moveLeadersTo('n1');
     await cluster.moveLeadersTo('n3', [stream]);
     const vscode = cleanUp(await openWithContexts(temp(), cluster.contexts), (each) => each.close());
     const expectInRunbook = (text: RegExp) => eventually(async () => assert.match(await vscode.editorText(), text));
@@ -51,10 +50,7 @@ describe('A short replica, by clicks', () => {
     await expectInRunbook(/✓ 1\. No short replica leads/);
 
     await cluster.accounts.cluster.addServer('n4');
-    await locatePageButton(
-      vscode,
-      `Remove n3 from ${short.length === 1 ? stream : `${short.length} Streams`}…`,
-    ).click();
+    await locatePageButton(vscode, 'Remove n3 from 24 Streams…').click();
     await vscode.waitForDialog(/Remove n3 from/);
     await vscode.screenshot('short-replica-removal');
     await vscode.answerDialog('Remove Peer…');
@@ -62,7 +58,7 @@ describe('A short replica, by clicks', () => {
     await vscode.waitForNotification(/n3 was removed/);
     await expectInRunbook(/fully replicated again/);
     await cluster.awaitReplicas(3);
-    await cluster.moveLeadersTo('n4', short);
+    await cluster.moveLeadersTo('n4');
     assert.deepEqual(await cluster.countLostMessages(), {});
   });
 

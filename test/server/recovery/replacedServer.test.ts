@@ -111,16 +111,18 @@ for (const version of natsServerVersions.slice(-2)) {
       for (const line of leading.commands) await paste(line);
       const moved = await assess(8);
       assert.deepEqual([listOpenSteps(moved.report), moved.commands], [['healReplica'], []]);
+      assert.deepEqual(moved.report.steps.find(({ kind }) => kind === 'healReplica')?.open.toSorted(), cluster.streams);
 
       await cluster.server('n3').end();
-      await cluster.scale(short, 2);
+      await cluster.scale(cluster.streams, 2);
       await cluster.restart('n3');
-      await cluster.scale(short, 3);
+      await cluster.scale(cluster.streams, 3);
       await assertNothingLostIfLedBy('n3');
     });
 
     it('keep every message if their short replicas are moved to a spare server', async () => {
       const short = await startWithShortReplicas();
+      await cluster.moveLeadersTo('n1');
       await cluster.accounts.cluster.addServer('n4');
       const { commands } = await eventually(async () => {
         const assessed = await assess(8);
@@ -129,16 +131,18 @@ for (const version of natsServerVersions.slice(-2)) {
       });
       assert.deepEqual(
         commands,
-        short.map((name) => `nats stream cluster peer-remove ${name} n3 --context prod`),
+        [...cluster.streams.filter((name) => !short.includes(name)), ...short].map(
+          (name) => `nats stream cluster peer-remove ${name} n3 --context prod`,
+        ),
       );
       for (const line of commands) await paste(line);
       await eventually(async () => {
         const remaining = await cluster.readReplicas('n3');
-        assert.ok(short.every((name) => !remaining.has(name)));
+        assert.equal(remaining.size, 0);
       });
       await cluster.awaitReplicas(3);
       await eventually(() => assess(0));
-      await cluster.moveLeadersTo('n4', short);
+      await cluster.moveLeadersTo('n4');
       assert.deepEqual(await cluster.countLostMessages(), {});
     });
 

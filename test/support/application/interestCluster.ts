@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect, type ClusterInfo, type NatsConnection, type StreamInfo, type StreamState } from 'nats';
 import { eventually } from '../eventually';
-import { AccountCluster } from '../servers/accountCluster';
+import { AccountCluster, type AccountClusterOptions } from '../servers/accountCluster';
 import type { NatsServer } from '../servers/natsServer';
 import { requestApi } from '../streams/consumerClients';
 
@@ -35,8 +35,8 @@ export class InterestCluster {
     private readonly system: NatsConnection,
   ) {}
 
-  static async start(version: string, size?: number): Promise<InterestCluster> {
-    const accounts = await AccountCluster.start(version, size);
+  static async start(version: string, size?: number, options?: AccountClusterOptions): Promise<InterestCluster> {
+    const accounts = await AccountCluster.start(version, size, options);
     const servers = accounts.cluster.url;
     return new InterestCluster(
       accounts,

@@ -16,21 +16,31 @@ import { startCluster, type Cluster } from './cluster';
 /** Number of messages in each stream that {@link AccountCluster.createStream} creates. */
 export const messagesPerStream = 20;
 
+export interface AccountClusterOptions {
+  /** The limit of the account `APP` for file storage, in bytes. Default: none. */
+  maxFile?: number;
+  domain?: string;
+  /** Returns text to add to the configuration of a server. */
+  config?: (server: string) => string;
+}
+
 /** A cluster with two application accounts and a system account. Each server is tagged with its name. */
 export class AccountCluster {
   private constructor(readonly cluster: Cluster) {}
 
-  static async start(version: string, size = 3): Promise<AccountCluster> {
+  static async start(version: string, size = 3, options: AccountClusterOptions = {}): Promise<AccountCluster> {
+    const { maxFile, domain } = options;
     const config = (server: string) => `
       server_tags: [${server}]
       accounts {
-        APP { jetstream: enabled, users: [{ user: app, password: app }] }
+        APP { jetstream: ${maxFile === undefined ? 'enabled' : `{ max_file: ${maxFile}, max_mem: -1 }`}, users: [{ user: app, password: app }] }
         BILLING { jetstream: enabled, users: [{ user: billing, password: billing }] }
         SYS { users: [{ user: sys, password: sys }] }
       }
       system_account: SYS
-      no_auth_user: app`;
-    return new AccountCluster(await startCluster({ version, size, config }));
+      no_auth_user: app
+      ${options.config?.(server) ?? ''}`;
+    return new AccountCluster(await startCluster({ version, size, config, ...(domain && { domain }) }));
   }
 
   get settings(): ConnectionSettings {

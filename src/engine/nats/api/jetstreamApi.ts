@@ -165,6 +165,7 @@ export class JetStreamApi {
     return {
       consumers: withoutBackupConsumers(entries),
       missing: stillMissing,
+      ...(stillMissing.length > 0 && offline.length >= missing.length && { areMissingOffline: true }),
       ...(unresponsiveReaders.length > 0 && { unresponsiveReaders }),
       ...(unsure && { unsure }),
     };

@@ -158,6 +158,11 @@ export interface ServerRules {
   /** Whether a server that was removed from the meta group rejoins it when it comes back online (up to 2.14). */
   removedServersRejoin: boolean;
   /**
+   * Whether a peer removal gives every durable consumer all of its stream's peers (`removePeerFromStreamLocked`). One that had a
+   * single replica on a running server can then get a leader without its position.
+   */
+  removalResetsSingleReplicaConsumers: boolean;
+  /**
    * Whether an update can promote a mirror by removing its `mirror` field (2.12+). Older servers do not allow changes
    * to that field.
    */
@@ -168,6 +173,8 @@ export interface ServerRules {
   supportsMetaRescue: boolean;
   /** Whether a single request can move all streams off a running server (2.15+). */
   supportsServerEvacuation: boolean;
+  /** Whether the system account can address a cluster by its domain. Otherwise the NATS CLI rejects a domain there. */
+  systemApiHasDomains: boolean;
   /** Whether an interrupted restore leaves a partial stream with the data received so far (2.15+). */
   failedRestoreLeavesPartialStream: boolean;
   /** Whether restoring a V2 archive fails to rebuild the duplicate window (2.15 before 2.15.3). */
@@ -266,10 +273,12 @@ function buildRules(version: string): ServerRules {
     mirrorsKeepPositionAfterRollback: isVersionAtLeast(14),
     refusedRemovalKeepsPeer: isVersionAtLeast(15),
     removedServersRejoin: !isVersionAtLeast(15),
+    removalResetsSingleReplicaConsumers: !isVersionAtLeast(15),
     supportsMirrorPromotion: isVersionAtLeast(12),
     supportsPreferredLeader: isVersionAtLeast(11),
     supportsMetaRescue: isVersionAtLeast(15),
     supportsServerEvacuation: isVersionAtLeast(15),
+    systemApiHasDomains: isVersionAtLeast(15),
     failedRestoreLeavesPartialStream: isVersionAtLeast(15),
     v2RestoreForgetsMessageIds: isVersionAtLeast(15) && !isVersionAtLeast(15, 3),
     restoreWindow: isVersionAtLeast(12, 6) ? currentRestoreWindow : legacyRestoreWindow,

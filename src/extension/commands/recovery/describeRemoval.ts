@@ -1,4 +1,4 @@
-import type { ServerRemovalPlan, StreamAtStake } from '../../../engine';
+import { warnOfLostConsumers, type ServerRemovalPlan, type StreamAtStake } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
 import type { ServerRemovalReview } from '../../services/recovery/peers';
 import { appendOmittedCount, countOf, describeAge, joinNames } from '../../ui/format';
@@ -26,7 +26,17 @@ export function describeStreamsAtRisk({ peer, atStake }: ServerRemovalPlan): str
  * and backup locations that could not be checked.
  */
 export function formatRemovalDetail(
-  { peer, atStake, shrunk, before, after, notSeen, caveat, unreadLocations = [] }: ServerRemovalReview,
+  {
+    peer,
+    atStake,
+    shrunk,
+    before,
+    after,
+    notSeen,
+    caveat,
+    lostConsumers = [],
+    unreadLocations = [],
+  }: ServerRemovalReview,
   now: number,
 ): string {
   const hasSeveralContexts = new Set(atStake.map(({ context }) => context)).size > 1;
@@ -47,6 +57,7 @@ export function formatRemovalDetail(
           ...unreadLocations,
         ]
       : []),
+    ...warnOfLostConsumers(lostConsumers),
     ...(shrunk.length > 0
       ? [t('{0} will have one fewer replica, because no replacement server is available.', listStreamNames(shrunk))]
       : []),

@@ -1,4 +1,5 @@
 import {
+  describeLimitsInReach,
   describeReset,
   restorableBackupOf,
   type RecoveryReport,
@@ -54,6 +55,7 @@ export async function formatRecoveryMarkdown(
       ? []
       : ['', t('Deleted or lost streams that still exist in backups:'), '', ...onlyInBackups.map(formatSavedStream)]),
     ...(report.closedStreams ?? []).flatMap(({ text }) => ['', escapeMarkdown(text)]),
+    ...(report.limitsInReach ? ['', escapeMarkdown(describeLimitsInReach(report.limitsInReach))] : []),
     ...notKnown.flatMap((each) => ['', escapeMarkdown(each)]),
     '',
   ];

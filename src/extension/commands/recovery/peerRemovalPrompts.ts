@@ -1,5 +1,8 @@
 import {
   BackupError,
+  createPositionStep,
+  formatConsumerNames,
+  listLostConsumers,
   listOtherContextsAtRisk,
   planStreamRemoval,
   type RecoveryReport,
@@ -12,6 +15,7 @@ import { viewIds } from '../../ids';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { createStepActions } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
 import { confirm, pickOne, runPromptSteps, type Choice, type TextStep } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
@@ -76,7 +80,7 @@ export class PeerRemovalPrompts {
       streams.length === 1
         ? t('Another server will replace {0}. Other data on {0} is not affected.', peer)
         : t('Another server will replace {0} in each stream. Other data on {0} is not affected.', peer),
-      ...streams.flatMap(({ cautions }) => cautions),
+      ...new Set(streams.flatMap(({ cautions }) => cautions)),
       ...rejections.map(({ message }) => message),
     ];
     if (
@@ -91,7 +95,15 @@ export class PeerRemovalPrompts {
     if (!(await runPromptSteps(t('Remove {0} from {1}', peer, streamsLabel), () => [step]))) return;
     const permit = await this.writes.requestPermit(context, t('Remove {0} from {1}', peer, streamsLabel));
     if (permit === undefined) return;
-    this.reportResult(context, (await this.services.peers.removeFromStreams(permit, { peer, streams })).streams, peer);
+    const outcomes = (await this.services.peers.removeFromStreams(permit, { peer, streams })).streams;
+    const changed = new Set(outcomes.flatMap(({ name, outcome }) => (outcome === 'failed' ? [] : name)));
+    const lost = listLostConsumers(report.streams, peer).filter(({ stream }) => changed.has(stream));
+    this.reportResult(
+      context,
+      outcomes,
+      peer,
+      lost.map((consumer) => ({ ...consumer, context })),
+    );
   }
 
   private async removeServer(context: string, peer: string): Promise<void> {
@@ -129,12 +141,25 @@ export class PeerRemovalPrompts {
       context,
       (await this.services.peers.removeServer(contextPermit, systemPermit, otherPermits, currentPlan)).streams,
       peer,
+      currentPlan.lostConsumers,
     );
   }
 
-  private reportResult(context: string, outcomes: readonly ReplicaOutcome[], peer: string): void {
+  private reportResult(
+    context: string,
+    outcomes: readonly ReplicaOutcome[],
+    peer: string,
+    lostConsumers: ServerRemovalPlan['lostConsumers'] = [],
+  ): void {
     const wasRemoved = outcomes.length === 0 || outcomes.some(({ outcome }) => outcome !== 'failed');
-    reportReplicaOutcomes(this.services.notifier, context, outcomes, wasRemoved ? t('{0} was removed.', peer) : '');
+    const actions = createStepActions(
+      lostConsumers.map((each) => ({ context: each.context, steps: [createPositionStep(each)] })),
+    );
+    const removed =
+      lostConsumers.length === 0
+        ? t('{0} was removed.', peer)
+        : t('{0} was removed. Restore the position of {1}.', peer, formatConsumerNames(lostConsumers));
+    reportReplicaOutcomes(this.services.notifier, context, outcomes, wasRemoved ? removed : '', actions);
   }
 }
 

@@ -148,7 +148,8 @@ export class Recoveries implements Disposable {
       this.resolve(context),
       this.sets.readCatalog(context, signalOf(token)),
     ]);
-    return { request: { settings, catalog, failures: this.failedRestores.of(context) }, unread };
+    const { manifests } = this.sets.catalog;
+    return { request: { settings, catalog, manifests, failures: this.failedRestores.of(context) }, unread };
   }
 }
 

@@ -143,7 +143,10 @@ export class Runbooks implements Disposable {
 
 /** Returns whether the recovery is complete, so that opening the runbook again starts a new incident. */
 function isResolved({ runbook, offline }: RunbookPage): boolean {
-  const isSettled = runbook?.steps.every(({ state, phase }) => state === 'done' || phase === 'afterwards');
+  // The step that restores positions is never shown as done.
+  const isSettled = runbook?.steps.every(
+    ({ kind, state, phase }) => state === 'done' || phase === 'afterwards' || kind === 'restorePositions',
+  );
   return offline === undefined && isSettled === true;
 }
 

@@ -43,8 +43,8 @@ describe('buildRunbook', () => {
     ]);
     assert.deepEqual(commandsOf(runbook), {
       saveFirst: [{ id: 'backupStream', targets: [{ stream: 'THREE' }] }],
-      restore: [{ id: 'restoreStream', targets: [{ stream: 'SAVED', source: '/backups/set' }] }],
-      fromMirror: [{ id: 'promoteMirror', targets: [{ stream: 'COPIED' }] }],
+      restore: [{ id: 'restoreStream', targets: [{ stream: 'SAVED', source: '/backups/set' }], assumeLost: ['SAVED'] }],
+      fromMirror: [{ id: 'promoteMirror', targets: [{ stream: 'COPIED' }], assumeLost: ['COPIED'] }],
       goOnWithRest: [{ id: 'removePeer', targets: [{ stream: 'PAIR', server: 'n3' }] }],
       removeServer: [{ id: 'removePeer', targets: [{ server: 'n3' }] }],
       compare: [{ id: 'compareWithLive', targets: [{}] }],

@@ -7,7 +7,9 @@ import type { RecoveryReport, StreamRecovery } from '../../../results/recoveryRe
 import { optionName } from '../../../util/userTerms';
 import { withoutEvents, type OperationContext } from '../../run/operationContext';
 import { assessRecovery } from '../risks/assessRecovery';
+import { listLostConsumers } from '../risks/lostConsumers';
 import { isOffline, quorumOf } from '../risks/peerStates';
+import { planCliRemoval } from '../risks/planCliRemoval';
 import type { RecoveryRequest } from '../risks/recoveryRequest';
 import { readServerAccounts, type ServerAccounts } from './readServerAccounts';
 
@@ -113,7 +115,7 @@ export function buildRemovalPlan(
   others: readonly RecoveryReport[],
   { peer, force = false, accounts, mayOmitAccounts = false, serverIds }: ServerRemoval,
 ): ServerRemovalPlan {
-  const { size, peers } = requireMetaGroup(report);
+  const { size, peers } = requireMetaGroup(report, peer);
   const removed = peers.find(({ server }) => server === peer);
   if (removed === undefined) {
     const names = peers.map(({ server }) => server).join(', ');
@@ -139,6 +141,9 @@ export function buildRemovalPlan(
     (stream) => stream.peers.length > 1 && stream.peers.some(({ server }) => server === peer),
   );
   const lacksReplacementServer = ({ conditions }: StreamRecovery) => conditions.freeServer.state === 'notMet';
+  const lostConsumers = [report, ...others].flatMap(({ context, streams }) =>
+    listLostConsumers(streams, peer).map((consumer) => ({ ...consumer, context })),
+  );
   return {
     peer,
     serverIds: [...serverIds],
@@ -149,6 +154,7 @@ export function buildRemovalPlan(
     moved: affectedStreams.filter((stream) => !lacksReplacementServer(stream)).map(({ name }) => name),
     shrunk: affectedStreams.filter(lacksReplacementServer).map(({ name }) => name),
     notSeen: describeUncheckedAccounts([report, ...others], accounts),
+    ...(lostConsumers.length > 0 && { lostConsumers }),
     ...(mayOmitAccounts && { caveat: omittedAccountsWarning }),
   };
 }
@@ -158,7 +164,8 @@ export function buildRemovalPlan(
  *
  * @throws BackupError `notSupported` if no server can be removed; `invalidOption` without a system account.
  */
-function requireMetaGroup({ quorumOfMeta: meta, clustered, notKnown, serverVersion }: RecoveryReport) {
+function requireMetaGroup(report: RecoveryReport, peer: string) {
+  const { quorumOfMeta: meta, clustered, notKnown, serverVersion } = report;
   const createRejection = (text: string) => new BackupError('notSupported', `Cannot remove a server: ${text}`);
   if (!clustered || meta === undefined) throw createRejection('the context is connected to a standalone server.');
   const { size, peers, others = [], held } = meta;
@@ -167,9 +174,14 @@ function requireMetaGroup({ quorumOfMeta: meta, clustered, notKnown, serverVersi
     throw new BackupError('invalidOption', text.trim(), { option: 'systemContext' });
   }
   if (others.length > 0) {
+    const { domain } = planCliRemoval(report);
+    const cliAdvice =
+      domain === undefined
+        ? ''
+        : ` Alternatively, remove ${peer} with "nats server cluster peer-remove" and its flag --js-domain ${domain}.`;
     throw createRejection(
       `the system account also reaches ${others.join(', ')}, which could handle the request instead of this cluster. ` +
-        'Use a system account that only this cluster has, or stop the other servers.',
+        `Use a system account that only this cluster has, or stop the other servers.${cliAdvice}`,
     );
   }
   if (!held) {

@@ -2,7 +2,9 @@ import { BackupError } from '../../../errors';
 import { serverRules } from '../../../nats/api/serverRules';
 import type { RecoveryReport, StreamRecovery } from '../../../results/recoveryResults';
 import { optionName } from '../../../util/userTerms';
-import { isOffline, isShortReplica, formatServerNames } from '../risks/peerStates';
+import { warnOfLimit } from '../risks/limitsInReach';
+import { listLostConsumers, warnOfLostConsumers } from '../risks/lostConsumers';
+import { formatServerNames, isOffline, needsHealing } from '../risks/peerStates';
 
 /** The planned removal of a peer from one stream, or the error that prevents it. */
 export interface StreamRemoval {
@@ -19,7 +21,7 @@ export interface StreamRemoval {
 /**
  * Determines for each stream whether a peer can be removed without data loss. Sends no requests.
  *
- * @param force Allows the removal even if the peer is online and its replica is not short, or if it is unknown whether another server can replace
+ * @param force Allows the removal even if the peer is online and its replica needs no healing, or if it is unknown whether another server can replace
  * the peer.
  */
 export function planStreamRemoval(
@@ -38,7 +40,11 @@ export function planStreamRemoval(
     const { created } = stream;
     return {
       name,
-      cautions: buildRemovalWarnings(stream, peer, report),
+      cautions: [
+        ...buildRemovalWarnings(stream, peer, report),
+        ...warnOfLostConsumers(listLostConsumers([stream], peer)),
+        ...warnOfLimit(stream, report),
+      ],
       ...(isPeerOnline && { answers: isPeerOnline }),
       ...(created ? { created } : {}),
     };
@@ -69,11 +75,11 @@ function findRemovalError(
       `no other online server has the stream's messages, so a replacement replica would start empty.${restoreAdvice}`,
     );
   }
-  if (isShortReplica(stream, leader) && !force)
+  if (needsHealing(stream, leader) && !force)
     return createRejection(
-      `its leader ${leader} lacks messages, so the new replica would too. Step down that leader first.`,
+      `its leader ${leader} ${stream.shortReplicas ? 'lacks' : 'may lack'} messages, which the new replica would lack too. Step down that leader first.`,
     );
-  if (!isOffline(removed) && !isShortReplica(stream, peer) && !force)
+  if (!isOffline(removed) && !needsHealing(stream, peer) && !force)
     return createRejection(`the peer is online. Use the option ${optionName('force')} to remove it anyway.`, 'force');
   if (!isOffline(removed) && remainingPeers.every(({ state }) => state !== 'current')) {
     const lagText = `${formatServerNames(remainingPeers)} ${remainingPeers.length === 1 ? 'does' : 'do'} not have all of the stream's messages yet.`;

@@ -30,12 +30,13 @@ import { checkConsumers } from './checkConsumers';
 import { discoverStreams, listStreamsIfMetaLeader, type ListedStreams } from './discoverStreams';
 import { findDifferingReplicas } from './findDifferingReplicas';
 import { findSuspectReplicas, type SuspectReplica } from './findShortReplicas';
+import { findLimitsInReach } from './limitsInReach';
 import { evaluateMetaQuorum, findUnmatchedServers, selectOwnAccount } from './metaGroup';
 import type { RecoveryRequest } from './recoveryRequest';
 import { findRestoreLeftovers, type AccountObservation } from './restoreLeftovers';
 import { ServerStatusTracker } from './serverStatusTracker';
 import { querySystemAccount, type SystemAccount } from './systemAccount';
-import { addressedDomainOf } from './verifyPairing';
+import { addressedDomainOf, domainInPrefixOf } from './verifyPairing';
 
 interface AssessmentRun {
   request: RecoveryRequest;
@@ -154,7 +155,7 @@ async function observeAccount(
   };
   const servers = await observeServers(assessedAt, streams);
   const leftByRestores = await findLeftovers(api, listing && { listing, servers }, observeServers, request, signal);
-  const meta = evaluateMetaQuorum(system, servers);
+  const meta = evaluateMetaQuorum(system, servers, request.systemSettings && domainInPrefixOf(request.systemSettings));
   const standaloneServer = api.clustered || meta !== undefined ? undefined : homeServer;
   return { listed: { ...listed, streams }, overdue, servers, leftByRestores, meta, standaloneServer };
 }
@@ -194,7 +195,7 @@ async function buildReport(
   reports: AccountReports,
   observation: Observation,
 ): Promise<RecoveryReport> {
-  const { api, listing, assessedAt, signal } = run;
+  const { api, listing, assessedAt } = run;
   const { catalog } = run.request;
   const { listed, servers, leftByRestores, standaloneServer } = observation;
   const keptOffline = listing?.keptOffline ?? {};
@@ -232,7 +233,9 @@ async function buildReport(
     backups,
   };
   const observedStreams = await mapYielding(buildObservedStreams(found, servers, standaloneServer), withRepair);
-  const checked = await checkConsumers(api, observedStreams, listing?.streams ?? [], reports.suspects, signal);
+  const limitsInReach = live.isComplete ? await findLimitsInReach(api, observedStreams, clusterState) : [];
+  if (limitsInReach.length > 0) clusterState.limitsInReach = limitsInReach;
+  const checked = await checkConsumers(run, observedStreams, reports.suspects);
   clusterState.notKnown.push(...checked.notKnown);
   return { ...clusterState, streams: await assessStreams(checked.streams, clusterState) };
 }

@@ -78,12 +78,19 @@ export function assessRisks(report: RecoveryReport, hasSystemContext = false): A
         text: `${stream}: ${repair.why}`,
         ...(repair.reason === 'partialLoss' && { steps: listPartialLossSteps([stream]) }),
       });
+  const { limitsInReach } = report;
+  if (limitsInReach)
+    findings.push({
+      severity: 'warning',
+      text: "The account is near its storage limit, because a lost server's bytes still count.",
+    });
   const needingAction = listStreamsNeedingAction(report);
   const lacksQuorum = report.quorumOfMeta?.held === false;
   if (needingAction.length > 0 || lacksQuorum) {
     const quorumNote = lacksQuorum ? 'The cluster has no quorum. ' : '';
     return createAssessment('degraded', `${quorumNote}Streams that need attention: ${needingAction.length}.`, findings);
   }
+  if (limitsInReach) return createAssessment('degraded', "The account's storage limit needs attention.", findings);
   const summary = `Assessed ${countOf(report.streams.length, 'stream')}: none is lost or waiting for an action.`;
   return hasSystemContext && !report.allServers
     ? createAssessment('incomplete', `The system context could not be used. ${summary}`, findings)

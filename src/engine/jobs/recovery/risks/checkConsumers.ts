@@ -1,57 +1,92 @@
 import { isBackupError, isCancelled } from '../../../errors';
-import type { StreamInfo } from '../../../model';
+import type { ConsumerInfo, StreamInfo, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { SeenStream } from '../../../results/recoveryResults';
 import { throwIfAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
 import { countOf } from '../../../util/text/format';
 import { findConsumersAhead } from '../../server/consumersAhead';
-import { confirmShortReplicas, type SuspectReplica } from './findShortReplicas';
+import { addDoubtfulReplicas, confirmShortReplicas, type SuspectReplica } from './findShortReplicas';
+import { createLostConsumerFinder, mayHaveLostConsumers } from './lostConsumers';
 import { isOffline } from './peerStates';
-
-/** Time after which no more listings are started, so that a slow account cannot hold up the assessment. */
-const checkTimeoutMs = 10_000;
-
-type ConsumerFindings = Pick<SeenStream, 'consumersAhead' | 'shortReplicas'>;
+import type { RecoveryRequest } from './recoveryRequest';
 
 /**
- * Adds the consumers that are ahead of their stream, and the replicas that lack their messages. Leaves out a stream with an
- * offline replica unless it has a suspect, because a listing waits four seconds for a consumer on such a server.
+ * Numbers of concurrent checks, and the times after which no more are started, so that a slow account cannot hold up the
+ * assessment. The checks of a degraded stream mostly wait.
+ */
+const limits = {
+  online: { parallel: maxConcurrentApiRequests, timeoutMs: 10_000 },
+  degraded: { parallel: 64, timeoutMs: 30_000 },
+};
+
+interface ConsumerCheckRun {
+  api: JetStreamApi;
+  request: RecoveryRequest;
+  listing: StreamListing | undefined;
+  signal: AbortSignal;
+}
+
+interface CheckedStream {
+  findings: Pick<SeenStream, 'consumersAhead' | 'shortReplicas'>;
+  consumers: ConsumerInfo[];
+}
+
+/**
+ * Adds the consumers that are ahead of their stream, and the replicas that lack their messages. A stream with an offline
+ * replica is checked for lost consumers instead, and for the rest only if it has a suspect.
  *
- * @param listed The streams as the meta leader listed them. A cluster cannot list consumers without one.
+ * Checks nothing without a listing, because a cluster cannot list consumers without a meta leader.
+ *
  * @throws BackupError `cancelled`
  */
 export async function checkConsumers(
-  api: JetStreamApi,
+  { api, request, listing, signal }: ConsumerCheckRun,
   observed: readonly SeenStream[],
-  listed: readonly StreamInfo[],
   suspects: ReadonlyMap<string, SuspectReplica[]>,
-  signal: AbortSignal,
 ): Promise<{ streams: SeenStream[]; notKnown: string[] }> {
+  if (listing === undefined) return { streams: [...observed], notKnown: [] };
+  const listed = listing.streams;
   const online = new Set(observed.flatMap(({ name, peers }) => (peers.some(isOffline) ? [] : name)));
   const isSuspect = ({ config }: StreamInfo) => suspects.has(config.name);
   const others = listed.filter(
     (info) => !isSuspect(info) && info.state.consumerCount > 0 && online.has(info.config.name),
   );
-  const candidates = [...listed.filter(isSuspect), ...others];
-  const deadline = performance.now() + checkTimeoutMs;
-  const checked = new Map<string, ConsumerFindings>();
-  let reason = 'Listing them took too long.';
-  await inParallel(candidates, maxConcurrentApiRequests, async (info) => {
-    throwIfAborted(signal, 'The assessment');
-    if (performance.now() > deadline) return;
-    try {
-      checked.set(info.config.name, await checkStream(api, info, suspects.get(info.config.name)));
-    } catch (error) {
-      if (!isBackupError(error) || isCancelled(error)) throw error;
-      reason = error.message;
-    }
+  const candidates = [...listed.filter(isSuspect), ...others].map((info) => ({ name: info.config.name, info }));
+  const degraded = observed.filter(mayHaveLostConsumers);
+  const unchecked = new Map<string, string>();
+  const checkEach = async <Item extends { name: string }, Found>(
+    items: readonly Item[],
+    { parallel, timeoutMs }: typeof limits.online,
+    check: (item: Item) => Promise<Found>,
+  ): Promise<Map<string, Found>> => {
+    const deadline = performance.now() + timeoutMs;
+    const found = new Map<string, Found>();
+    await inParallel(items, parallel, async (item) => {
+      throwIfAborted(signal, 'The assessment');
+      if (performance.now() > deadline) return void unchecked.set(item.name, 'Listing them took too long.');
+      try {
+        found.set(item.name, await check(item));
+      } catch (error) {
+        if (!isBackupError(error) || isCancelled(error)) throw error;
+        unchecked.set(item.name, error.message);
+      }
+    });
+    return found;
+  };
+  const [checked, lost] = await Promise.all([
+    checkEach(candidates, limits.online, ({ name, info }) => checkStream(api, info, suspects.get(name))),
+    checkEach(degraded, limits.degraded, createLostConsumerFinder(api, request, signal)),
+  ]);
+  const streams = observed.map((stream): SeenStream => {
+    const lostConsumers = lost.get(stream.name) ?? [];
+    return { ...stream, ...checked.get(stream.name)?.findings, ...(lostConsumers.length > 0 && { lostConsumers }) };
   });
-  const uncheckedCount = candidates.length - checked.size;
+  const [reason] = unchecked.values();
   return {
-    streams: observed.map((stream) => ({ ...stream, ...checked.get(stream.name) })),
+    streams: addDoubtfulReplicas(streams, (name) => checked.get(name)?.consumers ?? []),
     notKnown:
-      uncheckedCount === 0 ? [] : [`The consumers of ${countOf(uncheckedCount, 'stream')} were not checked. ${reason}`],
+      reason === undefined ? [] : [`The consumers of ${countOf(unchecked.size, 'stream')} were not checked. ${reason}`],
   };
 }
 
@@ -59,10 +94,14 @@ async function checkStream(
   api: JetStreamApi,
   info: StreamInfo,
   suspects: readonly SuspectReplica[] | undefined,
-): Promise<ConsumerFindings> {
+): Promise<CheckedStream> {
   const { name } = info.config;
   const { consumers } = await api.readConsumerListing(name);
   const shortReplicas = suspects ? confirmShortReplicas(suspects, consumers, await api.streamInfo(name)) : [];
   const consumersAhead = await findConsumersAhead(api, info, consumers);
-  return { ...(consumersAhead.length > 0 && { consumersAhead }), ...(shortReplicas.length > 0 && { shortReplicas }) };
+  const findings = {
+    ...(consumersAhead.length > 0 && { consumersAhead }),
+    ...(shortReplicas.length > 0 && { shortReplicas }),
+  };
+  return { findings, consumers };
 }

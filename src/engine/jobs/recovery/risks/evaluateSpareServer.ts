@@ -1,6 +1,6 @@
 import type { RecoveryConditions, RecoveryPicture, RecoveryServer, SeenStream } from '../../../results/recoveryResults';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
-import { isOffline } from './peerStates';
+import { isOffline, listReplicasToHeal } from './peerStates';
 
 type SpareServerCondition = RecoveryConditions['freeServer'];
 
@@ -19,7 +19,7 @@ export function evaluateSpareServer(stream: SeenStream, clusterState: RecoveryPi
   );
   if (others.length === 0 || peers.length < Math.max(replicas, 1))
     return evaluateCandidates(stream, others, undefined, clusterState);
-  const lost = peers.find(isOffline) ?? stream.shortReplicas?.[0];
+  const lost = peers.find(isOffline) ?? listReplicasToHeal(stream)[0];
   const conditions = (lost === undefined ? peers : [lost]).map(({ server }) =>
     evaluateCandidates(stream, others, server, clusterState),
   );

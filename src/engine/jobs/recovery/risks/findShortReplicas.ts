@@ -9,15 +9,18 @@ import { filtersOverlap } from '../../../config/names/subjects';
 import type { ConsumerInfo, StreamInfo, StreamState } from '../../../model';
 import { numberOf } from '../../../nats/api/replies';
 import type { ServerReport } from '../../../nats/cluster/serverReports';
-import type { ShortReplica } from '../../../results/recoveryResults';
+import type { RecoveryPeer, SeenStream, ShortReplica } from '../../../results/recoveryResults';
 import { maxBigint, minBigint } from '../../../util/bigintBounds';
 import { clockSkewMs } from '../../../util/serverTime';
 import { replicasByStream } from './buildObservedStreams';
+import { isOffline } from './peerStates';
 
 /** Further time for the other replicas to apply the removals that a suspect has already applied. */
 const settleDelayMs = 1000;
 /** Maximum number of consumers whose backlogs are added up. Their filters are compared in pairs. */
 const maxCountedConsumers = 200;
+/** Number of log entries by which a healthy replica of a busy stream can lag at any moment. */
+const maxTransientLag = 1000;
 
 /** A replica that has removed more messages than others. Either it is short, or they keep messages that no consumer needs. */
 export interface SuspectReplica {
@@ -117,9 +120,37 @@ export function confirmShortReplicas(
     return {
       server,
       missingMessages: Number(removed - countRemoved(fullest.state)),
-      ledConsumers: led.flatMap((each) => (each.cluster?.replicas.length === 0 ? [] : each.name)),
+      ledConsumers: listMovableConsumers(consumers, server),
     };
   });
+}
+
+/**
+ * Marks the other interest streams on a server that has a short replica, because running workers hide a small gap. Leaves out
+ * a stream that lacks complete and current replicas on two other servers, since healing it could drop a needed copy.
+ */
+export function addDoubtfulReplicas(
+  streams: SeenStream[],
+  consumersOf: (stream: string) => readonly ConsumerInfo[],
+): SeenStream[] {
+  const shortServers = new Set(streams.flatMap(({ shortReplicas = [] }) => shortReplicas.map(({ server }) => server)));
+  if (shortServers.size === 0) return streams;
+  const isTrusted = (peer: RecoveryPeer) =>
+    !shortServers.has(peer.server) && !isOffline(peer) && !peer.silent && (peer.lag ?? 0) <= maxTransientLag;
+  return streams.map((stream) => {
+    const { name, peers, hasInterestRetention, shortReplicas } = stream;
+    const server = peers.find((peer) => shortServers.has(peer.server) && !isOffline(peer))?.server;
+    if (!hasInterestRetention || shortReplicas || server === undefined || peers.filter(isTrusted).length < 2)
+      return stream;
+    return { ...stream, doubtfulReplica: { server, ledConsumers: listMovableConsumers(consumersOf(name), server) } };
+  });
+}
+
+/** Returns the names of the replicated consumers that a server leads. */
+function listMovableConsumers(consumers: readonly ConsumerInfo[], server: string): string[] {
+  return consumers.flatMap(({ name, cluster }) =>
+    cluster?.leader === server && cluster.replicas.length > 0 ? name : [],
+  );
 }
 
 function isUnfiltered({ config }: ConsumerInfo): boolean {

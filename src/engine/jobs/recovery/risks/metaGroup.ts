@@ -83,6 +83,7 @@ export function formatGroupLabel([first]: readonly ServerReport[]): string {
 export function evaluateMetaQuorum(
   { own, otherGroups }: ServerGroups,
   servers: ServerStatusTracker,
+  systemContextDomain?: string,
 ): MetaQuorum | undefined {
   const groups = own.flatMap(({ name, meta }) => (meta === undefined ? [] : [{ name, meta }]));
   const metaInfo = groups.find(({ name, meta }) => meta.leader === name)?.meta ?? groups[0]?.meta;
@@ -94,6 +95,7 @@ export function evaluateMetaQuorum(
   const responding = own.map((report) => ({ server: report.name, state: 'current' as const }));
   const peers = replicas.length > 0 ? known : responding;
   const online = peers.filter((peer) => !isOffline(peer)).length;
+  const domain = own[0]?.domain;
   return {
     held: hasOnlineLeader && online >= needed,
     name,
@@ -103,5 +105,8 @@ export function evaluateMetaQuorum(
     ...(isRescued ? { isRescued } : {}),
     peers,
     ...(otherGroups.length === 0 ? {} : { others: otherGroups.map(formatGroupLabel) }),
+    ...(otherGroups.flat().some(({ meta }) => meta !== undefined) && { hasOtherClusters: true }),
+    ...(domain && { domain }),
+    ...(systemContextDomain !== undefined && { systemContextDomain }),
   };
 }

@@ -1,4 +1,10 @@
-import type { RecoveryPeer, SeenStream, ShortReplica, StreamRecovery } from '../../../results/recoveryResults';
+import type {
+  DoubtfulReplica,
+  RecoveryPeer,
+  SeenStream,
+  ShortReplica,
+  StreamRecovery,
+} from '../../../results/recoveryResults';
 import { joinNames } from '../../../util/text/format';
 
 /** The status of a stream, with its reason and the recommended command. */
@@ -18,8 +24,15 @@ export function listShortReplicas({ shortReplicas = [], peers }: SeenStream): Sh
   return shortReplicas.filter(({ server }) => peers.some((peer) => peer.server === server && !isOffline(peer)));
 }
 
-export function isShortReplica(stream: SeenStream, server: string | undefined): boolean {
-  return listShortReplicas(stream).some((each) => each.server === server);
+/** Returns the replicas of a stream that are short or doubtful. */
+export function listReplicasToHeal(stream: SeenStream): DoubtfulReplica[] {
+  const { doubtfulReplica: doubtful, peers } = stream;
+  const isOnline = peers.some((peer) => peer.server === doubtful?.server && !isOffline(peer));
+  return doubtful !== undefined && isOnline ? [doubtful] : listShortReplicas(stream);
+}
+
+export function needsHealing(stream: SeenStream, server: string | undefined): boolean {
+  return listReplicasToHeal(stream).some((each) => each.server === server);
 }
 
 /** Formats server names as `n1`, `n1 and n2` or `n1, n2 and n3`. */

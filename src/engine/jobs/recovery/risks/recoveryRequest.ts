@@ -1,3 +1,4 @@
+import type { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import type { Catalog } from '../../../catalog/catalog';
 import type { ConnectionSettings } from '../../../model';
 import type { FailedRestore } from '../../../results/recoveryResults';
@@ -11,6 +12,8 @@ export interface RecoveryRequest {
   systemSettings?: ConnectionSettings;
   /** The backups of the context. Default: none. */
   catalog?: Catalog;
+  /** Cache for the manifests of those backups. Default: a new one. */
+  manifests?: ManifestCache;
   /** Restores that are known to have failed in this account, by stream name. */
   failures?: ReadonlyMap<string, FailedRestore>;
 }

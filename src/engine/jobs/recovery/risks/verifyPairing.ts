@@ -1,4 +1,5 @@
 import { BackupError } from '../../../errors';
+import type { ConnectionSettings } from '../../../model';
 import { isApiImported } from '../../../nats/api/importedApi';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { findClientAccount, findReachableServers, readUserAccount } from '../../../nats/cluster/contextAccount';
@@ -89,7 +90,11 @@ async function identifyRemoteJetStream(api: JetStreamApi, system: ServerConnecti
 
 /** Returns the domain in the context's API prefix, or else the domain of the connected server. */
 export function addressedDomainOf({ connection, server }: JetStreamApi): string {
-  return /^\$JS\.(.+)\.API$/.exec(connection.settings.apiPrefix)?.[1] ?? server.domain ?? '';
+  return domainInPrefixOf(connection.settings) ?? server.domain ?? '';
+}
+
+export function domainInPrefixOf({ apiPrefix }: ConnectionSettings): string | undefined {
+  return /^\$JS\.(.+)\.API$/.exec(apiPrefix)?.[1];
 }
 
 /**

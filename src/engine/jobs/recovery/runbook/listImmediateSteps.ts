@@ -25,7 +25,10 @@ export function listImmediateSteps(report: RecoveryReport, runbook: readonly Run
   const instructions = runbook.filter(
     (step) => step.kind !== 'compare' && step.kind !== 'evacuate' && !isDeferred(step),
   );
-  const all = instructions.flatMap(({ commands = [] }) => commands.flatMap((each) => toNextSteps(each, report)));
+  const all = instructions.flatMap(({ commands = [] }) =>
+    // Only the steps for servers that cannot be restarted may assume a loss.
+    commands.flatMap((each) => toNextSteps({ ...each, assumeLost: [] }, report)),
+  );
   const repaired = new Set(
     [...streams, ...onlyInBackups].flatMap(({ name, repair }) => (repair && repair.action !== 'none' ? name : [])),
   );
@@ -33,7 +36,9 @@ export function listImmediateSteps(report: RecoveryReport, runbook: readonly Run
     step.kind === 'repair' && step.streams?.every((name) => repaired.has(name));
   const accepted = all.flatMap((step) => (step.kind === 'acceptLoss' ? step.streams : []));
   const steps = all.filter((step) => step.kind !== 'acceptLoss' && !isDefaultRepair(step));
-  if (repaired.size > 0) steps.splice(promoted.length > 0 ? steps.length : 0, 0, { kind: 'repair' });
+  // A short replica loses messages for as long as it leads, so those steps cannot wait for a repair.
+  const afterUrgentSteps = steps.findLastIndex(({ kind }) => kind === 'stepDown' || kind === 'removePeer') + 1;
+  if (repaired.size > 0) steps.splice(promoted.length > 0 ? steps.length : afterUrgentSteps, 0, { kind: 'repair' });
   if (accepted.length > 0) steps.push({ kind: 'acceptLoss', streams: accepted });
   return { instructions, steps, awaitsServers };
 }

@@ -3,7 +3,7 @@ import type { StreamRecovery } from '../../../results/recoveryResults';
 import { countOf } from '../../../util/text/format';
 import { adviseOnUsedFollowers } from '../../repairPlan/usedFollowers';
 import { describeMirrorAhead, findMirrorAhead } from '../risks/assessUnreachable';
-import { hasQuorum } from '../risks/peerStates';
+import { hasQuorum, isOffline } from '../risks/peerStates';
 import { buildShellCommand } from './buildShellCommand';
 import {
   buildRepairCommands,
@@ -21,6 +21,7 @@ import {
   singularOrPlural,
   type RunbookCommand,
   type RunbookState,
+  type RunbookText,
   type StepRule,
 } from './step';
 
@@ -133,17 +134,18 @@ export const restoreFromBackupRule: StepRule = {
   phase: 'ifGone',
   findAffected: selectNamesByStatus('restoreFromBackup'),
   getSettledState: settleWhenHealthy,
-  describe: (names, runbookState) => ({
-    text: `Restore ${formatNamesOrCount(names)} from ${singularOrPlural(names, 'its backup', 'their backups')}.`,
-    why:
-      describeBackupContents(names, runbookState) +
-      describeResetCaveats(lookUpStreams(names, runbookState.streams)) +
-      (describeMirrorsAhead(names, runbookState) ||
-        ' Later messages are lost, unless a stream in another account or domain has copied them.') +
-      ' The cluster still reserves the name of a lost stream, so the restore deletes the lost stream first.' +
-      describeSalvagedSets(lookUpStreams(names, runbookState.streams)),
-    commands: [...buildRestoreCommands(names, runbookState), ...buildPromotionCommands(names, runbookState)],
-  }),
+  describe: (names, runbookState) =>
+    assumingLoss(names, runbookState, {
+      text: `Restore ${formatNamesOrCount(names)} from ${singularOrPlural(names, 'its backup', 'their backups')}.`,
+      why:
+        describeBackupContents(names, runbookState) +
+        describeResetCaveats(lookUpStreams(names, runbookState.streams)) +
+        (describeMirrorsAhead(names, runbookState) ||
+          ' Later messages are lost, unless a stream in another account or domain has copied them.') +
+        ' The cluster still reserves the name of a lost stream, so the restore deletes the lost stream first.' +
+        describeSalvagedSets(lookUpStreams(names, runbookState.streams)),
+      commands: [...buildRestoreCommands(names, runbookState), ...buildPromotionCommands(names, runbookState)],
+    }),
   describeDone: describeAvailable,
 };
 
@@ -159,11 +161,11 @@ export const recoverFromMirrorRule: StepRule = {
     const reasons = found
       .slice(0, maxPerStreamCommands)
       .map(({ name, why }) => (found.length === 1 ? why : `${name}: ${why}`));
-    return {
+    return assumingLoss(names, runbookState, {
       text: `Recover ${formatNamesOrCount(names)} from ${singularOrPlural(names, 'its mirror', 'their mirrors')}.`,
       why: `${reasons.join(' ')} A mirror keeps messages that were deleted from its origin and has different consumers.${describeSalvagedSets(found)}`,
       ...(commands.length === 0 ? {} : { commands }),
-    };
+    });
   },
   describeDone: describeAvailable,
   after: ({ streamsWithVerdict, streams }) => {
@@ -217,6 +219,24 @@ export const compareConfigurationRule: StepRule = {
   describeDone: () => '',
   after: () => ['replaceEmptied', 'restore', 'fromMirror'],
 };
+
+/**
+ * Lets a step's commands replace the streams that have no reachable replica, without the minutes that a cluster needs to report
+ * a crashed server as offline. Without a meta leader, it is unknown where a stream's replicas are.
+ */
+function assumingLoss(
+  names: readonly string[],
+  { streams, hasMetaQuorum }: RunbookState,
+  step: RunbookText,
+): RunbookText {
+  const assumeLost = namesOf(lookUpStreams(names, streams).filter(({ peers }) => peers.every(isOffline)));
+  if (!hasMetaQuorum || assumeLost.length === 0 || step.commands === undefined) return step;
+  return {
+    ...step,
+    why: `Make sure that the lost server is stopped, and not just unreachable, because its copy is deleted without a backup. ${step.why}`,
+    commands: step.commands.map((command) => ({ ...command, assumeLost })),
+  };
+}
 
 /** Returns the first few of the streams that have a mirror with later messages than their backup. */
 function findStreamsBehindMirrors(names: readonly string[], { streams }: RunbookState): StreamRecovery[] {

@@ -95,7 +95,7 @@ export const removePeerRule: StepRule = {
     for (const { peers } of found) for (const peer of peers) if (isOffline(peer)) offlineServerNames.add(peer.server);
     return {
       text: `Remove ${formatNamesOrCount([...offlineServerNames], 'servers')} from the peers of ${formatNamesOrCount(names)}, so that another server can take over.`,
-      why: `The new peer copies all messages from the other replicas, and nothing is lost.${describeUncheckedPlacement(names, runbookState)}`,
+      why: `The new peer copies all messages from the other replicas, and no message is lost.${describeUncheckedPlacement(names, runbookState)}`,
       commands: buildPeerRemovalCommands(names, runbookState),
     };
   },
@@ -154,10 +154,14 @@ function describeUncheckedPlacement(names: readonly string[], { streams, rules }
 }
 
 /** Returns one command for each peer to remove. */
-export function buildPeerRemovalCommands(names: readonly string[], { streams }: RunbookState): RunbookCommand[] {
+function buildPeerRemovalCommands(names: readonly string[], { streams }: RunbookState): RunbookCommand[] {
   const removals = lookUpStreams(names, streams).flatMap(({ name, command }) =>
     command?.id === 'removePeer' ? { stream: name, server: command.options.peer } : [],
   );
+  return groupPeerRemovals(removals);
+}
+
+export function groupPeerRemovals(removals: readonly { stream: string; server: string }[]): RunbookCommand[] {
   const byServer = groupBy(removals, ({ server }) => server);
   return [...byServer.values()].map((targets) => ({ id: 'removePeer', targets }));
 }

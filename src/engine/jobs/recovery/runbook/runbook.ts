@@ -5,7 +5,10 @@ import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { groupBy } from '../../../util/groupBy';
 import { clientRestartAdvice } from '../../server/clientRestart';
 import { describeConsumersAhead } from '../../server/consumersAhead';
+import { describeLimitsInReach, limitLabelOf, lostBytesExplanation } from '../risks/limitsInReach';
+import { consumerLabelOf, listLostConsumers, type LostStreamConsumer } from '../risks/lostConsumers';
 import { isOffline } from '../risks/peerStates';
+import { restorePositionsRule, stopConsumersRule } from './lostConsumerSteps';
 import {
   compareConfigurationRule,
   keepDisksRule,
@@ -73,6 +76,18 @@ const moveConsumersRule: StepRule = {
     `No consumer is ahead of ${formatNamesOrCount(names)} now. A consumer that you did not move back has still skipped messages.`,
 };
 
+const raiseLimitRule: StepRule = {
+  kind: 'raiseLimit',
+  phase: 'first',
+  findAffected: ({ report }) => report.limitsInReach?.map(limitLabelOf) ?? [],
+  getSettledState: (_, { hasMetaQuorum }) => (hasMetaQuorum ? 'done' : undefined),
+  describe: (_, { report: { limitsInReach = [] } }) => ({
+    text: describeLimitsInReach(limitsInReach),
+    why: `${lostBytesExplanation} If you cannot raise it, see "If the account is near its limit" in the manual.`,
+  }),
+  describeDone: () => "The account's limit leaves room for the recovery.",
+};
+
 /** Ordered recovery steps for the observed state of a cluster. */
 export interface Runbook {
   report: RecoveryReport;
@@ -88,6 +103,8 @@ interface RunbookMemory {
   streams: StreamRecovery[];
   /** Names of the lost streams that were restored, as opposed to returning with their servers. */
   restored: string[];
+  /** The lost consumers, with the servers that were offline when they were last found. */
+  lostConsumers: (LostStreamConsumer & { servers: readonly string[] })[];
 }
 
 /**
@@ -98,6 +115,7 @@ const rules: readonly StepRule[] = [
   ...[
     moveLeadersRule,
     startServersRule,
+    raiseLimitRule,
     removeShortPeerRule,
     healReplicaRule,
     regainLeaderRule,
@@ -115,11 +133,13 @@ const rules: readonly StepRule[] = [
     restoreFromBackupRule,
     recoverFromMirrorRule,
     keepDisksRule,
+    stopConsumersRule,
     replaceServerRule,
     resumeWithRemainingReplicasRule,
     addServerRule,
     removePeerRule,
     removeServerRule,
+    restorePositionsRule,
   ],
   ...[compareConfigurationRule, backUpHealthyStreamsRule],
 ];
@@ -146,8 +166,9 @@ const recoverableStatuses: readonly StreamRecovery['verdict'][] = [
  * @param before The previous runbook. Its steps that have since been resolved are shown as done.
  */
 export async function buildRunbook(report: RecoveryReport, before?: Runbook): Promise<Runbook> {
-  const memory = before?.memory ?? { namesByStepKind: {}, streams: [], restored: [] };
-  const runbookState = buildRunbookState(report, memory);
+  const memory = before?.memory ?? { namesByStepKind: {}, streams: [], restored: [], lostConsumers: [] };
+  const lostConsumers = trackLostConsumers(report, memory);
+  const runbookState = { ...buildRunbookState(report, memory), lostConsumers };
   const named: RunbookMemory['namesByStepKind'] = {};
   const steps: RunbookStep[] = [];
   const yielder = new EventLoopYielder();
@@ -166,11 +187,25 @@ export async function buildRunbook(report: RecoveryReport, before?: Runbook): Pr
   return {
     report,
     steps: withRestartAdvice(withDependencies(steps, runbookState)),
-    memory: { namesByStepKind: named, streams: unhealthy, restored },
+    memory: { namesByStepKind: named, streams: unhealthy, restored, lostConsumers },
   };
 }
 
-function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): RunbookState {
+/** Returns the consumers that are lost now, and the earlier ones whose servers have not returned. */
+function trackLostConsumers(
+  { streams, servers }: RecoveryReport,
+  memory: RunbookMemory,
+): RunbookMemory['lostConsumers'] {
+  const isOnline = (name: string) => servers.some((each) => each.name === name && each.online);
+  const earlier = memory.lostConsumers.filter((each) => !each.servers.every(isOnline));
+  const current = streams.flatMap((stream) => {
+    const offline = stream.peers.filter(isOffline).map(({ server }) => server);
+    return listLostConsumers([stream]).map((consumer) => ({ ...consumer, servers: offline }));
+  });
+  return [...new Map([...earlier, ...current].map((each) => [consumerLabelOf(each), each])).values()];
+}
+
+function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): Omit<RunbookState, 'lostConsumers'> {
   const { quorumOfMeta: meta, servers } = report;
   const hasMetaQuorum = meta?.held !== false;
   const streams = new Map(report.streams.map((stream) => [stream.name, stream]));

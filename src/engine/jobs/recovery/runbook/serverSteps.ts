@@ -2,6 +2,7 @@ import { restorableBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { RecoveryReport } from '../../../results/recoveryResults';
 import { reusedNameAdvice } from '../../server/interestAdvice';
 import { isOffline } from '../risks/peerStates';
+import { planCliRemoval } from '../risks/planCliRemoval';
 import { buildShellCommand } from './buildShellCommand';
 import { findStreamsAwaitingServerRemoval } from './replicaSteps';
 import { formatNamesOrCount, singularOrPlural, type RunbookState, type RunbookText, type StepRule } from './step';
@@ -137,7 +138,7 @@ export const replaceServerRule: StepRule = {
 function describeNewNameStep(names: readonly string[]): RunbookText {
   return {
     text: `Start a replacement for ${formatNamesOrCount(names, 'servers')} under a new server name, with the same tags and an empty disk.`,
-    why: `It gets the replicas once the lost server is removed. Reuse the old name only if it cannot change. ${reusedNameAdvice}`,
+    why: `Wait until it has joined the cluster. It gets the replicas once the lost server is removed. Reuse the old name only if it cannot change. ${reusedNameAdvice}`,
   };
 }
 
@@ -190,12 +191,13 @@ export const removeServerRule: StepRule = {
     return {
       text: `Remove ${formatNamesOrCount(names, 'servers')} from the cluster.`,
       why: [
-        `The single-replica streams that other accounts have on ${singularOrPlural(names, 'it', 'them')} would restart empty, so restore those first.`,
+        `The single-replica streams that other accounts have on ${singularOrPlural(names, 'it', 'them')} would restart empty, and their single-replica consumers would lose their positions, so assess and restore those accounts first.`,
         `Until the removal, ${singularOrPlural(names, 'it still counts', 'they still count')} toward the quorum size.`,
         ...(waiting.length === 0 ? [] : [continueText]),
         runbookState.rules.removedServersRejoin
           ? 'Data that exists only on the disk of a removed server is not reused.'
           : 'A removed server can rejoin only under a different name.',
+        ...planCliRemoval(runbookState.report).preparations,
       ].join(' '),
       commands: names.map((server) => ({ id: 'removePeer', targets: [{ server }] })),
     };

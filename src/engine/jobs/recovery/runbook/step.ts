@@ -9,6 +9,7 @@ import type {
 } from '../../../results/recoveryResults';
 import { countOf, groupDigits, joinNames } from '../../../util/text/format';
 import { describeSalvage } from '../risks/describeSalvage';
+import type { LostStreamConsumer } from '../risks/lostConsumers';
 
 /** Kind of action that a step performs. */
 export type RunbookStepKind =
@@ -28,6 +29,9 @@ export type RunbookStepKind =
   | 'fromMirror'
   | 'keepDisks'
   | 'goOnWithRest'
+  | 'raiseLimit'
+  | 'stopConsumers'
+  | 'restorePositions'
   | 'replaceServer'
   | 'addServer'
   | 'removePeer'
@@ -76,6 +80,10 @@ export interface RunbookCommand {
   elsewhere?: true;
   /** True if `restoreStream` repairs its targets as the repair plan says. Otherwise it replaces those that exist. */
   isRepair?: true;
+  /** The consumer that `restoreConsumers` returns to its position. Without it, the targets move to the first message. */
+  lostConsumer?: LostStreamConsumer;
+  /** The targets that may be deleted although the cluster does not report their servers as offline yet. */
+  assumeLost?: string[];
 }
 
 /** User-visible content of a step. */
@@ -122,6 +130,8 @@ export interface RunbookState {
   hasMetaQuorum: boolean;
   /** Streams that are lost or have lost messages, and those that have since been restored. */
   restoredStreams: readonly string[];
+  /** Consumers that can lose their positions in a peer removal, or may have lost them in one. */
+  lostConsumers: readonly LostStreamConsumer[];
   rules: ServerRules;
 }
 

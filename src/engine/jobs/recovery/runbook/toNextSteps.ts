@@ -2,16 +2,24 @@ import type { NextStep } from '../../../nextStep';
 import type { RecoveryReport, StreamRepair } from '../../../results/recoveryResults';
 import { groupBy } from '../../../util/groupBy';
 import { listAcceptanceSteps, listFollowerSteps, listRepairSteps } from '../../repairPlan/listRepairSteps';
+import { createPositionStep } from '../risks/lostConsumers';
+import { planCliRemoval } from '../risks/planCliRemoval';
 import type { RunbookCommand } from './step';
 
 /** Maximum number of steps for one command. The next assessment shows more. */
 const maxSteps = 5;
 
 /** Returns the steps that perform a runbook's command on its own server. A command that only VS Code has returns none. */
-export function toNextSteps({ id, targets, elsewhere, isRepair }: RunbookCommand, report: RecoveryReport): NextStep[] {
+export function toNextSteps(command: RunbookCommand, report: RecoveryReport): NextStep[] {
+  const { id, targets, elsewhere, isRepair, lostConsumer } = command;
   if (elsewhere) return [];
   const namesOf = (group: RunbookCommand['targets']) => group.flatMap(({ stream }) => stream ?? []);
   const findStream = (name: string) => report.streams.find((each) => each.name === name);
+  const lost = new Set(command.assumeLost);
+  const assumeLostFieldOf = (names: string[]) => {
+    const assumeLost = names.filter((name) => lost.has(name));
+    return assumeLost.length === 0 ? {} : { assumeLost };
+  };
   const first = targets.slice(0, maxSteps);
   switch (id) {
     case 'backupStream':
@@ -26,10 +34,15 @@ export function toNextSteps({ id, targets, elsewhere, isRepair }: RunbookCommand
         const others = repairs.filter(({ usedFollower }) => !usedFollower).slice(0, maxSteps);
         return [...listFollowerSteps(repairs).slice(0, maxSteps), ...others.flatMap(listRepairSteps)];
       }
-      return [...groupBy(targets, ({ source = '' }) => source)]
-        .slice(0, maxSteps)
-        .map(([source, group]) => ({ kind: 'restore', source, streams: namesOf(group), existing: 'replace' }));
+      return [...groupBy(targets, ({ source = '' }) => source)].slice(0, maxSteps).map(([source, group]) => ({
+        kind: 'restore',
+        source,
+        streams: namesOf(group),
+        existing: 'replace',
+        ...assumeLostFieldOf(namesOf(group)),
+      }));
     case 'restoreConsumers':
+      if (lostConsumer) return [createPositionStep(lostConsumer)];
       return first.map(({ stream = '', consumer = '' }) => {
         const remedy = findStream(stream)?.consumersAhead?.find(({ name }) => name === consumer)?.remedy;
         return {
@@ -42,14 +55,14 @@ export function toNextSteps({ id, targets, elsewhere, isRepair }: RunbookCommand
       });
     case 'promoteMirror':
       return namesOf(first).flatMap((stream) => {
-        const { command, mirrors = [] } = findStream(stream) ?? {};
-        const candidates = command?.id === 'promoteMirror' ? [command.options.stream] : mirrors;
-        return candidates.map((mirror) => ({ kind: 'promoteMirror', stream, mirror }));
+        const { command: advised, mirrors = [] } = findStream(stream) ?? {};
+        const candidates = advised?.id === 'promoteMirror' ? [advised.options.stream] : mirrors;
+        return candidates.map((mirror) => ({ kind: 'promoteMirror', stream, mirror, ...assumeLostFieldOf([stream]) }));
       });
     case 'removePeer':
       // All streams are listed, because a later step relies on every one of them.
       return targets.map(({ stream, server = '' }) =>
-        stream === undefined ? { kind: 'removeServer', server } : { kind: 'removePeer', stream, server },
+        stream === undefined ? createServerRemovalStep(server, report) : { kind: 'removePeer', stream, server },
       );
     case 'stepDown':
       return first.map(({ stream = '', consumer, server }) => ({
@@ -61,6 +74,11 @@ export function toNextSteps({ id, targets, elsewhere, isRepair }: RunbookCommand
     default:
       return [];
   }
+}
+
+function createServerRemovalStep(server: string, report: RecoveryReport): NextStep {
+  const { domain, needsOtherContext } = planCliRemoval(report);
+  return { kind: 'removeServer', server, ...(domain && { domain }), ...(needsOtherContext && { needsOtherContext }) };
 }
 
 function findRepairs(names: readonly string[], { streams, onlyInBackups = [] }: RecoveryReport): StreamRepair[] {

@@ -43,9 +43,11 @@ export function checkQuota(stream: SizedStream, server: TargetServer): UploadVar
     throw createRejection(`needs ${storageLabel}, and the account has no ${storageLabel}. Raise the account's limit.`);
   if (used + streamBytes > limit) {
     const usageText = `the account uses ${formatBytes(used)} of ${formatBytes(limit)}`;
-    throw createRejection(
-      `needs ${formatBytes(streamBytes)} of ${storageLabel}; ${usageText}. Free space or raise the limit.`,
-    );
+    const advice =
+      server.clustered && server.unresponsiveStreams.size > 0
+        ? 'That includes the bytes of a lost server until it is removed from the cluster, so raise the limit first.'
+        : 'Free space or raise the limit.';
+    throw createRejection(`needs ${formatBytes(streamBytes)} of ${storageLabel}; ${usageText}. ${advice}`);
   }
   const replicas = stream.config.num_replicas || 1;
   const reserved = computeOtherReservations(stream.config, server, quota);

@@ -9,6 +9,7 @@ import { compareNames, maxConcurrentApiRequests, type JetStreamApi } from '../..
 import type { ConsumerMove, OtherPosition } from '../../../results/consumerResults';
 import { throwIfAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
+import { poll } from '../../../util/async/retry';
 import { clockSkewMs } from '../../../util/serverTime';
 import { isStreamPattern, isStreamSelected } from '../../../util/streamSelection';
 import { joinFirstNames } from '../../../util/text/format';
@@ -26,6 +27,12 @@ import {
   readSavedConsumers,
   type StreamWithSavedConsumers,
 } from './readSavedConsumers';
+
+/**
+ * Time to wait for a consumer without a leader. After a peer removal, its election takes up to nine seconds, and a listing
+ * that has just missed it takes four more.
+ */
+const electionTimeoutMs = 15_000;
 
 /** The selected consumers of the live stream. */
 interface LiveConsumers {
@@ -51,7 +58,7 @@ export async function planConsumerRestore(
 ): Promise<ConsumerRestorePlan> {
   const { until, source, renameTo: liveName = request.stream, startSequence = false } = request;
   return await withApi(request, ctx.signal, async (api) => {
-    const live = await readLiveConsumers(api, liveName, request);
+    const live = await readLiveConsumers(api, liveName, request, ctx.signal);
     const { info, existing, offline, needed } = live;
     const saved =
       needed.length > 0 || source !== undefined ? await readSavedConsumers(request, needed, info, ctx) : undefined;
@@ -109,6 +116,7 @@ async function readLiveConsumers(
   api: JetStreamApi,
   liveName: string,
   request: ConsumerRestoreRequest,
+  signal: AbortSignal,
 ): Promise<LiveConsumers> {
   const { consumers: patterns, until } = request;
   const info = await findLiveStream(api, liveName);
@@ -116,9 +124,16 @@ async function readLiveConsumers(
     const text = `Stream ${liveName} does not exist. Check its name, or restore the stream, which includes its consumers.`;
     throw new BackupError('streamNotFound', text);
   }
-  const listing = await api.readConsumerListing(liveName);
+  const isSelected = (name: string) => isStreamSelected(name, { streams: patterns });
+  const deadline = performance.now() + electionTimeoutMs;
+  const listing = await poll(() => api.readConsumerListing(liveName), {
+    delayMs: 250,
+    abort: { signal, what: 'The plan' },
+    isDone: ({ missing, areMissingOffline }) =>
+      areMissingOffline === true || !missing.some(isSelected) || performance.now() > deadline,
+  });
   const existing = selectConsumers(listing.consumers, request).filter(({ config }) => isUsersDurableConsumer(config));
-  const offline = listing.missing.filter((name) => isStreamSelected(name, { streams: patterns }));
+  const offline = listing.missing.filter(isSelected);
   const liveNames = [...existing.map(({ name }) => name), ...offline];
   // A backup that was taken after an interrupted restore has no position of a consumer that is still on hold.
   const held = existing.filter(({ config }) => isOnHold(config)).map(({ name }) => name);

@@ -1,4 +1,11 @@
-import { findDataLosses, riskOf, serverLabelOf, type RecoveryReport, type RecoveryServer } from '../../../../engine';
+import {
+  describeLimitsInReach,
+  findDataLosses,
+  riskOf,
+  serverLabelOf,
+  type RecoveryReport,
+  type RecoveryServer,
+} from '../../../../engine';
 import { groupDigits } from '../../../../engine/helpers';
 import type { Note } from '../../../../webview/protocol/note';
 import type { GridView, MapView, Mark, ServerView } from '../../../../webview/protocol/recoveryMap';
@@ -197,6 +204,7 @@ function listNotes(report: RecoveryReport, supposed: readonly string[]): Note[] 
     ...(offline.length > 0
       ? [createNote('warning', t('Offline now: {0}.', formatFirstNames(offline, maxNamedServers)))]
       : []),
+    ...(report.limitsInReach ? [createNote('warning', describeLimitsInReach(report.limitsInReach))] : []),
     ...(meta?.state === 'notKnown' ? [createNote('info', meta.seen)] : []),
     ...[...new Set(report.notKnown)].map((text) => createNote('info', text)),
   ];

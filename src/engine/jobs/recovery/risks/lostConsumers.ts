@@ -1,0 +1,150 @@
+/**
+ * A durable consumer can have one replica although its stream has several. If that replica's server is removed or replaced,
+ * the cluster creates the consumer again from its configuration, without its position.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
+import { findConsumerBackups } from '../../../catalog/queries/findConsumerBackups';
+import { firstUnacknowledgedSequence } from '../../../config/fields/consumerSettings';
+import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
+import { isBackupError } from '../../../errors';
+import type { ConsumerInfo, ConsumerListing } from '../../../model';
+import { apiRequest, serverCodes } from '../../../nats/api/apiRequest';
+import { compareNames, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { NextStep } from '../../../nextStep';
+import type { LostConsumer, SeenStream } from '../../../results/recoveryResults';
+import { raceWithAbort } from '../../../util/async/abort';
+import { inParallel } from '../../../util/async/inParallel';
+import { joinFirstNames } from '../../../util/text/format';
+import { isOffline } from './peerStates';
+import type { RecoveryRequest } from './recoveryRequest';
+
+/** Time after a crash by which the other replicas of a consumer have started an election, which takes them up to nine seconds. */
+const electionStartMs = 10_000;
+const probeTimeoutMs = 1500;
+const maxConcurrentProbes = 64;
+const maxNamedConsumers = 20;
+
+/**
+ * Matches the names that servers and clients give to ephemeral consumers: eight random characters, or a NUID. Until the cluster
+ * reports a server as offline, it lists only the names of its consumers.
+ */
+const generatedNamePattern = /^(?=.+[A-Z])(?=.*[a-z])[A-Za-z\d]{8}$|(?=[a-z]*[A-Z\d])[A-Za-z\d]{22}/;
+
+export type LostStreamConsumer = LostConsumer & { stream: string };
+
+/** Returns whether a stream has both offline and running replicas. */
+export function mayHaveLostConsumers({ peers }: SeenStream): boolean {
+  return peers.some(isOffline) && !peers.every(isOffline);
+}
+
+/**
+ * Returns a function that finds the lost consumers of a stream. Until the cluster reports the server as offline, it takes
+ * several seconds if a consumer does not respond.
+ */
+export function createLostConsumerFinder(
+  api: JetStreamApi,
+  { catalog, manifests = new ManifestCache() }: RecoveryRequest,
+  signal: AbortSignal,
+): (stream: SeenStream) => Promise<LostConsumer[]> {
+  const startTime = Date.now();
+  const findSources = async (stream: string, names: readonly string[]): Promise<Map<string, string>> => {
+    const sources = new Map<string, string>();
+    if (catalog === undefined || names.length === 0) return sources;
+    for await (const { point, consumers } of findConsumerBackups(catalog, manifests, stream)) {
+      for (const name of names) if (consumers.has(name) && !sources.has(name)) sources.set(name, point.set.directory);
+      if (sources.size === names.length) break;
+    }
+    return sources;
+  };
+  const findOffline = async ({ name: stream, peers }: SeenStream, { missing, areMissingOffline }: ConsumerListing) => {
+    const sources = await findSources(stream, missing);
+    const durable = missing
+      .filter((name) => areMissingOffline === true || sources.has(name) || !generatedNamePattern.test(name))
+      .map((name): LostConsumer => {
+        const source = sources.get(name);
+        return { name, ...(source !== undefined && { source }) };
+      });
+    if (areMissingOffline || durable.length === 0) return durable;
+    const lossTimes = peers.filter(isOffline).map(({ offlineSince = '' }) => Date.parse(offlineSince) || startTime);
+    const delayMs = Math.max(0, Math.max(...lossTimes) + electionStartMs - Date.now());
+    await raceWithAbort(delay(delayMs, undefined, { ref: false }), signal, 'The assessment');
+    const isRunning = await inParallel(durable, maxConcurrentProbes, ({ name }) =>
+      hasRunningReplica(api, stream, name),
+    );
+    return durable.filter((_, index) => !isRunning[index]);
+  };
+  return async (stream) => {
+    const listing = await api.readConsumerListing(stream.name);
+    const running = api.rules.removalResetsSingleReplicaConsumers
+      ? listing.consumers.flatMap(toSingleReplicaConsumer)
+      : [];
+    return [...(await findOffline(stream, listing)), ...running].sort((a, b) => compareNames(a.name, b.name));
+  };
+}
+
+/** Returns a responding consumer with its position, if it is durable and has one replica. */
+function toSingleReplicaConsumer(consumer: ConsumerInfo): LostConsumer[] {
+  const { name, config, cluster, position } = consumer;
+  if (!isUsersDurableConsumer(config) || cluster?.replicas.length !== 0) return [];
+  return [{ name, until: String(firstUnacknowledgedSequence(consumer, position.delivered.stream) - 1n) }];
+}
+
+/**
+ * Returns whether a server replies for a consumer. A listing also omits one that is electing a leader, but its replicas reject
+ * a request for it. Asks twice, because no replica replies while a new leader takes over.
+ */
+async function hasRunningReplica({ connection }: JetStreamApi, stream: string, consumer: string): Promise<boolean> {
+  const probe = () =>
+    apiRequest(
+      connection,
+      ['CONSUMER', 'INFO', stream, consumer],
+      `Reading consumer ${consumer} of ${stream}`,
+      undefined,
+      probeTimeoutMs,
+    ).then(
+      () => true,
+      (error: unknown) => {
+        if (!isBackupError(error) || (error.code !== 'timeout' && error.serverCode === undefined)) throw error;
+        return error.code !== 'timeout' && error.serverCode !== serverCodes.consumerOffline;
+      },
+    );
+  return (await probe()) || (await probe());
+}
+
+/** Returns the lost consumers of the streams. With `peer`, only of those streams that have an offline replica on it. */
+export function listLostConsumers(streams: readonly SeenStream[], peer?: string): LostStreamConsumer[] {
+  return streams
+    .filter(({ peers }) => peers.some((each) => isOffline(each) && each.server === (peer ?? each.server)))
+    .flatMap(({ name: stream, lostConsumers = [] }) => lostConsumers.map((consumer) => ({ ...consumer, stream })));
+}
+
+/** Returns a consumer's name as the NATS CLI shows it: `ORDERS > billing`. */
+export function consumerLabelOf({ stream, name }: LostStreamConsumer): string {
+  return `${stream} > ${name}`;
+}
+
+export function formatConsumerNames(consumers: readonly LostStreamConsumer[]): string {
+  const names = joinFirstNames(consumers.map(consumerLabelOf), maxNamedConsumers);
+  return `${consumers.length === 1 ? 'consumer' : 'consumers'} ${names}`;
+}
+
+/** Returns the warning for a removal that resets consumers, or none. */
+export function warnOfLostConsumers(consumers: readonly LostStreamConsumer[]): string[] {
+  if (consumers.length === 0) return [];
+  return [`Stop the applications of ${formatConsumerNames(consumers)} first. ${describePositionLoss(consumers)}`];
+}
+
+export function describePositionLoss(consumers: readonly LostStreamConsumer[]): string {
+  const unsaved = consumers.filter(({ source, until }) => (source ?? until) === undefined);
+  return (
+    'The removal can make a consumer with one replica start again as if it were new, so that it repeats finished messages or skips waiting ones.' +
+    (unsaved.length === 0 ? '' : ` No backup has the position of ${formatConsumerNames(unsaved)}.`)
+  );
+}
+
+/** Returns the step that puts a consumer back at its position. Some deliver policies allow that only with a start sequence. */
+export function createPositionStep({ stream, name: consumer, source, until }: LostStreamConsumer): NextStep {
+  const position = source !== undefined ? { source } : until !== undefined ? { until } : { needsUntil: true as const };
+  return { kind: 'restoreConsumer', stream, consumer, ...position, needsStartSequence: true };
+}
