@@ -39,8 +39,13 @@ describe('A consumer whose only replica is lost, by clicks', () => {
       join(tool.folder(), 'workspace', 'jetstream-backups'),
     );
     await cluster.server('n3').end();
+    // An editor renders only its visible lines.
+    await vscode.page.setViewportSize({ width: 1280, height: 1400 });
     await vscode.openContainer('JetStream');
     await vscode.runContextMenuEntry('Contexts', /^prod/, 'Assess Recovery…');
+    // Only a system context reliably shows the spare server.
+    await vscode.runContextMenuEntry('Recovery', /^prod/, 'Choose System Context…');
+    await vscode.pickQuickPick('system');
     await vscode.treeRow('Recovery', /^LOG/);
     await vscode.screenshot('lost-consumer-map');
     await vscode.clickRowButton('Recovery', /^prod/, 'Open Runbook');
