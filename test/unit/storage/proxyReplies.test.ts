@@ -72,9 +72,12 @@ describe('a success through a proxy that is labeled as HTML', () => {
     assert.equal(String(await (await replyWith(200, { etag }, page)).read()), page);
   });
 
+  const staticPage = { etag: '"5f3e-14"', 'content-length': `${page.length}` };
   for (const [title, operation, headers, body] of [
+    ["a block page with a web server's ETag as the reply to an upload", 'upload', staticPage, page],
+    ["a block page with a web server's ETag as the reply to a deletion", 'remove', staticPage, page],
     ['a block page as the reply to an upload', 'upload', {}, page],
-    ["a block page with a web server's ETag as an object", 'read', { etag: '"5f3e-14"' }, page],
+    ["a block page with a web server's ETag as an object", 'read', staticPage, page],
     ['an empty block page as an object', 'read', { 'content-length': '0' }, ''],
   ] as const) {
     it(`rejects ${title}`, async () => {

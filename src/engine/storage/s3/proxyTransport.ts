@@ -188,12 +188,11 @@ class TunnelAgent extends HttpsAgent {
  */
 function isProxyReply({ method }: HttpRequest, { statusCode, headers }: HttpResponse): boolean {
   if ('x-amz-request-id' in headers) return false;
-  // Google Cloud Storage labels even an empty success as HTML. A read needs an object's ETag, because a page can have one too.
-  const isFromService =
-    method === 'GET' || method === 'HEAD'
-      ? /^"?[\da-f]{32}\b/i.test(headers['etag'] ?? '')
-      : 'etag' in headers || statusCode === 204 || headers['content-length'] === '0';
-  if (statusCode < 300 && isFromService) return false;
+  // Google Cloud Storage labels even an empty success as HTML. A page can have an ETag too, but not in the form of an object's.
+  const { etag, 'content-length': length } = headers;
+  const seemsEmpty = statusCode === 204 || (length === undefined ? etag !== undefined : length === '0');
+  const isWrite = method !== 'GET' && method !== 'HEAD';
+  if (statusCode < 300 && ((isWrite && seemsEmpty) || /^"?[\da-f]{32}\b/i.test(etag ?? ''))) return false;
   const type = headers['content-type'] ?? '';
   return type.startsWith('text/html') || (type.startsWith('text/plain') && (statusCode === 403 || statusCode >= 500));
 }
