@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
-import { cpSync, readdirSync, statSync, truncateSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { cpSync, readdirSync, statSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { CopyBackupResult } from '../../../src/engine';
 import { testKey } from '../../support/encryption/testKeys';
 import { useToolSite, type ToolSite } from '../../support/history/toolSite';
+import { withClient } from '../../support/streams/sampleStreams';
 
 const copy = ['copy', 'latest', 'offsite'];
 
@@ -127,6 +129,22 @@ describe('copy latest', () => {
   it('fails if another set has the name of an extra set in the target @quick', async () => {
     const orders = await site.backUp('--stream', 'ORDERS');
     cpSync(await site.backUp('--stream', 'EVENTS'), copyOf(orders), { recursive: true, preserveTimestamps: true });
+    assert.match(await site.run(1, ...copy), /is not an intact copy of the set/);
+  });
+
+  it('reads the copy of an extra set whose large archive has been modified @quick', async () => {
+    await withClient(site.server.url, async (nc) => {
+      for (let count = 0; count < 2; count += 1) await nc.jetstream().publish('ORDERS', randomBytes(600_000));
+    });
+    const orders = await site.backUp('--stream', 'ORDERS');
+    await site.backUp('--stream', 'EVENTS');
+    await site.run(0, ...copy);
+    const archive = archiveOf(copyOf(orders), 'ORDERS');
+    const later = new Date(Date.now() + 3_600_000);
+    utimesSync(archive, later, later);
+    await site.run(0, ...copy);
+    writeFileSync(archive, Buffer.alloc(statSync(archive).size));
+    utimesSync(archive, later, later);
     assert.match(await site.run(1, ...copy), /is not an intact copy of the set/);
   });
 

@@ -275,8 +275,9 @@ async function readHealth(copy: string): Promise<SetHealth> {
  * @throws BackupError `archived` if it shows no damage, but must be thawed; an error of the storage.
  */
 export async function isUndamaged(copy: string): Promise<boolean> {
-  const { damage, archived } = await readHealth(copy);
-  if (damage.size > 0) return false;
+  const { damage, archived, unverified } = await readHealth(copy);
+  // Only its content shows whether a large archive that was written after the copy is intact.
+  if (damage.size > 0 || [...unverified.values()].includes(locationOf(copy).modifiedReason)) return false;
   if (archived.size > 0) throw new BackupError('archived', `Its copy ${copy} is archived. ${describeThawing(copy)}`);
   return true;
 }
