@@ -7,6 +7,7 @@ import { useCleanUp } from '../../support/disk/cleanUp';
 import { createContext, plainSettings } from '../../support/engine/engineRun';
 import { mainLocation, ToolSite } from '../../support/history/toolSite';
 import { startRelay, type RelayOptions } from '../../support/servers/network/relay';
+import { writeContextFiles } from '../../support/vscode/contextFiles';
 
 describe('the repair of a queue whose workers are running', () => {
   const cleanUp = useCleanUp();
@@ -86,6 +87,11 @@ describe('the repair of a queue whose workers are running', () => {
       await site.backUp();
       await repairThroughOtherPort();
     },
+    'through another port, if a backup had reported the queue as missing': async () => {
+      await site.create('OTHER');
+      await site.backUp();
+      await repairThroughOtherPort();
+    },
     'if a server without a name restarts': async () => {
       await site.run(0, 'repair', ...confirmed);
       await site.restart();
@@ -100,6 +106,30 @@ describe('the repair of a queue whose workers are running', () => {
       // The repair may have reached another server or account.
       await site.run(0, 'prune', '--keep-last', '1', '--yes');
       assert.ok(site.listSets().includes(original));
+    });
+
+  for (const [title, isLost] of Object.entries({ 'reports no loss': false, 'closes no loss': true }))
+    it(`${title} after a trial restore to another account through another port @quick`, async () => {
+      const accounts = ['app', 'trial'].map(
+        (name) => `${name}: { jetstream: enabled, users: [{ user: ${name}, password: secret }] }`,
+      );
+      await startSite(`accounts { ${accounts.join(', ')} }\nno_auth_user: app`);
+      await site.publish('JOBS', 15);
+      const first = await site.backUp();
+      if (isLost) {
+        await site.delete('JOBS');
+        await createQueue();
+      }
+      await site.publish('JOBS', 5);
+      await site.backUp();
+      writeContextFiles(site.folder, { trial: { url: (await startProxy()).url, user: 'trial', password: 'secret' } });
+
+      await site.run(0, 'restore', first, '--context', 'trial', '--yes');
+      await site.publish('JOBS', 15);
+      await site.drain('JOBS');
+
+      await site.backUp();
+      await site.run(isLost ? 7 : 0, 'status');
     });
 
   for (const [remedy, exitCode] of Object.entries({ ignore: 0, accept: 7 }))

@@ -22,16 +22,24 @@ export function mayBeDrainedRestore(restored: StreamSample, state: StreamSample 
 
 /**
  * Returns whether operations at another address, or on a server that has another name since its restart, have repaired the
- * queue that a run sees. On another process, a restore without a recorded loss may have been a trial.
+ * queue that a run sees. A restore without a recorded loss may have been a trial, for example in another account. It counts
+ * only if it reached the same process, and found the queue as it was last known.
+ *
+ * @param known The last known state. Undefined if the queue was missing.
  */
 export function hasRepairedQueue(
   operations: readonly StreamObservation[],
   deployment: Deployment | undefined,
+  known: TimedState | undefined,
   state: StreamSample | undefined,
 ): boolean {
   const last = operations.at(-1);
   if (last?.target === undefined || !isRepair(last) || !mayBeSameServer(last.target, deployment)) return false;
-  if (last.target.serverId !== deployment?.serverId && !operations.some(({ loss }) => loss)) return false;
+  const hasFoundKnownQueue =
+    known === undefined ||
+    operations.some((each) => each.sample && !isRepair(each) && hasSurvived(known, decodeSample(each.sample)));
+  const isSameProcess = last.target.serverId === deployment?.serverId;
+  if (!operations.some(({ loss }) => loss) && !(isSameProcess && hasFoundKnownQueue)) return false;
   return mayBeDrainedRestore(decodeSample(last.sample ?? {}), state);
 }
 

@@ -314,13 +314,14 @@ export class StreamReplay {
       isRestored && target && (hasNewCreationTime || mayBeSameDeployment(target, run.deployment));
     if (this.pending.some(mayBeRestoredHere)) this.witness = undefined;
     const isJudged = this.isJudged(run, this.tip?.time ?? this.lastSeen);
+    const known = this.missingSince === undefined ? this.tip : undefined;
     const undecided: StreamObservation[] = [];
     const dropped: StreamObservation[] = [];
     for (const group of groups.values()) {
       const last = group.at(-1);
       if (last?.target === undefined) continue;
       const isProven = isSameDeployment(last.target, run.deployment) || (state && this.continuesResult(group, state));
-      if (isProven || (!isJudged && hasRepairedQueue(group, run.deployment, state?.sample))) {
+      if (isProven || (!isJudged && hasRepairedQueue(group, run.deployment, known, state?.sample))) {
         for (const observation of group) this.applyObservation(observation, isJudged);
         if (!isProven) this.tracker.addUnprovenRepair(this.findLastDataPoint(), last.time);
       } else (sample !== undefined && state === undefined ? undecided : dropped).push(...group);
