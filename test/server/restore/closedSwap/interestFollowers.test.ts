@@ -15,6 +15,14 @@ const followers = [1, 2, 3].flatMap((id) => [
   { name: `MIRROR${id}`, mirror: origin },
 ]);
 
+/** Reads a consumer once it has all its messages. A replica whose catch-up has stalled counts none yet (`streamNumPending`). */
+async function drainBacklog(url: string, stream: string, name: string, count: number): Promise<string[]> {
+  await withClient(url, (_, jsm) =>
+    eventually(async () => assert.equal((await jsm.consumers.info(stream, name)).num_pending, count, name)),
+  );
+  return await drainConsumer(url, stream, name);
+}
+
 for (const version of ['2.12.15', newestV1Version, newestVersion])
   for (const replicas of [1, 3])
     describe(`the restore of interest streams whose origin has newer messages on ${describeServers(version, replicas)} @versions`, () => {
@@ -126,7 +134,11 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version, newestVersion])
           await moveLeader(nc, 'STREAM', stream);
           for (const { name, durable_name: consumer = name ?? '' } of consumers) {
             await moveLeader(nc, 'CONSUMER', `${stream}.${consumer}`);
-            assert.deepEqual(await drainConsumer(site.url(), stream, consumer), [...backlog, ...newer], consumer);
+            assert.deepEqual(
+              await drainBacklog(site.url(), stream, consumer, backlog.length + newer.length),
+              [...backlog, ...newer],
+              consumer,
+            );
           }
         };
         await Promise.all(names.map(check));
@@ -184,7 +196,7 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
           const { config, cluster } = await jsm.consumers.info('ORDERS', name);
           assert.deepEqual([config.num_replicas, cluster?.replicas?.length], [0, 2], name);
           assert.doesNotMatch(JSON.stringify(config), /jetstream-backup/);
-          assert.deepEqual(await drainConsumer(site.url(), 'ORDERS', name), backlog, name);
+          assert.deepEqual(await drainBacklog(site.url(), 'ORDERS', name, backlog.length), backlog, name);
         }
       });
     }
