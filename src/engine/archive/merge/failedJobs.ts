@@ -1,6 +1,7 @@
 /**
  * A failed job is a message that has reached `max_deliver`. It stays in its work queue or interest stream. Once the ack floor has
- * passed it, only its entry in the consumer's `redelivered` map keeps the server from removing it (`needAck`).
+ * passed it, only its entry in the consumer's `redelivered` map keeps the server from removing it (`needAck`). A purge by
+ * subject can clear the entries of other jobs, which the server then removes with or without a restore.
  */
 import { filterSubjectsOf } from '../../config/fields/consumerSettings';
 import type { ArchiveSummary, ConsumerSnapshot, StreamConfig } from '../../model';

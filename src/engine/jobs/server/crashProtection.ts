@@ -42,6 +42,7 @@ export async function protectRestoredStream(
 /**
  * Declares a closed interest stream again that has gained replicas since its upload. The replay then starts from this declaration
  * instead of the upload with one replica (`addStream` of `recoveryUpdates`). One request is enough, because the opening follows it.
+ * On 2.12.3 and 2.14.0, but not on 2.12.15 and 2.14.11, the declaration also gives the stream a later creation time.
  *
  * @throws BackupError as {@link sendLiveConfig}
  */
@@ -93,7 +94,10 @@ async function sendLiveConfig(
   return false;
 }
 
-/** Sends the creation twice, because a server replays the last change only after it has dropped the consumers of unknown streams. */
+/**
+ * Sends the creation twice, because a server replays the last change only after it has dropped the consumers of unknown streams.
+ * The stream gets a later creation time at the next restart, so its next backup is a full one. A sealed stream is not protected.
+ */
 async function declareAgain(api: JetStreamApi, config: StreamConfig): Promise<void> {
   await api.createStream(config);
   await api.createStream(config);
