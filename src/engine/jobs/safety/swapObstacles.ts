@@ -1,10 +1,18 @@
-/** The reasons why a step of the closed swap is impossible. Each is a clause that continues "because". No function changes anything. */
+/** The reasons why a step of the closed swap is impossible. Most are a clause that continues "because". No function changes anything. */
+import { isSourcingConsumer } from '../../config/names/serverOwned';
 import { subjectsOverlap } from '../../config/names/subjects';
 import { tierNameOf } from '../../config/verdict/server/accountRules';
 import { reservationOf } from '../../config/verdict/server/accountStreams';
 import { isBackupError, toBackupError } from '../../errors';
-import type { AccountInfo, AccountLimits, StreamConfig, StreamListing } from '../../model';
-import { isOutOfSpace } from '../../nats/api/apiRequest';
+import type {
+  AccountInfo,
+  AccountLimits,
+  ConsumerSnapshot,
+  JsonObject,
+  StreamConfig,
+  StreamListing,
+} from '../../model';
+import { isOutOfSpace, requestExpectingRejection } from '../../nats/api/apiRequest';
 import { assertMayDelete, dryRunReservation, dryRunStream } from '../../nats/api/dryRun';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
@@ -197,6 +205,36 @@ export async function findConsumerObstacle(
   const obstacle = await findSingleReplicaObstacle(api, config, needs);
   if (obstacle !== undefined || api.rules.scalesDeclaredConsumers) return obstacle;
   return `nats-server ${api.rules.version} can reset a consumer that is declared during the restore, which then starts again and repeats deliveries`;
+}
+
+/** Returns what keeps a restore from adding a consumer of its own to these, as a noun phrase. */
+export async function findHoldObstacle(
+  api: JetStreamApi,
+  config: StreamConfig,
+  consumers: readonly ConsumerSnapshot[],
+): Promise<string | undefined> {
+  const { length: count } = consumers.filter((each) => !isSourcingConsumer(each.config));
+  const isReached = (limit: unknown) => Number(limit) > 0 && count >= Number(limit);
+  if (isReached(config.max_consumers)) return 'its max_consumers, which leaves no room for a temporary consumer,';
+  const account = await orDenial(api.accountInfo());
+  if (!isBackupError(account) && isReached(limitsOf(account, config).maxConsumers))
+    return "the account's max_consumers, which leaves no room for a temporary consumer,";
+  if (api.connection.settings.readOnly === true) return undefined;
+  const { name } = config;
+  const unused = generateUnusedName();
+  const operation = `Checking the permission to manage the consumers of stream ${name}`;
+  // A server rejects a create request that names two streams, and lists nothing at this offset.
+  const probe = (tokens: string[], body: JsonObject = {}) =>
+    requestExpectingRejection(api.connection, ['CONSUMER', ...tokens], operation, body);
+  const isAllowed = await orFalseWithoutReply(async () => {
+    const probes = [
+      probe(['CREATE', name], { stream_name: unused }),
+      probe(['LIST', name], { offset: 1e9 }),
+      probe(['INFO', name, unused]),
+    ];
+    return !isBackupError(await orDenial(Promise.all(probes)));
+  });
+  return isAllowed ? undefined : 'a missing permission for CONSUMER.CREATE, LIST or INFO';
 }
 
 /** Returns how many more streams like `config` the account allows. */

@@ -147,7 +147,7 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version, newestVersion])
 
 for (const version of ['2.10.29', '2.12.15', newestV1Version])
   describe(`a named consumer that is declared while its interest mirror has limits retention on nats-server ${version} @versions`, () => {
-    const site = useSwapSite(version, 3);
+    const site = useSwapSite(version, 3, buildDeniedUserConfig('no_create', '$JS.API.CONSUMER.CREATE.>'));
     const named = { name: 'named', ack_policy: AckPolicy.Explicit, inactive_threshold: 3600e9 };
     const restore = ['restore', '--stream', 'ORDERS'];
     const declare = (name = 'named') =>
@@ -225,6 +225,33 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
       await site.kill(restore, 'directly after the upload');
       await awaitConsumer();
       await declare('new');
+      await site.run(0, 'restore', '--resolve', 'finish');
+      await assertKeepBacklog('named', 'new');
+    });
+
+    it(`keeps its backlog, without that retention, if max_consumers has no room for the hold${quick}`, async () => {
+      const { code, out } = await site.start([...restore, '--config', '{"max_consumers":2}'], (step) =>
+        step === 'before the retention is set back' ? declare() : undefined,
+      ).ended;
+      assert.equal(code, 0, out);
+      assert.equal(out.match(/can skip all messages since the backup, because its max_consumers/g)?.length, 2, out);
+      await assertKeepBacklog('named');
+    });
+
+    it('keeps its backlog, without that retention, if the user may not create the hold', async () => {
+      const url = site.url().replace('//', '//no_create:secret@');
+      const { out } = await site.tool.run(0, ...restore, '--server', url, ...site.location(), '--yes');
+      assert.match(out, /can skip all messages since the backup, because a missing permission/);
+      await assertKeepBacklog('named');
+    });
+
+    it(`keeps that retention until the operation is finished if a new consumer takes the room for the hold${quick}`, async () => {
+      const { code, out } = await site.start([...restore, '--config', '{"max_consumers":3}'], (step) =>
+        step === 'directly after the upload' ? awaitConsumer().then(() => declare('new')) : undefined,
+      ).ended;
+      assert.equal(code, 3, out);
+      assert.match(out, /First stop the applications that declare consumers of ORDERS/);
+      assert.equal((await site.readInfo()).config.retention, RetentionPolicy.Limits);
       await site.run(0, 'restore', '--resolve', 'finish');
       await assertKeepBacklog('named', 'new');
     });

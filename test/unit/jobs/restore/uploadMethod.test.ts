@@ -70,6 +70,7 @@ const conditions: Record<string, Partial<UploadConditions>> = {
   'no fence': { hasFenceObstacle: true },
   'no update': { isUpdateDenied: true, hasClosingObstacle: true },
   'no scale-up': { hasScaleUpObstacle: true },
+  'no hold': { hasHoldObstacle: true },
   room: { hasRoomForCopies: true },
 };
 

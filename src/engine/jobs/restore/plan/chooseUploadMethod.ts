@@ -32,9 +32,14 @@ export function chooseUploadMethod(upload: PlannedUpload, conditions: UploadCond
   const canClose = rules.supportsClosedUpload && acceptsPublishes(config) && !isFollower && !hasObstacle;
   // Replicas get the consumers last. If a client declares one before that, it starts from the beginning (2.15) or stalls (2.12 and 2.14).
   const canStartAlone = canClose && !conditions.hasScaleUpObstacle && (needsConsumers || needsOneIdentity);
+  const startsReplicated = isReplicated && !canStartAlone;
+  // With limits retention, an ephemeral consumer gets one replica. If it kept that, the other replicas would remove its backlog.
+  const needsExplicitReplicas =
+    startsReplicated && !rules.retentionUpdateScalesConsumers && !listConsumers(upload).every(isDurable);
   const findReason = (given: UploadConditions) =>
-    isInterest && findRetentionReason({ ...upload, config }, given, isReplicated && !canStartAlone);
-  const reason = findReason(conditions);
+    isInterest && findRetentionReason({ ...upload, config }, given, startsReplicated);
+  // Without the hold, that also happens if such a consumer is declared just as the retention changes back.
+  const reason = !(needsExplicitReplicas && conditions.hasHoldObstacle) && findReason(conditions);
 
   // Omitted consumers are created after the upload. Replicas get all consumers that late, and so does a standalone server from a V1 archive.
   const hasLateConsumers =
@@ -44,9 +49,6 @@ export function chooseUploadMethod(upload: PlannedUpload, conditions: UploadCond
   const hasOneReplicaFirst = isClosed && isReplicated && canStartAlone;
   const published = isExposed && !isClosed && acceptsPublishes(config);
   const losesCopies = isExposed && isFollower && (published || (clustered ? isReplicated : copiesWhileLoading(upload)));
-  // With limits retention, an ephemeral consumer gets one replica. If it kept that, the other replicas would remove its backlog.
-  const needsExplicitReplicas =
-    isReplicated && !canStartAlone && !rules.retentionUpdateScalesConsumers && !listConsumers(upload).every(isDurable);
   return {
     conditions,
     isGuarded: needsGuard || isClosed,

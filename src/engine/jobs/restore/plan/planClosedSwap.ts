@@ -19,6 +19,7 @@ import {
 import {
   findClosingObstacle,
   findFenceObstacle,
+  findHoldObstacle,
   findConsumerObstacle,
   orFalseWithoutReply,
   type SingleReplicaNeeds,
@@ -34,6 +35,7 @@ import { hasRoomForCopies, listStreamSizes, suggestLimits } from './hasRoomForCo
 import type { RestoreTarget } from './readTarget';
 import { subtractStreamUsage } from './replacement';
 import {
+  listConsumers,
   listNeededConsumers,
   uploadsOf,
   withAdvice,
@@ -79,7 +81,12 @@ export async function planClosedSwaps(
       !mayClose || fence || closingObstacle
         ? closingObstacle
         : await findFenceObstacle(api, config, { isMissing, listing, planned: configs, earlier });
-    const obstacles = { hasClosingObstacle: Boolean(closingObstacle), hasFenceObstacle: Boolean(fenceObstacle) };
+    const holdObstacle = method.ephemeralReplicas && (await findHoldObstacle(api, config, listConsumers(upload)));
+    const obstacles = {
+      hasClosingObstacle: Boolean(closingObstacle),
+      hasFenceObstacle: Boolean(fenceObstacle),
+      hasHoldObstacle: Boolean(holdObstacle),
+    };
     method = chooseUploadMethod(upload, { ...method.conditions, ...obstacles });
     const decided = { ...upload, method };
     const needs = mayClose ? findSingleReplicaNeeds(decided, planned) : undefined;
@@ -99,10 +106,9 @@ export async function planClosedSwaps(
     const guard = method.isGuarded && { ...(isMissing && { isClosed: true as const }), ...(isRepair && { isRepair }) };
     const result = { ...planned, upload: decided, warnings, ...guard };
     if (method.risks.copied !== 'all') return result;
-    return warnOfSkippedCopies(
-      result,
-      !isRecreation && (await mayUpdate(api, config)) ? suggestLimits(config, sizes) : undefined,
-    );
+    if (holdObstacle) return warnOfSkippedCopies(result, holdObstacle);
+    const limits = !isRecreation && (await mayUpdate(api, config)) ? suggestLimits(config, sizes) : undefined;
+    return warnOfSkippedCopies(result, 'its size limit', limits);
   });
 }
 
@@ -127,10 +133,10 @@ function describeObstacle(upload: PlannedUpload, { isGuarded, risks }: UploadMet
   ];
 }
 
-/** @param limits The limits that would allow the temporary retention. Undefined if the user cannot use them. */
-function warnOfSkippedCopies(planned: PlannedStream, limits: Record<string, number> | undefined): PlannedStream {
+/** @param limits The size limits that would allow the temporary retention, if the user can use them. */
+function warnOfSkippedCopies(planned: PlannedStream, cause: string, limits?: Record<string, number>): PlannedStream {
   const warned = withAdvice(planned, {
-    text: `The consumers of ${planned.name} can skip all messages since the backup, because its size limit rules out the temporary limits retention that would protect them.`,
+    text: `The consumers of ${planned.name} can skip all messages since the backup, because ${cause} rules out the temporary limits retention that would protect them.`,
   });
   if (limits === undefined) return warned;
   const remedy = `To prevent that, restore ${planned.name} separately after its origins, with ${optionName('config')} set to ${JSON.stringify(limits)}. Lower the limit again only after its consumers have finished the backlog.`;

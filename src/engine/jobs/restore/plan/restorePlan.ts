@@ -367,6 +367,8 @@ export interface UploadConditions extends Pick<JetStreamApi, 'rules' | 'clustere
   hasClosingObstacle?: boolean;
   hasFenceObstacle?: boolean;
   hasScaleUpObstacle?: boolean;
+  /** Whether the consumer of `holdMessages` cannot be created. */
+  hasHoldObstacle?: boolean;
 }
 
 /** The result of `chooseUploadMethod`. */
@@ -383,7 +385,7 @@ export interface UploadMethod {
   ephemeralReplicas: number | undefined;
   /**
    * The new messages that an interest stream can still discard, because they arrive before its consumers. `all` is the risk of
-   * a follower whose size limit is the only obstacle to the temporary retention.
+   * a follower that lacks the temporary retention only because of its size limit or an obstacle to the hold.
    */
   risks: { published: boolean; copied: false | 'first' | 'all' };
 }

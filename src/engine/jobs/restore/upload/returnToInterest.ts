@@ -17,6 +17,7 @@ import { groupPollIntervalMs, hasAllReplicas, replicaStallTimeoutMs } from './re
  * an application has created or declared in the meantime, because each such request leaves one replica (see `replicateEphemeral`).
  *
  * @param update Sends the stream's final configuration with the given retention.
+ * @param needsHold Whether the stream keeps limits retention if its messages cannot be held during the update.
  * @returns Advice about the consumers.
  * @throws BackupError if the stream keeps limits retention.
  */
@@ -25,6 +26,7 @@ export async function returnToInterest(
   { name: stream, num_replicas: replicas = 1 }: StreamConfig,
   update: (retention: 'limits' | 'interest') => Promise<void>,
   signal: AbortSignal,
+  needsHold = false,
 ): Promise<string[]> {
   if (replicas <= 1 || api.rules.retentionUpdateScalesConsumers) return await update('interest').then(() => []);
   const deadline = performance.now() + replicaStallTimeoutMs;
@@ -44,9 +46,14 @@ export async function returnToInterest(
     return waiting.flat();
   };
   // A declaration can arrive just before the update. The other replicas would then remove the backlog that only its consumer needs.
-  const isHeld = (await list()).length > 0 && (await holdMessages(api, stream, replicas));
+  const isExposed = (await list()).length > 0;
+  const isHeld = isExposed && (await holdMessages(api, stream, replicas));
   const disturbed = new Set<string>();
   try {
+    if (needsHold && isExposed && !isHeld) {
+      const text = `The temporary consumer that protects the backlog during that change could not be created. First stop the applications that declare consumers of ${stream}.`;
+      throw new BackupError('serverError', text);
+    }
     for (;;) {
       const waiting = await poll(replicate, {
         delayMs: groupPollIntervalMs,
@@ -68,7 +75,7 @@ export async function returnToInterest(
     }
   } finally {
     // If this fails, the server deletes that consumer after a few minutes.
-    if (isHeld) await api.deleteConsumer(stream, holderName).catch(() => undefined);
+    if (isExposed) await api.deleteConsumer(stream, holderName).catch(() => undefined);
   }
 }
 

@@ -81,7 +81,8 @@ export class TemporaryLimits {
       if (limits.some(({ field }) => field === 'retention')) {
         await assertConsumersExist(api, upload, signal);
         await assertConsumersReplicated(api, upload, signal);
-        nextSteps = await returnToInterest(api, config, (retention) => update({ retention }), signal);
+        const needsHold = upload.method?.ephemeralReplicas !== undefined;
+        nextSteps = await returnToInterest(api, config, (retention) => update({ retention }), signal, needsHold);
       } else await update({});
       await this.operation?.end();
       return { differences: [], ...(nextSteps.length > 0 && { nextSteps }) };
