@@ -30,6 +30,32 @@ describe('a followed interest stream on a cluster of nats-server 2.12.15', () =>
   });
 });
 
+describe('the restore request for a replicated sourcing stream on nats-server 2.12.15', () => {
+  const site = useSwapSite('2.12.15', 3);
+
+  it('crashes the chosen server if that is too slow to become the leader', async () => {
+    const slow = site.servers().findLast((server) => !server.log().includes('Self is new JetStream cluster metadata'));
+    assert.ok(slow);
+    await withClient(site.url(), async (nc, jsm) => {
+      await eventually(() => jsm.streams.add({ name: 'ORIGIN', num_replicas: 3 }));
+      await eventually(() => nc.jetstream().publish('ORIGIN'));
+      slow.signal('SIGSTOP');
+      // The cluster chooses a server at random, and only that server replies.
+      let name = '';
+      for (let isAnswered = true; isAnswered;) {
+        name += 'S';
+        const config = { name, sources: [{ name: 'ORIGIN' }], num_replicas: 3, storage: 'file' };
+        const reply = nc.request(`$JS.API.STREAM.RESTORE.${name}`, JSON.stringify({ config }), { timeout: 3000 });
+        isAnswered = await reply.then(Boolean, () => false);
+      }
+      const quickly = await nc.jetstreamManager({ timeout: 2000 });
+      await eventually(async () => assert.equal((await quickly.streams.info(name)).state.messages, 1));
+      slow.signal('SIGCONT');
+    });
+    await eventually(() => assert.match(slow.log(), /panic: [^]*applyStreamEntries/));
+  });
+});
+
 describe('a followed work queue on a cluster of nats-server 2.12.15', () => {
   const site = useSwapSite('2.12.15', 3);
 

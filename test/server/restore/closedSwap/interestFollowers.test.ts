@@ -15,7 +15,7 @@ const followers = [1, 2, 3].flatMap((id) => [
   { name: `MIRROR${id}`, mirror: origin },
 ]);
 
-/** Reads a consumer once it has all its messages. A replica whose catch-up has stalled counts none yet (`streamNumPending`). */
+/** Reads a consumer once it has all its messages. A replica whose catch-up has stalled counts none for 5 s. */
 async function drainBacklog(url: string, stream: string, name: string, count: number): Promise<string[]> {
   await withClient(url, (_, jsm) =>
     eventually(async () => assert.equal((await jsm.consumers.info(stream, name)).num_pending, count, name)),
@@ -71,19 +71,17 @@ for (const version of ['2.12.15', newestV1Version, newestVersion])
           await site.run(0, 'restore', ...(operation === 'replace' ? ['--existing', 'replace'] : []), ...selection);
           await awaitCopies(backlog.length + newer.length);
           if (replicas === 1) await site.restart();
-          const findLoss = async ({ name }: { name: string }) => {
+          const check = async ({ name }: { name: string }) => {
             if (replicas > 1)
               await connect(async (nc) => {
                 await moveLeader(nc, 'STREAM', name);
                 await moveLeader(nc, 'CONSUMER', `${name}.worker`);
               });
             assert.equal(await connect(async (_, jsm) => (await jsm.streams.info(name)).config.retention), 'interest');
-            const received = await drainConsumer(site.url(), name, 'worker');
-            return [...backlog, ...newer].flatMap((payload) =>
-              received.includes(payload) ? [] : `${name} lost ${payload}`,
-            );
+            const expected = [...backlog, ...newer];
+            assert.deepEqual(await drainBacklog(site.url(), name, 'worker', expected.length), expected, name);
           };
-          assert.deepEqual((await Promise.all(followers.map(findLoss))).flat(), []);
+          await Promise.all(followers.map(check));
         });
     });
 
