@@ -120,6 +120,12 @@ export { assessDrift, listUnsavedConsumers, toDriftResult } from './jobs/configu
 export type { BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
 export type { BackupComparison, CompareBackupsRequest } from './jobs/configuration/compare/compareBackups';
 export type { CompareConfigurationRequest, LiveComparison } from './jobs/configuration/compare/compareLive';
+export {
+  mayNeedUpdate,
+  summarizeDifferences,
+  unknownDifferences,
+  type StreamDifferences,
+} from './jobs/configuration/compare/summarizeDifferences';
 export type { NamedConfiguration } from './jobs/configuration/read/liveAccount';
 export { readServerDefaults } from './jobs/configuration/compare/readServerDefaults';
 export {

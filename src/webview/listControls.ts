@@ -6,16 +6,34 @@ export function createListControls(send: (message: ListMessage) => void): Compon
   const query = element('input', { type: 'text', spellcheck: 'false' });
   const onlyWarnings = element('input', { type: 'checkbox' });
   const onlyWarningsText = element('span');
+  const onlyDifferences = element('input', { type: 'checkbox' });
+  const onlyDifferencesText = element('span');
   const range = element('span', { class: 'range', role: 'status' });
   const previous = element('button', { class: 'secondary' });
   const next = element('button', { class: 'secondary' });
   const onlyWarningsLabel = element('label', {}, onlyWarnings, onlyWarningsText);
-  const root = element('div', { class: 'list-controls' }, query, onlyWarningsLabel, range, previous, next);
+  const onlyDifferencesLabel = element('label', {}, onlyDifferences, onlyDifferencesText);
+  const root = element(
+    'div',
+    { class: 'list-controls' },
+    query,
+    onlyWarningsLabel,
+    onlyDifferencesLabel,
+    range,
+    previous,
+    next,
+  );
   let currentPage = 0;
 
   const showPage = (page: number) =>
-    send({ kind: 'list', query: query.value, hasOnlyWarnings: onlyWarnings.checked, page });
-  for (const input of [query, onlyWarnings]) input.addEventListener('input', () => showPage(0));
+    send({
+      kind: 'list',
+      query: query.value,
+      hasOnlyWarnings: onlyWarnings.checked,
+      hasOnlyDifferences: onlyDifferences.checked,
+      page,
+    });
+  for (const input of [query, onlyWarnings, onlyDifferences]) input.addEventListener('input', () => showPage(0));
   previous.addEventListener('click', () => showPage(currentPage - 1));
   next.addEventListener('click', () => showPage(currentPage + 1));
 
@@ -30,6 +48,9 @@ export function createListControls(send: (message: ListMessage) => void): Compon
       query.placeholder = query.ariaLabel = labels.query;
       onlyWarnings.checked = view.hasOnlyWarnings;
       setText(onlyWarningsText, labels.onlyWarnings);
+      onlyDifferencesLabel.hidden = view.onlyDifferences === undefined;
+      onlyDifferences.checked = view.onlyDifferences?.isChecked === true;
+      setText(onlyDifferencesText, view.onlyDifferences?.label ?? '');
       setText(range, labels.range);
       setText(previous, labels.previous);
       setText(next, labels.next);

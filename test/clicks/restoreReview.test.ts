@@ -8,6 +8,7 @@ import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { createSampleStreams, deleteStream, readStream, withClient } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
+import { locatePageButton } from '../support/vscode/pages/locatePageButton';
 import type { VscodeOptions } from '../support/vscode/servedVscode';
 
 describe('the restore review screen', () => {
@@ -129,6 +130,39 @@ describe('the restore review screen', () => {
     await vscode.waitForNotification(/Restored EU into shop: 2 messages/);
     const [first, , third] = (await readStream(url, 'ORDERS')).messages;
     assert.deepEqual((await readStream(url, 'EU')).messages, [first, third]);
+  });
+
+  it('finds the streams that differ, opens a diff by keyboard, and plans the streams that it counts', async () => {
+    await createSampleStreams(url);
+    await withClient(url, async (_, jsm) => {
+      for (let index = 1; index <= 8; index += 1) await jsm.streams.add({ name: `SHOP_${index}` });
+    });
+    await backUp();
+    await withClient(url, async (_, jsm) => {
+      await jsm.streams.update('EVENTS', { max_msgs: 900, description: 'Changed' });
+      await jsm.consumers.delete('ORDERS', 'DISPATCH');
+      await jsm.consumers.add('SHOP_2', { durable_name: 'AUDIT', ack_policy: AckPolicy.Explicit });
+    });
+    const vscode = await openReview();
+    const { review, page } = vscode;
+    await review.row('KV_settings').getByText('Same configuration').waitFor();
+    await vscode.screenshotInBothThemes('review-differences');
+    await review.choose('All streams', 'Update configurations only');
+    await review.waitFor(/changes to 2 streams.*nothing to update in 9 streams/);
+    await review.frame.getByLabel('Only with differences (3)').press('Space');
+    await review.waitFor(/1–3 of 3.*2 fields differ.*1 consumer missing.*1 extra consumer/);
+
+    await review.frame.getByLabel('Action for EVENTS').press('Tab');
+    await review.button('2 fields differ (diff of EVENTS)').and(review.frame.locator(':focus')).waitFor();
+    await vscode.screenshot('review-differences-filtered');
+    await page.keyboard.press('Enter');
+    await page.getByRole('tab', { name: /^stream_EVENTS\.json \(live in shop\)/ }).waitFor();
+    await page.locator('.monaco-diff-editor').getByText('"Changed"').waitFor();
+    await vscode.screenshot('review-differences-diff');
+    await page.getByRole('tab', { name: /^Restore into/ }).click();
+    await review.press('Preview Changes');
+    await locatePageButton(vscode, 'Apply (2)').waitFor();
+    await vscode.screenshot('review-differences-plan');
   });
 
   it('shows names that contain HTML or invisible characters as text', async () => {

@@ -9,9 +9,11 @@ export type ListState = Omit<ListMessage, 'kind'>;
 export const unfilteredList: ListState = { query: '', hasOnlyWarnings: false, page: 0 };
 
 /** Validates the fields of a `list` message. Returns undefined if the page could not have sent them. */
-export function parseListMessage({ query, hasOnlyWarnings, page }: Record<string, unknown>): ListMessage | undefined {
+export function parseListMessage(message: Record<string, unknown>): ListMessage | undefined {
+  const { query, hasOnlyWarnings, page } = message;
   const isValid = typeof query === 'string' && typeof hasOnlyWarnings === 'boolean' && isInteger(page);
-  return isValid ? { kind: 'list', query, hasOnlyWarnings, page } : undefined;
+  const hasOnlyDifferences = message['hasOnlyDifferences'] === true;
+  return isValid ? { kind: 'list', query, hasOnlyWarnings, hasOnlyDifferences, page } : undefined;
 }
 
 export function isInteger(value: unknown): value is number {

@@ -2,6 +2,8 @@
 export interface ListView {
   query: string;
   hasOnlyWarnings: boolean;
+  /** The checkbox for streams that differ from their backup. Undefined if the list has none. */
+  onlyDifferences?: { label: string; isChecked: boolean } | undefined;
   page: number;
   pageCount: number;
   labels: Record<'query' | 'onlyWarnings' | 'previous' | 'next' | 'range', string>;
@@ -11,5 +13,6 @@ export interface ListMessage {
   kind: 'list';
   query: string;
   hasOnlyWarnings: boolean;
+  hasOnlyDifferences?: boolean;
   page: number;
 }

@@ -59,6 +59,8 @@ export interface RowView {
   newName: string;
   action: { label: string; value: string; options: Option[] };
   cells: Cell[];
+  /** The second line of the first cell. Undefined if there is no existing stream to compare. */
+  comparison?: ComparisonView | undefined;
   notes: Note[];
   /** Whether the previous notes stay, dimmed, so that the fields below them do not move while the user types. */
   areNotesOutdated?: boolean;
@@ -73,6 +75,14 @@ export interface Cell {
   text: string;
   tooltip?: string;
   isWarning?: boolean;
+}
+
+/** How the configuration of an existing stream and its consumers differs from the backup. */
+export interface ComparisonView {
+  text: string;
+  tooltip: string;
+  /** The accessible name of the link `compare`. Undefined if the text is not a link. */
+  linkLabel?: string | undefined;
 }
 
 export interface Option {

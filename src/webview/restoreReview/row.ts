@@ -1,6 +1,15 @@
 import { bindNotes } from '../notes';
 import { createList, element, setText, type Component } from '../page';
-import type { Cell, FieldView, Option, ReviewMessage, RowAction, RowId, RowView } from '../protocol/restoreReview';
+import type {
+  Cell,
+  ComparisonView,
+  FieldView,
+  Option,
+  ReviewMessage,
+  RowAction,
+  RowId,
+  RowView,
+} from '../protocol/restoreReview';
 
 type Send = (message: ReviewMessage) => void;
 
@@ -11,6 +20,8 @@ export function createRow(row: RowId, columns: readonly string[], send: Send): C
   const select = element('select');
   const toggle = element('button', { class: 'link toggle', 'aria-controls': `details-${row}` });
   const cells = columns.slice(2).map(createCell);
+  const comparison = createComparison(() => send({ kind: 'link', row, link: 'compare' }));
+  cells[0]?.root.append(comparison.root);
   const notes = element('ul', { class: 'notes', hidden: '' });
   const fields = element('div', { class: 'fields', role: 'group' });
   const links = element('div', { class: 'links' });
@@ -60,6 +71,7 @@ export function createRow(row: RowId, columns: readonly string[], send: Send): C
       for (const each of [toggle, fields]) each.setAttribute('aria-label', view.toggle?.label ?? '');
       toggle.setAttribute('aria-expanded', String(view.toggle?.isExpanded === true));
       for (const [index, cell] of cells.entries()) cell.update(view.cells[index] ?? { text: '' });
+      comparison.update(view.comparison);
       notes.ariaBusy = String(view.areNotesOutdated === true);
       if (!view.areNotesOutdated) setNotes(view.notes);
       setFields(view.fields);
@@ -82,6 +94,28 @@ function createCell(heading: string): Component<Cell> {
       root.title = view.tooltip ?? '';
       root.classList.toggle('cost', view.isWarning === true);
       root.classList.toggle('empty', view.text === '');
+    },
+  };
+}
+
+/** Creates the line with a stream's differences. Its link keeps the focus while a comparison changes its text. */
+function createComparison(openDiff: () => void): Component<ComparisonView | undefined> {
+  const text = element('span', { class: 'detail' });
+  const link = element('button', { class: 'link' });
+  const root = element('div', { class: 'comparison' }, text, link);
+  link.addEventListener('click', openDiff);
+  return {
+    root,
+    update(view) {
+      root.hidden = view === undefined;
+      if (view === undefined) return;
+      const isLink = view.linkLabel !== undefined;
+      text.hidden = isLink;
+      link.hidden = !isLink;
+      link.ariaLabel = view.linkLabel ?? null;
+      setText(text, isLink ? '' : view.text);
+      setText(link, isLink ? view.text : '');
+      text.title = link.title = view.tooltip;
     },
   };
 }

@@ -200,6 +200,18 @@ describe('interactive configuration commands', () => {
       assert.equal((await sample.readOrders()).config.max_msgs, 100);
     });
 
+    it('updates the row of a stream whose diff turns out to be empty', async () => {
+      const running = prompts.run('restoreStream', { context, source });
+      const review = await prompts.review('Restore ORDERS into prompted');
+      await eventually(() => assert.equal(review.row('ORDERS').comparison?.text, '1 field differs'));
+      await sample.updateOrders({ max_msgs: -1 });
+      review.follow('ORDERS', 'compare');
+      await prompts.notification(/ORDERS and its durable consumers are configured as in the backup/);
+      assert.equal(review.row('ORDERS').comparison?.text, 'Same configuration');
+      review.dispose();
+      await running;
+    });
+
     it('leaves the messages unchanged if the user updates only the configuration', async () => {
       const running = prompts.run('restoreStream', { context, source });
       const review = await prompts.review('Restore ORDERS into prompted');

@@ -12,6 +12,10 @@ import {
   type CompareConfigurationRequest,
   type LiveComparison,
 } from '../../../src/engine/jobs/configuration/compare/compareLive';
+import {
+  mayNeedUpdate,
+  summarizeDifferences,
+} from '../../../src/engine/jobs/configuration/compare/summarizeDifferences';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
@@ -217,6 +221,34 @@ eachServerTiered('configuration comparison', (server) => {
     const fileComparison = await compareTwoBackups(files[0] ?? { source: '' }, files[1] ?? { source: '' });
     assert.deepEqual(statesOf(fileComparison), ['EVENTS differs']);
     assert.ok(fileComparison.pairs[0]?.compared.changes.some(({ field }) => field === 'subjects'));
+  });
+
+  it('summarizes the differences of each stream, and does not count an extra consumer as an update', async () => {
+    const folder = await exportConfiguration();
+    await withClient(server().url, async (_, jsm) => {
+      await jsm.streams.update('ORDERS', { max_msgs: 900 });
+      await jsm.consumers.update('ORDERS', 'DISPATCH', { max_deliver: 9 });
+      await jsm.consumers.delete('ORDERS', 'NEW');
+      await jsm.consumers.add('EVENTS', { durable_name: 'AUDIT', ack_policy: AckPolicy.Explicit });
+      await jsm.streams.delete('KV_settings');
+    });
+    const streams = ['ORDERS', 'EVENTS', 'KV_settings'];
+    const found = [...summarizeDifferences(await compareWithLive(folder, { streams }), streams).values()];
+    const same = { fields: [], changedConsumers: [], missingConsumers: [], extraConsumers: [], problem: undefined };
+    assert.deepEqual(found, [
+      { ...same, fields: ['max_msgs'], changedConsumers: ['DISPATCH'], missingConsumers: ['NEW'] },
+      { ...same, extraConsumers: ['AUDIT'] },
+      { ...same, problem: 'The configuration of KV_settings was not found on the server.' },
+    ]);
+    assert.deepEqual(found.map(mayNeedUpdate), [true, false, true]);
+  });
+
+  it('does not summarize a stream as equal if its archive exceeds the limit @quick', async () => {
+    const folder = temp('cli');
+    await runNatsCliOrThrow(['--server', server().url, 'backup', 'stream', 'ORDERS', folder]);
+    const comparison = await compareWithLive(folder, { maxArchiveBytes: 100 });
+    assert.deepEqual(statesOf(comparison), ['ORDERS same']);
+    assert.match(summarizeDifferences(comparison, ['ORDERS']).get('ORDERS')?.problem ?? '', /too large/);
   });
 
   it('reads a NATS CLI backup folder, including the consumers in its archive', async () => {

@@ -65,9 +65,9 @@ export class ScriptedReview {
   }
 
   follow(stream: string, link: LinkName): void {
-    const { id, links } = this.row(stream);
+    const { id, links, comparison } = this.row(stream);
     assert.ok(
-      links.some(({ name }) => name === link),
+      link === 'compare' ? comparison?.linkLabel : links.some(({ name }) => name === link),
       `${stream} has no link ${link}`,
     );
     this.send({ kind: 'link', row: id, link });

@@ -4,6 +4,7 @@ import type { StreamRepair, PlannedStream, RestorePlan, StreamConfig } from '../
 import { buildReviewView } from '../../../src/extension/commands/restore/review/buildReviewView';
 import type { BatchRequest } from '../../../src/extension/commands/restore/review/planBatches';
 import { RestoreReview } from '../../../src/extension/commands/restore/review/restoreReview';
+import type { ComparingEngine } from '../../../src/extension/commands/restore/review/reviewComparisons';
 import type { RestorePreset } from '../../../src/extension/commands/restore/review/reviewRow';
 import type { FieldName, RowId } from '../../../src/webview/protocol/restoreReview';
 import { eventually } from '../../support/eventually';
@@ -20,6 +21,8 @@ interface Scenario {
   lost?: ReadonlyMap<string, StreamRepair>;
   /** The repair plan that a refresh finds. */
   repairs?: StreamRepair[];
+  /** The comparison of configurations. Default: it stays pending. */
+  compare?: ComparingEngine['compare'];
   /** Changes the planned stream that the stand-in for the engine returns. */
   adjust?: (name: string, request: BatchRequest) => Partial<PlannedStream>;
 }
@@ -27,7 +30,17 @@ interface Scenario {
 /** Opens a review whose engine records its requests, and plans every stream as requested. */
 export function openReview(
   streams: (string | StreamConfig)[],
-  { existing = [], live = {}, preset = {}, lost, repairs, adjust, unchanged, isStandalone = false }: Scenario = {},
+  {
+    existing = [],
+    live = {},
+    preset = {},
+    lost,
+    repairs,
+    adjust,
+    unchanged,
+    compare,
+    isStandalone = false,
+  }: Scenario = {},
 ) {
   const configs = streams.map((each) => (typeof each === 'string' ? { name: each, subjects: [`in.${each}`] } : each));
   const from = { source: '/backups/today', name: 'the backup of today' };
@@ -69,6 +82,7 @@ export function openReview(
     readTarget: () => Promise.resolve(readTarget()),
     findUnchanged: (compared) =>
       Promise.resolve(compared.map(({ stream }) => stream).filter((name) => unchanged?.has(name))),
+    compare: compare ?? (() => new Promise(() => undefined)),
     onChange: () => undefined,
   });
   return {

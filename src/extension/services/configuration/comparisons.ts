@@ -35,6 +35,9 @@ import type { ConfigurationFolders } from './configurationFolders';
 /** The files that a diff with the server shows, and their target. */
 type ApplicableDiff = Omit<ContextRequest<ConfigurationRequest>, 'updateStreams'>;
 
+/** Total size of the archives that a background comparison reads. A backup of the NATS CLI has its consumers only there. */
+const maxBackgroundArchiveBytes = 64 * 2 ** 20;
+
 /** Compares configurations while showing progress, and opens the differences as diffs. */
 export class Comparisons implements Disposable {
   private readonly owned = new Disposables();
@@ -71,13 +74,24 @@ export class Comparisons implements Disposable {
     token?: CancellationToken,
     shouldOpenDiffs = true,
   ): Promise<LiveComparison> {
-    const { context, ...rest } = compared;
-    const root = this.folders.findRoot(rest.source);
-    const request = { ...rest, ...(root && { root }), settings: await this.resolve(context) };
-    const title = t('Comparing configuration with {0}', context);
+    const request = await this.buildLiveRequest(compared);
+    const title = t('Comparing configuration with {0}', compared.context);
     const comparison = await this.runner.run(title, (ctx) => compareConfiguration(request, ctx), token);
     if (shouldOpenDiffs) await this.openLiveDiffs(compared, comparison);
     return comparison;
+  }
+
+  /**
+   * Compares a backup with the server in the background, without progress and without reading large archives.
+   *
+   * @throws BackupError if nothing can be compared.
+   */
+  async compareSilently(
+    compared: ContextRequest<CompareConfigurationRequest>,
+    token: CancellationToken,
+  ): Promise<LiveComparison> {
+    const request = { ...(await this.buildLiveRequest(compared)), maxArchiveBytes: maxBackgroundArchiveBytes };
+    return await this.runner.runSilently((ctx) => compareConfiguration(request, ctx), token);
   }
 
   /**
@@ -155,6 +169,14 @@ export class Comparisons implements Disposable {
 
   dispose(): void {
     this.owned.dispose();
+  }
+
+  private async buildLiveRequest({
+    context,
+    ...rest
+  }: ContextRequest<CompareConfigurationRequest>): Promise<CompareConfigurationRequest> {
+    const root = this.folders.findRoot(rest.source);
+    return { ...rest, ...(root && { root }), settings: await this.resolve(context) };
   }
 
   private updateContextKey(): void {

@@ -45,6 +45,8 @@ export interface ConfigurationSourceRequest extends SourceSelection, StreamHintR
   also?: SourceSelection[];
   /** Overrides for the source's stream configurations. */
   overrides?: RestoreOverrides;
+  /** Total size in bytes of the archives to read in a single source. Each further archive is a problem. Default: no limit. */
+  maxArchiveBytes?: number;
 }
 
 const maxConcurrentArchives = 2;
@@ -153,17 +155,17 @@ function commonAncestor([first = '', ...others]: readonly string[]): string {
 }
 
 async function readSingleSource(
-  request: SourceSelection,
+  request: ConfigurationSourceRequest,
   hints: StreamHints,
   ctx: OperationContext,
 ): Promise<ConfigurationSource> {
   const backup = openBackup(request.source);
-  return await backup.use(() => readOpenedSource(backup, request.streams, hints, ctx)).finally(() => backup.release());
+  return await backup.use(() => readOpenedSource(backup, request, hints, ctx)).finally(() => backup.release());
 }
 
 async function readOpenedSource(
   backup: OpenedBackup,
-  streams: string[] | undefined,
+  { streams, maxArchiveBytes = Infinity }: ConfigurationSourceRequest,
   hints: StreamHints,
   ctx: OperationContext,
 ): Promise<ConfigurationSource> {
@@ -172,7 +174,9 @@ async function readOpenedSource(
     ({ stream, configurationKnown }) => streams === undefined || !configurationKnown || streams.includes(stream),
   );
   if (selected.length === 0) return source;
-  const read = await readArchives(selected, backup, ctx);
+  const skipped = findArchivesAboveLimit(selected, maxArchiveBytes);
+  const fitting = selected.filter((archive) => !skipped.has(archive));
+  const read = [...(await readArchives(fitting, backup, ctx)), ...[...skipped].map(skipArchive)];
   const { configurations, problems } = await deduplicateConfigurations([
     ...source.configurations,
     ...read.flatMap(({ found }) => found),
@@ -188,6 +192,20 @@ async function readOpenedSource(
 interface ArchiveConfigurations {
   found: FoundConfiguration[];
   problems: ConfigurationProblem[];
+}
+
+/** Returns the largest archives, without which the others fit within the limit. */
+function findArchivesAboveLimit(
+  archives: readonly ConfigurationArchive[],
+  maxBytes: number,
+): Set<ConfigurationArchive> {
+  let total = 0;
+  return new Set(archives.toSorted((a, b) => a.bytes - b.bytes).filter(({ bytes }) => (total += bytes) > maxBytes));
+}
+
+function skipArchive({ path: file, stream }: ConfigurationArchive): ArchiveConfigurations {
+  const text = `The consumers of ${stream} are only in its archive, which is too large to read in the background.`;
+  return { found: [], problems: [{ file, stream, error: new BackupError('limitExceeded', text) }] };
 }
 
 async function readArchives(

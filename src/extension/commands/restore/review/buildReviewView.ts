@@ -3,10 +3,12 @@ import {
   describeKnownServer,
   describeOwnNameChange,
   isLongRestore,
+  mayNeedUpdate,
   mayRemoveMessages,
   type PlannedStream,
 } from '../../../../engine';
-import { formatBytes } from '../../../../engine/helpers';
+import { formatBytes, groupBy, groupDigits } from '../../../../engine/helpers';
+import type { ListView } from '../../../../webview/protocol/list';
 import type { Note } from '../../../../webview/protocol/note';
 import type { ReviewView, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
 import { countOf, formatFirstNames, formatStreamNameOrCount, joinNames, joinWithAnd } from '../../../ui/format';
@@ -14,12 +16,13 @@ import { t } from '../../../ui/l10n';
 import { paginate } from '../../../ui/listView';
 import { createNote, toDisplayText } from '../../../ui/texts/displayText';
 import { arrangeNotes } from './arrangeNotes';
+import { mayDiffer } from './describeDifferences';
 import { describeFields } from './describeFields';
 import { describeRow } from './describeRow';
 import { sharedFields } from './parseReviewMessage';
 import type { RowChoice } from './readChoices';
 import { isRestorable, type RestoreReview } from './restoreReview';
-import { isSkippedAsUnchanged, isUpload, listActions } from './reviewRow';
+import { isComparable, isSkippedAsUnchanged, isUpload, listActions } from './reviewRow';
 
 /** Number of streams on one page. */
 const pageSize = 50;
@@ -36,6 +39,7 @@ export function buildReviewView(review: RestoreReview): ReviewView {
   const query = list.query.trim().toLowerCase();
   const matching = listed
     .filter(({ choice }) => choice.row.stream.toLowerCase().includes(query))
+    .filter(({ choice }) => !list.hasOnlyDifferences || mayDiffer(review, choice.row))
     // An expanded row stays, because it has no warnings while the user edits it.
     .filter(({ choice, hasWarnings }) => !list.hasOnlyWarnings || hasWarnings || choice.row.isExpanded);
   const labels = { query: t('Find a stream'), onlyWarnings: t('Only with warnings or errors') };
@@ -88,11 +92,26 @@ export function buildReviewView(review: RestoreReview): ReviewView {
       t('Effect on consumers'),
     ],
     rows: [...(rows.length > 1 ? [describeAllRow(review)] : []), ...displayed.map((row) => describeRow(review, row))],
-    ...(rows.length > maxUnsearchedRows && { list: listView }),
+    ...(rows.length > maxUnsearchedRows && {
+      list: { ...listView, onlyDifferences: describeDifferenceFilter(review) },
+    }),
     ...summarizeReview(review),
     refreshLabel: t('Refresh'),
     isLocked: review.phase === 'confirming',
   };
+}
+
+/** Describes the filter for streams that differ. It has their number once every stream has been compared. */
+function describeDifferenceFilter(review: RestoreReview): ListView['onlyDifferences'] {
+  const isChecked = review.list.hasOnlyDifferences === true;
+  const rows = review.rows.filter((row) => isComparable(row, review.target.streams));
+  if (rows.length === 0 && !isChecked) return undefined;
+  const isComplete = rows.every((row) => {
+    const differences = review.comparisons.find(row);
+    return differences !== undefined && differences.problem === undefined;
+  });
+  const count = groupDigits(rows.filter((row) => mayDiffer(review, row)).length);
+  return { label: isComplete ? t('Only with differences ({0})', count) : t('Only with differences'), isChecked };
 }
 
 /** Warns of a backup from a server with another name, even if nothing is planned yet. A repair has its own cautions. */
@@ -222,14 +241,17 @@ function describeObstacle(review: RestoreReview): string | undefined {
 function describePlan(review: RestoreReview): string {
   const planned = review.rows.flatMap((row) => review.planOf(row)?.planned ?? []);
   const restorable = planned.filter(({ action }) => action === 'restore' || action === 'replace');
-  const namesWith = (wanted: string) =>
-    review.choices.flatMap(({ row, action, name }) => (action === wanted && !isSkippedAsUnchanged(row) ? name : []));
+  const skipped = review.choices.filter(({ row, action }) => action === 'skip' && !isSkippedAsUnchanged(row));
+  const updates = groupBy(
+    review.choices.filter(({ action }) => action === 'update'),
+    ({ row }) => mayNeedUpdate(review.comparisons.find(row)),
+  );
   const replaced = restorable.filter(({ action }) => action === 'replace');
   const removals = replaced.flatMap(({ replaces }) => replaces?.lostMessages || []);
   const total = removals.reduce((sum, count) => sum + count, 0);
   // The row of a single stream has the figure, unless the search or the paging can hide that row.
   const needsTotal = removals.length > (review.rows.length > maxUnsearchedRows ? 0 : 1);
-  const about = (streams: readonly (string | PlannedStream)[], describe: (names: string) => string) =>
+  const about = (streams: readonly (string | { name: string })[], describe: (names: string) => string) =>
     streams.length === 0
       ? []
       : describe(formatStreamNameOrCount(streams.map((each) => (typeof each === 'string' ? each : each.name))));
@@ -265,12 +287,15 @@ function describePlan(review: RestoreReview): string {
       (names) => t('The backup has nothing to add to {0}.', names),
     ),
     restorable.length === 0 ? [] : describeUploads(restorable),
-    about(namesWith('update'), (names) => t('The configuration changes to {0} are shown in a separate plan.', names)),
+    about(updates.get(true) ?? [], (names) =>
+      t('The configuration changes to {0} are shown in a separate plan.', names),
+    ),
+    about(updates.get(false) ?? [], (names) => t('There is nothing to update in {0}.', names)),
     about(
       review.unchangedRows.map(({ stream }) => stream),
       (names) => t('{0} will be skipped as unchanged.', names),
     ),
-    about(namesWith('skip'), (names) => t('{0} will be skipped.', names)),
+    about(skipped, (names) => t('{0} will be skipped.', names)),
   ]
     .flat()
     .join(' ');

@@ -4,6 +4,7 @@ import type { Cell, RowAction, RowView } from '../../../../webview/protocol/rest
 import { countMerged, countOf, joinWithDots } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { sanitizeName } from '../../../ui/sanitize';
+import { describeDifferences } from './describeDifferences';
 import { describeRowFields } from './describeFields';
 import { createNote, toDisplayText } from '../../../ui/texts/displayText';
 import type { NotedRow } from './arrangeNotes';
@@ -31,6 +32,7 @@ export function describeRow(review: RestoreReview, { choice, notes }: NotedRow):
       { ...backup, tooltip: toDisplayText(joinWithDots(backup.tooltip, source)) },
       ...describeCosts(choice, planned),
     ],
+    comparison: describeDifferences(review, row),
     notes: [
       ...notes.map(({ severity, text }) => createNote(severity, text)),
       ...(isExpanded && hasSeveralSources ? [createNote('info', source)] : []),
@@ -131,10 +133,8 @@ function describeCosts({ action, request }: RowChoice, planned: PlannedStream | 
 }
 
 function listLinks(review: RestoreReview, { row, action }: RowChoice): RowView['links'] {
-  const { streams, unfinished } = review.target;
-  const existing = streams.get(row.stream);
+  const { unfinished } = review.target;
   const hasFiles = row.isExpanded && row.from.passing !== true && row.backedUp?.config !== undefined;
-  const canCompare = existing !== undefined && !existing.isLost && row.from.passing !== true;
   const isUnfinished = review.planOf(row)?.planned?.unfinished !== undefined || unfinished.has(targetOf(row));
   const otherBackups = (row.sources ?? []).flatMap(({ source, name }, index) =>
     source === row.from.source ? [] : { name: index, label: toDisplayText(t('Use {0}', name)) },
@@ -144,10 +144,6 @@ function listLinks(review: RestoreReview, { row, action }: RowChoice): RowView['
     ...(isUnfinished ? [{ name: 'resolveOperation' as const, label: t('Resolve Unfinished Operation…') }] : []),
     ...(review.planOf(row)?.planned?.steps?.some(({ kind }) => kind === 'deleteKey')
       ? [{ name: 'copyDeleteCommands' as const, label: t('Copy Delete Commands') }]
-      : []),
-    // A skipped row has no details to expand.
-    ...(canCompare && (row.isExpanded || action === 'update' || (action === 'skip' && review.rows.length === 1))
-      ? [{ name: 'compare' as const, label: t('Diff Configuration with Server') }]
       : []),
     ...(hasFiles && isUpload(action)
       ? [{ name: 'showConfiguration' as const, label: t('Show Configuration in Backup') }]

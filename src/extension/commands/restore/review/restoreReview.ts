@@ -11,10 +11,12 @@ import {
 import type { ReviewMessage, RowAction, RowId } from '../../../../webview/protocol/restoreReview';
 import { unfilteredList } from '../../../ui/listView';
 import { readChoices, type RowChoice } from './readChoices';
+import { ReviewComparisons, type ComparingEngine } from './reviewComparisons';
 import { ReviewPlanner, type PlanningEngine, type RowPlan } from './reviewPlanner';
 import {
   actionOf,
   configOf,
+  isComparable,
   isSkippedAsUnchanged,
   isUpload,
   listActions,
@@ -36,7 +38,7 @@ export interface ReviewTarget {
   repairs?: readonly StreamRepair[] | undefined;
 }
 
-export interface ReviewServices extends PlanningEngine {
+export interface ReviewServices extends PlanningEngine, ComparingEngine {
   readTarget(): Promise<ReviewTarget>;
   /** Returns the names of the rows' streams that equal their backups. */
   findUnchanged(rows: readonly ReviewRow[], signal: AbortSignal): Promise<string[]>;
@@ -57,6 +59,9 @@ export interface ApprovedRestore {
 /** Time in milliseconds without a keystroke after which an edited row is planned. */
 const typingDelayMs = 700;
 
+/** Maximum number of streams that are compared during the planning. The comparison of more would delay the plan. */
+const maxEarlyComparisons = 100;
+
 /** The state of the restore review screen. It does not depend on VS Code. */
 export class RestoreReview {
   /** Number that changes with every change to the choices or the plan. */
@@ -75,6 +80,7 @@ export class RestoreReview {
   /** The skipped streams that the last confirmation no longer found unchanged. */
   lateChanges: string[] = [];
   readonly planner: ReviewPlanner;
+  readonly comparisons: ReviewComparisons;
   private readonly closing = new AbortController();
   /** The repairs that have caused a refresh, as an action and a stream. None causes a second one. */
   private readonly overtakenRepairs = new Set<string>();
@@ -88,6 +94,11 @@ export class RestoreReview {
     readonly warnings: readonly string[] = [],
   ) {
     this.planner = new ReviewPlanner(services, () => this.onPlanned());
+    this.comparisons = new ReviewComparisons(
+      services,
+      () => this.listRowsToCompare(),
+      () => services.onChange(),
+    );
     this.replan(0);
   }
 
@@ -156,6 +167,7 @@ export class RestoreReview {
   /** Reads the server again and plans every row again. Never throws. */
   async refresh(): Promise<void> {
     if (this.phase !== 'editing') return;
+    this.comparisons.clear();
     this.setPhase('refreshing');
     await this.planner.clear();
     try {
@@ -232,6 +244,7 @@ export class RestoreReview {
   async close(): Promise<void> {
     this.phase = 'closed';
     this.closing.abort();
+    this.comparisons.clear();
     await this.planner.clear();
   }
 
@@ -259,6 +272,13 @@ export class RestoreReview {
     if (this.phase !== 'editing') return;
     const requests = this.choices.flatMap(({ request }) => request ?? []);
     this.planner.update(requests, delayMs, (planned) => !this.freesSubjects(planned));
+    this.comparisons.update();
+  }
+
+  private listRowsToCompare(): ReviewRow[] {
+    if (this.phase === 'refreshing') return [];
+    const rows = this.rows.filter((row) => isComparable(row, this.target.streams));
+    return rows.length > maxEarlyComparisons && this.planner.pendingCount > 0 ? [] : rows;
   }
 
   /** Returns whether a replace changes the subjects of the existing stream, which another row may then use. */

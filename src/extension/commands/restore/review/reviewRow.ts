@@ -116,6 +116,12 @@ export function isSkippedAsUnchanged({ skipsIfUnchanged, isUnchanged, typed }: R
   return skipsIfUnchanged === true && isUnchanged === true && !Object.entries(typed).some(isEdited);
 }
 
+/** Returns whether a row shows how its existing stream's configuration differs from the backup. */
+export function isComparable(row: ReviewRow, existing: ExistingStreams): boolean {
+  const found = existing.get(row.stream);
+  return found !== undefined && !found.isLost && targetOf(row) === row.stream && !isSkippedAsUnchanged(row);
+}
+
 /** Returns whether an action sends the backup's messages, and therefore needs a plan. */
 export function isUpload(action: RowAction): boolean {
   return action !== 'skip' && action !== 'update';

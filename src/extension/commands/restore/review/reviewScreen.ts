@@ -4,6 +4,7 @@ import {
   findUnchangedStreams,
   isBackupError,
   listUploadsOfPlainRestores,
+  summarizeDifferences,
   type Catalog,
   type PlanRequest,
   type RestorePlan,
@@ -16,6 +17,7 @@ import { groupBy, onAbort, withOptionNames } from '../../../../engine/helpers';
 import type { LinkName, RowAction } from '../../../../webview/protocol/restoreReview';
 import { commandId } from '../../../ids';
 import type { BackupSets } from '../../../services/backups/backupSets';
+import type { Comparisons } from '../../../services/configuration/comparisons';
 import { isDisposableContext } from '../../../services/disposableContexts';
 import { backupUri } from '../../../services/documents/uris';
 import type { ContextRequest } from '../../../services/runs/runner';
@@ -76,6 +78,7 @@ export class ReviewScreen {
     private readonly contexts: ContextPrompts,
     private readonly keys: EncryptionKeys,
     private readonly notifier: Notifier,
+    private readonly comparisons: Comparisons,
   ) {}
 
   /**
@@ -106,6 +109,10 @@ export class ReviewScreen {
       plan: (batch, signal) => this.plan({ ...batch, context, source: backups.open(batch) }, signal),
       discard: discardRestorePlan,
       findUnchanged: (compared, signal) => this.findUnchanged(context, compared, backups, signal),
+      compare: (source, streams, signal) =>
+        withToken(signal, async (token) =>
+          summarizeDifferences(await this.comparisons.compareSilently({ context, source, streams }, token), streams),
+        ),
       readTarget: async () => {
         // The user may have repaired the backup too.
         backups.reload();
@@ -129,6 +136,8 @@ export class ReviewScreen {
       },
       onClose: () => {
         isOpen = false;
+        // A restore may need the comparison's connection.
+        review.comparisons.clear();
         settle(undefined);
       },
     });
@@ -169,10 +178,24 @@ export class ReviewScreen {
         row &&
         (typeof link === 'number'
           ? this.switchBackup(review, backups, row, row.sources?.[link])
-          : followLink(review, row, link));
+          : link === 'compare'
+            ? this.openDiff(review, row)
+            : followLink(review, row, link));
       followed?.catch((error) => this.notifier.error('restoreStream', error));
     }
     return undefined;
+  }
+
+  /** Opens a row's diff. Its comparison is newer and may be more complete, so the row shows that result too. */
+  private async openDiff(review: RestoreReview, { stream, from: { source } }: ReviewRow): Promise<void> {
+    const streams = [stream];
+    const comparison = await this.comparisons.compareWithLive({ context: review.context, source, streams });
+    const differences = summarizeDifferences(comparison, streams);
+    review.comparisons.record(source, differences);
+    const problem = differences.get(stream)?.problem;
+    if (problem !== undefined) this.notifier.warn(t('Some items could not be compared. {0}', problem));
+    else if (comparison.pairs.every(({ compared }) => compared.state === 'same'))
+      this.notifier.info(t('{0} and its durable consumers are configured as in the backup.', stream));
   }
 
   /** Gives the rows the backups and offers of a new repair plan. A backup that the user has chosen is kept. */
@@ -301,12 +324,10 @@ function ignoreDeniedListing(error: unknown): StreamListing {
   throw error;
 }
 
-async function followLink(review: RestoreReview, row: ReviewRow, link: LinkName) {
+async function followLink(review: RestoreReview, row: ReviewRow, link: Exclude<LinkName, 'compare' | number>) {
   const { stream } = row;
   const { source } = row.from;
-  if (link === 'compare') {
-    await commands.executeCommand(commandId('compareWithLive'), { context: review.context, source, streams: [stream] });
-  } else if (link === 'copyDeleteCommands') {
+  if (link === 'copyDeleteCommands') {
     await copyDeleteCommands(review.planOf(row)?.planned?.steps ?? [], review.context);
   } else if (link === 'showConfiguration') {
     await window.showTextDocument(backupUri({ source, stream }, t('backup')), { viewColumn: ViewColumn.Beside });
