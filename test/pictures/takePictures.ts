@@ -102,7 +102,7 @@ async function showLoss(vscode: VscodePage, cluster: Cluster): Promise<void> {
   await vscode.openContainer('JetStream');
   await vscode.treeRow('Contexts', /^shop3 streams lost data/);
   await (await vscode.treeRow('Contexts', /^Restore Lost Streams/)).click();
-  await vscode.review.waitFor(/3 streams will be restored/);
+  await vscode.review.waitFor(/2 consumers missing.*3 streams will be restored/);
 }
 
 /** Shows a month of generated nightly backups, with one failed run and weekly drills. */
