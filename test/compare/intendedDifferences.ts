@@ -20,43 +20,6 @@ export function isIntended(release: string, title: string, fault: string, differ
 
 export const intendedDifferences: readonly IntendedDifference[] = [
   {
-    releases: ['0.7.0'],
-    title: /^(an edited copy|an invalid copy|saved info), (?!no \.json file)/,
-    fault: /exits with 3 instead of 0|no longer creates \w+ ORDERS_DEV$/,
-    sentence:
-      'If a folder has a `.conf` file and a `.json` file that define the same stream or consumer differently, keep only one of them. That is now an error.',
-  },
-  {
-    releases: ['0.7.0'],
-    title: /^(an edited copy, saved info in .*no comment|an equal copy, saved info in .* a \w+ comment)$/,
-    fault: /changes \w+ ORDERS_DEV$|exits with 3 instead of 0|no longer creates \w+ ORDERS_DEV$/,
-    sentence: 'A `.conf` file takes precedence over saved stream info.',
-  },
-  {
-    releases: ['0.7.0'],
-    title: /^another item, .*no comment$/,
-    fault: /also creates \w+ RETURNS|no longer names/,
-    sentence: '`orders.conf` is now read if `orders.json` defines something else.',
-  },
-  {
-    releases: ['0.7.0'],
-    title: /^another item, .* a \w+ comment$/,
-    fault: /exits with 3 instead of 0/,
-    sentence: '`orders.conf` is now read if `orders.json` defines something else.',
-  },
-  {
-    releases: ['0.7.0'],
-    title: /^a template .*, no \.json file/,
-    fault: /exits with 0 instead|no longer creates (?!stream BASE)/,
-    sentence: 'are skipped even if they start with a comment or have no `.json` file.',
-  },
-  {
-    releases: ['0.7.0'],
-    title: /^a template of (sed|CMake) for the whole name, its \.json file/,
-    fault: /no longer names/,
-    sentence: 'name each template that they skip, except an obvious one next to its `.json` file.',
-  },
-  {
     releases: ['0.8.0'],
     // The rollback has no room here. 0.8.0 then removed the record, although the stream lacked the safety backup's messages.
     title: /, merge, just enough streams, a killed replace, /,
