@@ -106,6 +106,15 @@ export interface StoredPrecaution {
   recordedAt: number;
 }
 
+/** A location with two sets of the replicated interest stream ORDERS. The sample of the second has `short_leader`, and fewer messages. */
+export interface StoredShortLeader {
+  path: string;
+  /** Folder names of the two sets, oldest first. */
+  sets: [string, string];
+  /** Time shortly after the last backup, in Unix milliseconds. */
+  recordedAt: number;
+}
+
 /** A location with a backup of the stream ORDERS and of COPY, whose source got a marked start when both were restored. */
 export interface StoredAddedStart {
   path: string;
@@ -162,6 +171,7 @@ export interface FixtureRecord extends ServerContents {
   /** The repair found that the queue JOBS was recreated before the second set, which had only reported ORDERS. */
   interruptedLateRepair?: StoredInterruptedRepair;
   precaution?: StoredPrecaution;
+  shortLeader?: StoredShortLeader;
   addedStart?: StoredAddedStart;
   salvage?: StoredSalvage;
   operations?: StoredOperation[];

@@ -13,7 +13,14 @@ import { readServerConfigurations } from './serverConfigurations';
 import { writeEncryptedSet, writeIncrement, writeSafetyBackup, writeSet, writeTgz } from './writeBackups';
 import { writeConfigurationFolder, writeUndoFolders } from './writeConfigurations';
 import { writeAcceptedReset, writeEncryptedChain } from './writeHistories';
-import { writeAddedStart, writeOpenLoss, writeRepairedLoss, writeRewind, writeSalvage } from './writeIncidents';
+import {
+  writeAddedStart,
+  writeOpenLoss,
+  writeRepairedLoss,
+  writeRewind,
+  writeSalvage,
+  writeShortLeader,
+} from './writeIncidents';
 import { writeInterruptedRepairs } from './writeInterruptedRepairs';
 import { writeOperations } from './writeOperations';
 import { writeScheduleState } from './writeScheduleState';
@@ -53,6 +60,7 @@ export async function writeFixture(release: Release, { url, version }: NatsServe
     ...(hasAllItems && { loss: await writeOpenLoss(run, version), operations: await writeOperations(run, version) }),
     ...(hasAllItems && { repair: await writeRepairedLoss(run, version), rewind: await writeRewind(run, version) }),
     ...(hasAllItems && (await writeInterruptedRepairs(run, version))),
+    ...(hasAllItems && { shortLeader: await writeShortLeader(run, version) }),
     ...(hasArchiveV2(version) && { addedStart: await writeAddedStart(run, version) }),
   };
 

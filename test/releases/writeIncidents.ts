@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { finishRun } from '../support/engine/engineRun';
 import { eventually } from '../support/eventually';
+import { startCluster } from '../support/servers/cluster';
 import { withNatsServer } from '../support/servers/natsServer';
 import { damageStoredText } from '../support/streams/damageMessage';
+import { backlogs, createSplitQueue, startShortLeaderRelay } from '../support/streams/imitateShortLeader';
 import { deleteStream, readStream, withClient } from '../support/streams/sampleStreams';
 import {
   incidentContext,
@@ -14,6 +16,7 @@ import {
   type StoredRepair,
   type StoredRewind,
   type StoredSalvage,
+  type StoredShortLeader,
 } from './fixtureRecord';
 import type { FixtureRun } from './fixtureRun';
 import { appendMessages, backUp, createRewoundStream, repair, restore } from './incidentSteps';
@@ -123,4 +126,32 @@ export async function writeSalvage({ release, folder }: FixtureRun, version: str
     const stream = { ...intact, messages: intact.messages.filter(({ seq }) => seq !== 5) };
     return { path, backup, salvaged, stream, recordedAt: Date.now() };
   });
+}
+
+/** Writes the history that {@link StoredShortLeader} describes. */
+export async function writeShortLeader({ release, folder }: FixtureRun, version: string): Promise<StoredShortLeader> {
+  const path = `${incidentsFolderName}/short-leader`;
+  const location = join(folder, path);
+  const cluster = await startCluster({ version });
+  try {
+    await createSplitQueue(cluster.url, 'ORDERS', backlogs.reported);
+    // Both backups use the relay, which changes only the smaller backlog, so that they have the same address.
+    const relay = await startShortLeaderRelay(cluster.url);
+    try {
+      const earlier = await backUp(release, relay.url, location);
+      await withClient(cluster.url, async (_, jsm) => {
+        await jsm.streams.purge('ORDERS', { keep: backlogs.real });
+        await eventually(async () =>
+          assert.equal((await jsm.consumers.info('ORDERS', 'worker')).num_pending, backlogs.real),
+        );
+      });
+      const later = await backUp(release, relay.url, location);
+      assert.match(readFileSync(join(later, 'manifest.json'), 'utf8'), /"short_leader"/);
+      return { path, sets: [basename(earlier), basename(later)], recordedAt: Date.now() };
+    } finally {
+      await relay.cut();
+    }
+  } finally {
+    await cluster.stop();
+  }
 }

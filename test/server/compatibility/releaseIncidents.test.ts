@@ -54,7 +54,7 @@ describe('among the incidents of a release,', () => {
 
 function describeIncidents({ folder, record }: Fixture): void {
   const { commit, serverVersion, loss, repair, rewind, addedStart, salvage } = record;
-  const { interruptedRepair, interruptedLateRepair, precaution } = record;
+  const { interruptedRepair, interruptedLateRepair, precaution, shortLeader } = record;
   const version = findTestedPatchVersion(serverVersion);
 
   if (loss !== undefined) {
@@ -213,6 +213,24 @@ function describeIncidents({ folder, record }: Fixture): void {
       it('is not reported by status', async () => {
         const { status, notes } = await readStatus();
         assert.deepEqual([status, notes], ['ok', []]);
+      });
+    });
+  }
+
+  if (shortLeader !== undefined) {
+    describe(`a short leader in a manifest of ${commit} @quick`, () => {
+      const { pathOf, readStatus } = useLocation(folder, shortLeader);
+
+      it('keeps the earlier set from being pruned', async () => {
+        const planned = await planPruning({ folders: [pathOf()], rule: { keepLast: 1 }, now: shortLeader.recordedAt });
+        const { action, directory, why = '' } = planned.at(-1) ?? {};
+        assert.deepEqual([action, directory], ['keep', pathOf(shortLeader.sets[0])]);
+        assert.match(why, /from a leader that did not seem to lack messages/);
+      });
+
+      it('is not reported as a loss by status', async () => {
+        const { status, streams } = await readStatus();
+        assert.deepEqual([status, streams.filter(({ hasPartialLoss }) => hasPartialLoss)], ['ok', []]);
       });
     });
   }
