@@ -1,11 +1,15 @@
+import { isOnHold } from '../../../config/fields/consumerSettings';
 import { createPlaceholderSubjectError, findUploadEnd } from '../../../config/names/pausedSubject';
+import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
 import { skipUnlessCanceled } from '../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { stepsFieldOf, type RestoreStep } from '../../../nextStep';
-import { countOf, groupDigits } from '../../../util/text/format';
+import { stepsFieldOf, type NextStep, type RestoreStep } from '../../../nextStep';
+import type { Difference } from '../../../results/runResults';
+import { countOf, groupDigits, joinFirstNames } from '../../../util/text/format';
 import { findClosedStreamError } from '../../journal/closedStreams';
 import { findMergeObstacle } from '../../repairPlan/findMergeObstacle';
+import { createConsumerStep } from '../../repairPlan/listRepairSteps';
 import { findConsumersAhead } from '../../server/consumersAhead';
 import { isUnusedStream } from '../../server/emptyStreams';
 import { unavailableStreamError } from '../../server/findAssignedStream';
@@ -22,7 +26,10 @@ import {
   type RestoreRequest,
 } from './restorePlan';
 
-/** Reports a skipped stream that ends before its backup. A killed upload leaves one, but so does the restore of an older backup. */
+/**
+ * Reports a skipped stream that ends before its backup, or lacks the consumers that follow an upload. A killed restore leaves
+ * one, but so does the restore of an older backup, or the deletion of a consumer.
+ */
 export async function checkSkippedStream(
   api: JetStreamApi,
   planned: PlannedStream,
@@ -32,7 +39,18 @@ export async function checkSkippedStream(
   const { upload, renamedFrom } = planned;
   if (findUploadEnd(live.config) !== undefined) return await rejectClosedStream(api, planned, live);
   const lacking = upload ? await countLackingMessages(api, live, upload) : 0;
-  if (upload === undefined || lacking === 0) return planned;
+  if (upload === undefined) return planned;
+  const canRepeat = renamedFrom === undefined && filter === undefined;
+  const source = findBackupPath({ source: backup.path, backups: [backup] }, upload);
+  if (lacking === 0) {
+    const names = planned.skipWarning ? [] : await listUnfinishedConsumers(api, live, upload).catch(skipUnlessCanceled);
+    if (!names?.length) return planned;
+    const text =
+      `The skipped stream lacks these consumers of its backup, or they are still paused for their restore: ${joinFirstNames(names, 10)}. ` +
+      'A restore may not have finished. Restore them, unless they were deleted on purpose.';
+    const steps = canRepeat ? names.map((name) => createConsumerStep(planned.name, name, source)) : [];
+    return withSkipWarning(planned, text, steps, []);
+  }
   const isUnfinished = await isUnfinishedUpload(api, live, upload).catch(skipUnlessCanceled);
   if (isUnusedStream(live) && !isUnfinished) return planned;
   const { messages, firstSeq, lastSeq } = upload.summary;
@@ -40,20 +58,45 @@ export async function checkSkippedStream(
   const cause = isUnfinished
     ? 'Its upload did not finish.'
     : 'An upload may not have finished, or an older backup was restored.';
-  const canRepeat = renamedFrom === undefined && filter === undefined;
   const text =
     `The skipped stream lacks ${isExact ? '' : 'up to '}${groupDigits(lacking)} of the ${countOf(messages, 'message')} in its backup. ${cause}` +
     (canRepeat ? '' : ' To complete it, replace it.');
-  const source = findBackupPath({ source: backup.path, backups: [backup] }, upload);
-  const steps = stepsFieldOf([{ steps: canRepeat ? [createCompletionStep(source, live.config)] : [] }]);
+  const steps = canRepeat ? [createCompletionStep(source, live.config)] : [];
   const difference = {
     kind: 'lastSeq' as const,
     what: 'lastSeq',
     expected: String(lastSeq),
     actual: String(live.state.lastSeq),
   };
-  const shortfall = { differences: isUnfinished ? [difference] : [], advice: [{ text, ...steps }], ...steps };
-  return { ...planned, ...steps, skipWarning: text, shortfall };
+  return withSkipWarning(planned, text, steps, isUnfinished ? [difference] : []);
+}
+
+function withSkipWarning(
+  planned: PlannedStream,
+  text: string,
+  advised: NextStep[],
+  differences: Difference[],
+): PlannedStream {
+  const steps = stepsFieldOf([{ steps: advised }]);
+  return {
+    ...planned,
+    ...steps,
+    skipWarning: text,
+    shortfall: { differences, advice: [{ text, ...steps }], ...steps },
+  };
+}
+
+/** Returns the durable consumers that a restore creates after the upload, and that are missing or on hold. Most streams need no request. */
+async function listUnfinishedConsumers(
+  api: JetStreamApi,
+  { config, state }: StreamInfo,
+  { source, summary }: PlannedUpload,
+): Promise<string[]> {
+  const late = source.missingConsumers.filter((each) => isUsersDurableConsumer(each.config) && !isOnHold(each.config));
+  if (late.length === 0 || state.lastSeq < summary.lastSeq) return [];
+  const { consumers, missing: unresponsive } = await api.readConsumerListing(config.name);
+  const finished = new Set([...unresponsive, ...consumers.flatMap((each) => (isOnHold(each.config) ? [] : each.name))]);
+  return late.flatMap(({ name }) => (finished.has(name) ? [] : name));
 }
 
 /** Rejects a repeated restore unless the closed upload of the earlier one holds only messages of the same archive. */

@@ -187,7 +187,7 @@ export interface PlannedStream extends WarningFields {
   nextSequence?: NextSequence;
   /** See `StreamRestoreResult.consumersInUse`. */
   consumersInUse?: string[];
-  /** Warning that a skipped stream lacks messages of its backup. */
+  /** Warning that a skipped stream lacks messages or consumers of its backup. */
   skipWarning?: string;
   /** Present if a skipped stream has only a part of its backup. It has `differences` if an upload did not finish. */
   shortfall?: Pick<StreamRestoreResult, 'differences' | 'advice' | 'steps'>;
