@@ -330,6 +330,11 @@ export interface StreamRestoreResult {
    * two minutes.
    */
   mayBeLostInCrash?: true;
+  /**
+   * Set if a crash of the cluster in the next two minutes can lose the new messages of a replicated interest stream, because it
+   * was uploaded directly after a deletion (2.12 to 2.14).
+   */
+  mayLoseNewMessagesInCrash?: true;
   /** The effect of a merge. Also present for a skipped stream that had nothing to merge. */
   merged?: MergeReport;
   /** Statistics of the restored stream. Absent unless the stream was read back. */
@@ -351,7 +356,7 @@ export interface StreamRestoreResult {
   /**
    * Warnings from the restore plan for a stream that was restored, for example that a copy still has active push
    * consumers, `republish` or message schedules. For a skipped stream, a warning if it is empty although its backup has
-   * messages, or if it has only a part of them. Absent if there are none.
+   * messages, if it has only a part of them, or if it lacks consumers that a restore creates last. Absent if there are none.
    */
   warnings?: string[];
   /** Actions that the user must still take, such as restarting the server for an MQTT stream. Absent if there are none. */

@@ -24,8 +24,8 @@ export async function renderResultPage(page: ResultPage): Promise<PageLine[]> {
     describeTime(page.at.getTime()),
     page.from,
   );
-  const crashRisk = describeUnprotectedStreams(page.streams.map(({ result }) => result));
-  const warnings = crashRisk === undefined ? [] : ['', styled('warning', crashRisk)];
+  const crashRisks = describeUnprotectedStreams(page.streams.map(({ result }) => result));
+  const warnings = crashRisks.flatMap((text) => ['', styled('warning', text)]);
   const overview = await renderOverview(page);
   const streamLines = await mapYielding(page.streams, renderStream);
   return [...[styled('heading', restored), ...warnings, ...overview].map(escapeLine), ...streamLines.flat()];

@@ -7,7 +7,7 @@ import { describePlannedChanges } from '../configuration/assessConfiguration';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
 import type { RunStatus } from '../run/exitCodes';
 import { clientRestartReminder, describeClientRestart } from '../server/clientRestart';
-import { describeCrashRisk } from '../server/crashProtection';
+import { describeCrashRisk, describeReplacedInterestRisk } from '../server/crashProtection';
 import { describeKnownServer } from '../server/knownServer';
 import { isOutage } from '../server/outages';
 import { keepExpiredAdvice } from './checks/limitRemovals';
@@ -123,7 +123,7 @@ export function assessRestore(
   const findings = [
     ...distinct.values(),
     ...toFindings('error', gaps),
-    ...toFindings('warning', [describeUnprotectedStreams(streams)]),
+    ...toFindings('warning', describeUnprotectedStreams(streams)),
     ...findClientEffects(streams),
   ];
   const withOutcome = (outcome: StreamRestoreResult['outcome']) => streams.filter((each) => each.outcome === outcome);
@@ -189,10 +189,16 @@ export function assessRestore(
   return { ...createAssessment(status, summary, remaining), conclusion: undefined, summarized };
 }
 
-/** Returns the warning about the restored streams that a server crash can still lose, if there are any. */
-export function describeUnprotectedStreams(streams: readonly StreamRestoreResult[]): string | undefined {
-  const names = streams.filter((each) => each.mayBeLostInCrash).map((each) => each.restoredAs);
-  return names.length === 0 ? undefined : describeCrashRisk(names);
+/** Returns the warnings about the restored streams that a server crash can still harm. Each stream is in at most one. */
+export function describeUnprotectedStreams(streams: readonly StreamRestoreResult[]): string[] {
+  const unprotected = streams.flatMap((each) => (each.mayBeLostInCrash ? each.restoredAs : []));
+  const replaced = streams.flatMap((each) =>
+    each.mayLoseNewMessagesInCrash && !each.mayBeLostInCrash ? each.restoredAs : [],
+  );
+  return [
+    ...(unprotected.length === 0 ? [] : [describeCrashRisk(unprotected)]),
+    ...(replaced.length === 0 ? [] : [describeReplacedInterestRisk(replaced)]),
+  ];
 }
 
 /** Returns whether an outage has kept a stream from being restored, and no step of its own completes it. A rollback does not. */

@@ -95,7 +95,7 @@ describe('the protection of a restored stream from a crash', () => {
       differences: [],
       explained: [],
       leftBehind: 'nothing',
-      ...(name !== 'C' && { mayBeLostInCrash: true }),
+      ...(name !== 'C' && { mayBeLostInCrash: true, mayLoseNewMessagesInCrash: true }),
     }));
     const { status, findings } = assessRestore('prod', { streams, seconds: 1 });
     assert.deepEqual([status, findings.map(({ severity }) => severity)], ['ok', ['warning']]);

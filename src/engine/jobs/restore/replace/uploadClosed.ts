@@ -4,6 +4,7 @@ import type { StreamConfig } from '../../../model';
 import { isAccountLimit } from '../../../nats/api/apiRequest';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import type { OperationContext } from '../../run/operationContext';
+import { acceptsPublishes } from '../../safety/intakeWarnings';
 import type { SwapGuard } from '../../safety/swapGuard';
 import { ServerMismatchError } from '../../server/knownServer';
 import { isOutage } from '../../server/outages';
@@ -13,6 +14,7 @@ import { findSingleReplicaNeeds } from '../plan/planClosedSwap';
 import {
   createFailedResult,
   createNotRestoredResult,
+  listConsumers,
   type PlannedStream,
   type RestorePlan,
   type RestoreRequest,
@@ -62,8 +64,10 @@ export async function uploadClosed(upload: ClosedUpload, ctx: OperationContext):
       // The account's tier for one replica can have limits that were not predicted.
       const isRejected = hadSingleReplica && isAccountLimit(error?.serverCode);
       const isDisturbed = canRepeat && hadSingleReplica && error?.code === 'changedMeanwhile';
-      if (!hasVanished && !isRejected && !isDisturbed)
+      if (!hasVanished && !isRejected && !isDisturbed) {
+        if (result.actual !== undefined && mayLoseNewMessagesInCrash(upload)) result.mayLoseNewMessagesInCrash = true;
         return wasDisturbed ? { ...result, advice: [...(result.advice ?? []), { text: repetitionWarning }] } : result;
+      }
       canBeSingle = !isRejected && attempt < maxSingleReplicaAttempts;
       const text = !canBeSingle
         ? `Uploading stream ${planned.name} with all its replicas instead. Stop the applications that declare its consumers.`
@@ -78,6 +82,16 @@ export async function uploadClosed(upload: ClosedUpload, ctx: OperationContext):
       thrown instanceof ServerMismatchError ? serverChangedError(planned.name, thrown) : thrown,
     );
   }
+}
+
+/** The declaration that protects a scaled stream has not always sufficed after a deletion of the same name (seen on 2.14.11). */
+function mayLoseNewMessagesInCrash({ request, planned: { upload } }: ClosedUpload): boolean {
+  if (!request.followsDeletion || !upload?.method?.conditions.rules.crashUndoesInterestScaleUp) return false;
+  const { retention, num_replicas: replicas = 1 } = upload.config;
+  // Without a consumer, an interest stream keeps no message anyway.
+  return (
+    retention === 'interest' && replicas > 1 && acceptsPublishes(upload.config) && listConsumers(upload).length > 0
+  );
 }
 
 /** Throws only before the upload has started. The upload repeats itself after an outage, and returns its failure. */
