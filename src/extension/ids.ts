@@ -20,6 +20,9 @@ export function commandId(commandName: CommandName): CommandId {
   return `jetstream.${commandName}`;
 }
 
+/** The command of a click on a stream's row. It has no arguments, and is not contributed, so no menu offers it. */
+export const streamClickCommandId = `${commandId('showConfiguration')}.onClick`;
+
 /**
  * A bucket in a backup, or on a server if there is no `source`. A backed-up bucket can also have a context, with which
  * it is compared and into which it is restored.
@@ -50,14 +53,6 @@ export interface EntryListTarget {
   showMore?(): Promise<void>;
   /** @param force Whether to allow reads that could close a leaf node connection. */
   refresh(force?: boolean): Promise<void>;
-}
-
-export interface ClickedStreamRow {
-  readonly context: string;
-  readonly stream: string;
-  expand(): void;
-  /** Returns the absolute path of the stream's configuration file, if the context has one. */
-  findFile(): string | undefined;
 }
 
 /**
@@ -105,8 +100,6 @@ export interface CommandTarget {
   readonly selectedWith?: () => readonly CommandTarget[];
   /** Cancels the operation that the row represents. */
   readonly cancel?: () => void;
-  /** The row of a stream, if the user has clicked it instead of choosing an entry of its menu. */
-  readonly clickedRow?: ClickedStreamRow;
 }
 
 /** URI schemes of the documents that this extension provides. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
+import { InfoRow } from '../../src/extension/views/noteRows';
 import { RowTree } from '../../src/extension/views/rowTree';
 
 describe('a change of the root rows', () => {
@@ -39,4 +40,30 @@ describe('a change of the root rows', () => {
       advance();
       assert.equal(announcements, 1);
     }));
+});
+
+describe('the selection of a view that is reloading @quick', () => {
+  const row = new InfoRow(undefined, 'reloaded');
+  let tree: RowTree;
+  beforeEach(() => (tree = new RowTree(() => Promise.resolve([]))));
+  afterEach(() => tree.dispose());
+
+  /** Requests the row's item and then adds the row to the selection, in the order of VS Code. */
+  async function finishReload(): Promise<void> {
+    await tree.getTreeItem(row);
+    tree.getCurrentSelection = () => [row];
+  }
+
+  it('is returned when VS Code has the row again', async () => {
+    const selection = tree.waitForSelection();
+    await finishReload();
+    assert.deepEqual(await selection, [row]);
+  });
+
+  it('is empty if the user has selected another row in the meantime', async () => {
+    const selection = tree.waitForSelection();
+    tree.handleSelectionChange([]);
+    await finishReload();
+    assert.deepEqual(await selection, []);
+  });
 });

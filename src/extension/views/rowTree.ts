@@ -32,7 +32,7 @@ export function createRowView(
     ...dragging,
   });
   // Track the selection separately, because the view's own list is incomplete while VS Code reloads the rows.
-  view.onDidChangeSelection(({ selection }) => (tree.selected = selection));
+  view.onDidChangeSelection(({ selection }) => tree.handleSelectionChange(selection));
   tree.getCurrentSelection = () => view.selection;
   tree.isVisible = () => view.visible;
   // VS Code rejects the request if it is refreshing the row.
@@ -60,11 +60,40 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
   expand: (row: Row) => void = () => undefined;
   /** The rows that are selected in the view. */
   selected: readonly Row[] = [];
+  /** Resolves the pending call of {@link waitForSelection}. */
+  private resolveSelection: ((rows: readonly Row[]) => void) | undefined;
   /** Returns the selection as VS Code reports it, based on the rows that it currently has. */
   getCurrentSelection: () => readonly Row[] = () => [];
 
   /** @param roots Returns the root rows in order. */
   constructor(private readonly roots: () => Promise<readonly Row[]>) {}
+
+  handleSelectionChange(selection: readonly Row[]): void {
+    this.selected = selection;
+    this.endSelectionWait([]);
+  }
+
+  /**
+   * Returns the selected rows. VS Code omits the rows that it is reloading, although the user can still click them, so
+   * this waits until it has a selected row again. Returns no rows if the selection changes first, or after another call.
+   */
+  async waitForSelection(): Promise<readonly Row[]> {
+    this.endSelectionWait([]);
+    return await new Promise((resolve) => {
+      this.resolveSelection = resolve;
+      this.checkSelection();
+    });
+  }
+
+  private checkSelection(): void {
+    const selection = this.getCurrentSelection();
+    if (selection.length > 0) this.endSelectionWait(selection);
+  }
+
+  private endSelectionWait(rows: readonly Row[]): void {
+    this.resolveSelection?.(rows);
+    this.resolveSelection = undefined;
+  }
 
   /** Renders a row and its expanded descendants again, or all rows if none is given. Rows keep their cached data. */
   redraw(row?: Row): void {
@@ -100,6 +129,8 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
       await this.yielder.yieldIfDue();
       row.selectedWith = this.getCurrentSelection;
       row.redraw ??= () => this.redraw(row);
+      // VS Code registers the rows of a branch as soon as it has the last item.
+      if (this.resolveSelection !== undefined) setImmediate(() => this.checkSelection());
       return renderSanitizedItem(row);
     });
     this.lastRender = rendered.catch(() => undefined);

@@ -9,7 +9,6 @@ import { parseJson } from '../../../src/engine/helpers';
 import { Disposables } from '../../../src/extension/services/disposables';
 import type { DriftTracker } from '../../../src/extension/services/configuration/drift';
 import type { ContextsTree } from '../../../src/extension/views/contexts/contextsView';
-import type { StreamRow } from '../../../src/extension/views/contexts/streamRow';
 import type { Row } from '../../../src/extension/views/row';
 import { eachServer } from '../../support/servers/eachServer';
 import { eventually } from '../../support/eventually';
@@ -119,8 +118,9 @@ describe('configuration drift in the Contexts tree', () => {
   });
 
   it("lists the differences before the other files, and finds each stream's file", async () => {
-    const findFile = async (stream: string) => ((await tree.row(stream)) as StreamRow).findFile();
-    assert.equal(await findFile('ORDERS'), undefined);
+    const findFile = (stream: string) => tree.drift.findStreamFile('drifting', stream);
+    await tree.row('ORDERS');
+    assert.equal(findFile('ORDERS'), undefined);
     await backUp();
     replaceInFile(join(config, 'stream_ORDERS.json'), '"max_msgs": -1', '"max_msgs": 5');
     writeFileSync(join(config, 'stream_EVENTS.json'), '{');
@@ -131,8 +131,7 @@ describe('configuration drift in the Contexts tree', () => {
         'stream_KV_settings.json',
       ]),
     );
-    for (const stream of ['EVENTS', 'ORDERS'])
-      assert.equal(await findFile(stream), join(config, `stream_${stream}.json`));
+    for (const stream of ['EVENTS', 'ORDERS']) assert.equal(findFile(stream), join(config, `stream_${stream}.json`));
     assert.equal((await tree.row('KV_settings')).item().command, undefined);
   });
 

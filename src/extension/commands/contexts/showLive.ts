@@ -1,7 +1,5 @@
-import { basename } from 'node:path';
-import { commands, Uri, window, workspace } from 'vscode';
-import { BackupError, configurationFileName } from '../../../engine';
-import type { ClickedStreamRow } from '../../ids';
+import { window, workspace, type Uri } from 'vscode';
+import { BackupError } from '../../../engine';
 import { informationUri, liveUri, type LiveConfiguration } from '../../services/documents/uris';
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import { t } from '../../ui/l10n';
@@ -23,7 +21,7 @@ interface PromptTitles {
 
 /**
  * Creates the command that shows the live configuration of a stream or consumer in a document that updates with the
- * server. A click on a stream's row prefers its configuration file.
+ * server.
  */
 export function createShowConfigurationCommand(
   access: ContextAccess,
@@ -33,26 +31,7 @@ export function createShowConfigurationCommand(
     whichContext: t('Show stream configuration from which context?'),
     whichStreams: (context) => t('Show stream configuration in {0}', context),
   };
-  const command = createShowLiveCommand(access, prompts, titles, (target) => openDocument(liveUri(target)));
-  return {
-    ...command,
-    prompt: async (selection) => {
-      const { clickedRow } = selection;
-      await (clickedRow ? previewConfiguration(clickedRow) : command.prompt(selection));
-    },
-  };
-}
-
-async function previewConfiguration(row: ClickedStreamRow): Promise<void> {
-  // VS Code does not expand a row that has a command.
-  row.expand();
-  const file = row.findFile();
-  const { context, stream } = row;
-  const side = t('live in {0}', context);
-  // Not translated: a file name. The usual one would look like that of a file that the user can edit.
-  const name = `${basename(configurationFileName(stream), '.json')} (${side.replaceAll('/', '∕')}).json`;
-  const uri = file === undefined ? liveUri({ context, stream }, side, name) : Uri.file(file);
-  await commands.executeCommand('vscode.open', uri, { preview: true, preserveFocus: true });
+  return createShowLiveCommand(access, prompts, titles, (target) => openDocument(liveUri(target)));
 }
 
 /** Creates the command that shows everything the server reports about a stream or consumer in human-readable form. */

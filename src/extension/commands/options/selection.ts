@@ -38,8 +38,7 @@ type ClickedField =
   | 'messages'
   | 'entryList'
   | 'entryDocument'
-  | 'cancel'
-  | 'clickedRow';
+  | 'cancel';
 
 /**
  * The items that a command acts on. This is the only form in which commands receive tree items and files. Streams are
@@ -112,7 +111,6 @@ export function parseSelection(args: readonly unknown[]): Selection {
     ...(target.entryList === undefined ? {} : { entryList: target.entryList }),
     ...(target.entryDocument === undefined ? {} : { entryDocument: target.entryDocument }),
     ...(target.cancel === undefined ? {} : { cancel: target.cancel }),
-    ...(target.clickedRow === undefined ? {} : { clickedRow: target.clickedRow }),
   };
 }
 

@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { EventEmitter, type Disposable, type Event } from 'vscode';
 import {
@@ -155,6 +156,17 @@ export class DriftTracker implements Disposable {
    */
   of(context: string, name: EntityName): DriftState | undefined {
     return this.contexts.get(context)?.report?.states.get(entityKey(name));
+  }
+
+  /** Returns the absolute path of a stream's configuration file, if the last comparison of its context found one. */
+  findStreamFile(context: string, stream: string): string | undefined {
+    const state = this.of(context, { stream });
+    const report = this.reportOf(context);
+    if (state === undefined) return report?.uncompared.get(entityKey({ stream }));
+    if (state.kind === 'withoutFile') return undefined;
+    if (state.kind !== 'unreadable') return state.file;
+    // The state of an unusable file has only its name.
+    return report?.problems.find(({ file }) => basename(file) === state.file)?.file;
   }
 
   /** Returns the drift report of a context, or undefined if it has no configuration folder. */

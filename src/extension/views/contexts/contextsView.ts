@@ -16,6 +16,7 @@ import { registerMarkDecorations } from './decorations';
 import { ExpandedRowTracker, type UpdateContext } from './expandedRowTracker';
 import { FileOnlyRow } from './filesRow';
 import { maxIndividualRedraws, type ContextsViewServices } from './rowServices';
+import { registerStreamClicks } from './streamClicks';
 
 /** The tree of the Contexts view, which service events keep up to date. */
 export class ContextsTree extends RowTree {
@@ -60,11 +61,7 @@ export class ContextsTree extends RowTree {
       this.forgetContext(name);
       this.rows.delete(name);
     }
-    const services = {
-      ...this.services,
-      redraw: (row: Row) => this.redraw(row),
-      expand: (row: Row) => this.expand(row),
-    };
+    const services = { ...this.services, redraw: (row: Row) => this.redraw(row) };
     return entries.map((entry) => {
       const row = this.rows.get(entry.name) ?? new ContextRow(entry, services);
       this.rows.set(entry.name, row);
@@ -173,6 +170,7 @@ export function createContextsView(
   const owned = new Disposables();
   const tree = owned.add(new ContextsTree(contexts, services, requests));
   const view = owned.add(createRowView(viewIds.contexts, tree, new StreamDragging()));
+  owned.add(registerStreamClicks(tree, drift));
   const openRows = owned.add(new ExpandedRowTracker(contexts, connections, live, tree.update));
   owned.add(view.onDidExpandElement(({ element }) => openRows.handleExpand(element)));
   owned.add(view.onDidCollapseElement(({ element }) => openRows.handleCollapse(element)));

@@ -29,5 +29,4 @@ export interface ContextsViewServices {
 export interface RowServices extends ContextsViewServices {
   /** Renders a row again after its data has changed. */
   redraw(row: Row): void;
-  expand(row: Row): void;
 }

@@ -1,7 +1,5 @@
-import { basename } from 'node:path';
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import {
-  entityKey,
   hasPlaceholderSubject,
   isProbeName,
   latestBackupOf,
@@ -13,8 +11,7 @@ import {
   type VerifiedBackup,
 } from '../../../engine';
 import { bucketOf, isLeaderless } from '../../../engine/helpers';
-import { commandId, type ClickedStreamRow } from '../../ids';
-import { createCommandTarget } from '../../ui/commandTarget';
+import { streamClickCommandId } from '../../ids';
 import { streamKindOf, streamKindNames, type StreamKind } from '../../ui/texts/describeAccount';
 import { abbreviateMessageCount, countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -48,7 +45,7 @@ const kindIcons: Readonly<Record<StreamKind, ThemeIcon>> = {
 const sealedIcon = new ThemeIcon('lock');
 
 /** A stream. No per-stream request is sent until the row is expanded. */
-export class StreamRow extends Row implements ClickedStreamRow {
+export class StreamRow extends Row {
   /** Child rows. Set once the row has been expanded and loaded successfully. */
   private childRows: ConsumerRows | undefined;
   private entriesRow: EntriesRow | undefined;
@@ -81,25 +78,9 @@ export class StreamRow extends Row implements ClickedStreamRow {
     item.iconPath = info === undefined ? kindIcons.plain : iconOf(info);
     item.contextValue = info === undefined ? 'stream unanswered' : contextValueOf(info, isReset);
     if (mark !== undefined) item.resourceUri = createMarkUri(mark, item.id);
-    if (bucketOf(stream) === undefined) {
-      const target = createCommandTarget({ clickedRow: this });
-      item.command = { command: commandId('showConfiguration'), title: t('Show Configuration'), arguments: [target] };
-    }
+    if (bucketOf(stream) === undefined)
+      item.command = { command: streamClickCommandId, title: t('Show Configuration') };
     return item;
-  }
-
-  expand(): void {
-    this.services.expand(this);
-  }
-
-  findFile(): string | undefined {
-    const { drift } = this;
-    const report = this.services.drift.reportOf(this.context);
-    if (drift === undefined) return report?.uncompared.get(entityKey({ stream: this.stream }));
-    if (drift.kind === 'withoutFile') return undefined;
-    if (drift.kind !== 'unreadable') return drift.file;
-    // The state of an unusable file has only its name.
-    return report?.problems.find(({ file }) => basename(file) === drift.file)?.file;
   }
 
   override accessibleDetails() {
