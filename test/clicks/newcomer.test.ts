@@ -63,7 +63,7 @@ describe('a user who has not read the manual', () => {
     await vscode.page.keyboard.press('Enter');
     await vscode.treeRow('Contexts', /^Configuration filesin sync/);
     await vscode.expandTreeRow('Contexts', /^Configuration files/);
-    await vscode.treeRow('Contexts', /^stream_AUDIT\.json/);
+    await vscode.treeRow('Contexts', /^AUDIT$/);
     await vscode.collapseTreeRow('Contexts', /^Configuration files/);
     await fill('RETURNS', 1);
     await vscode.treeRow('Contexts', /^Account5 of 6 backed up/);

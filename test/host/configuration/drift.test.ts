@@ -107,17 +107,17 @@ describe('configuration drift in the Contexts tree', () => {
       'ORDERS',
     ]);
     assert.deepEqual(await tree.readDecoratedLabels('Configuration files'), [
-      'stream_EVENTS.json',
-      'stream_KV_settings.json',
-      'stream_ORDERS.json',
-      'stream_ORDERS_consumer_DISPATCH.json',
-      'stream_ORDERS_consumer_NEW.json',
+      'EVENTS',
+      'KV_settings',
+      'ORDERS',
+      'DISPATCH',
+      'NEW',
     ]);
     rmSync(config, { recursive: true });
     await eventually(assertOffersExport);
   });
 
-  it("lists the differences before the other files, and finds each stream's file", async () => {
+  it("folds the other files while one differs, and finds each stream's file", async () => {
     const findFile = (stream: string) => tree.drift.findStreamFile('drifting', stream);
     await tree.row('ORDERS');
     assert.equal(findFile('ORDERS'), undefined);
@@ -125,11 +125,21 @@ describe('configuration drift in the Contexts tree', () => {
     replaceInFile(join(config, 'stream_ORDERS.json'), '"max_msgs": -1', '"max_msgs": 5');
     writeFileSync(join(config, 'stream_EVENTS.json'), '{');
     await eventually(async () =>
-      assert.deepEqual((await tree.readDecoratedLabels('Configuration files')).slice(0, 3), [
+      assert.deepEqual(await tree.readDecoratedLabels('Configuration files'), [
         'ORDERS differs',
         'stream_EVENTS.json',
-        'stream_KV_settings.json',
+        '3 other files',
       ]),
+    );
+    const readFolded = () => tree.row('Configuration files', '3 other files');
+    await eventually(async () => assert.equal((await readFolded()).item().description, 'in sync'));
+    assert.deepEqual(
+      (await (await readFolded()).children()).map((row) => [labelOf(row), row.item().description, row.path]),
+      [
+        ['KV_settings', undefined, join(config, 'stream_KV_settings.json')],
+        ['DISPATCH', 'ORDERS', join(config, 'stream_ORDERS_consumer_DISPATCH.json')],
+        ['NEW', 'ORDERS', join(config, 'stream_ORDERS_consumer_NEW.json')],
+      ],
     );
     for (const stream of ['EVENTS', 'ORDERS']) assert.equal(findFile(stream), join(config, `stream_${stream}.json`));
     assert.equal((await tree.row('KV_settings')).item().command, undefined);

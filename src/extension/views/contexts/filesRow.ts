@@ -1,4 +1,4 @@
-import { basename, dirname, relative } from 'node:path';
+import { basename } from 'node:path';
 import { Range, ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, Uri, type MarkdownString } from 'vscode';
 import {
   compareNames,
@@ -8,7 +8,7 @@ import {
   type StreamRepair,
   type SourceConfiguration,
 } from '../../../engine';
-import { groupDigits, isWithin } from '../../../engine/helpers';
+import { groupBy, groupDigits, isWithin } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { DriftReport, DriftState } from '../../services/configuration/contextDrift';
 import { countOf, formatFirstNames, joinWithDots } from '../../ui/format';
@@ -29,6 +29,12 @@ import type { ContextsViewServices } from './rowServices';
 import { createLossMark } from './tooltips';
 
 type DifferingState = Extract<DriftState, { kind: 'differs' }>;
+
+/** A file without a known difference from the server, and the stream or consumer that it defines. */
+interface OtherFile extends EntityName {
+  path: string;
+  isCompared: boolean;
+}
 
 /** The configuration files of a context. Its children are the differences from the server, and then the other files. */
 export class ConfigurationFilesRow extends Row {
@@ -91,6 +97,7 @@ export class ConfigurationFilesRow extends Row {
       ...(await createFileOnlyRows(this, findFileOnlyConfigurations(report), this.services, report.folders)),
       ...report.problems.map((problem) => new UnusableFileRow(this, this.context, problem)),
     ];
+    const hasDifferences = rows.length > 0;
     const without = findNamesWithoutFile(report);
     if (without.length > 0)
       rows.push(
@@ -98,9 +105,12 @@ export class ConfigurationFilesRow extends Row {
       );
     if (report.unlistedStreamCount > 0)
       rows.push(new InfoRow(this, t('Consumers not compared'), 'info', describeUnlistedStreams(report)));
-    const uncompared = new Set(report.uncompared.values());
-    const others = listOtherFiles(report).map((path) => new FileRow(this, path, report.folders, !uncompared.has(path)));
-    return rows.length + others.length > 0 ? [...rows, ...others] : [new InfoRow(this, t('No files'))];
+    const others = listOtherFiles(report);
+    const otherRows =
+      hasDifferences && others.length > 1
+        ? [new OtherFilesRow(this, others)]
+        : others.map((file) => new FileRow(this, this.context, file));
+    return rows.length + others.length > 0 ? [...rows, ...otherRows] : [new InfoRow(this, t('No files'))];
   }
 
   private get lost(): ReadonlyMap<string, StreamRepair> {
@@ -154,24 +164,48 @@ class DifferenceRow extends Row {
   }
 }
 
-/** A file without a known difference from the server. It specifies no context, so that no command acts on all streams. */
-class FileRow extends Row {
-  /** @param folders The context's configuration folders. */
+/** Folds the files without a known difference, so that they do not separate the differences from the streams. */
+class OtherFilesRow extends Row {
   constructor(
     override readonly parent: ConfigurationFilesRow,
-    override readonly path: string,
-    private readonly folders: readonly string[],
-    private readonly isCompared: boolean,
+    private readonly files: readonly OtherFile[],
   ) {
     super(parent);
   }
 
   override item(): TreeItem {
-    const { path } = this;
-    const item = new TreeItem(basename(path));
-    item.id = `${this.parent.context}//files/equal/${path}`;
-    const folder = this.folders.find((each) => isWithin(path, each));
-    if (folder !== undefined) item.description = relative(folder, dirname(path));
+    const { files } = this;
+    const item = new TreeItem(t('{0} other files', groupDigits(files.length)), TreeItemCollapsibleState.Collapsed);
+    item.id = `${this.parent.context}//files/equal`;
+    item.description = files.every(({ isCompared }) => isCompared) ? t('in sync') : t('partly checked');
+    item.iconPath = new ThemeIcon('files');
+    item.contextValue = 'info';
+    return item;
+  }
+
+  protected override load(): Promise<readonly Row[]> {
+    return Promise.resolve(this.files.map((file) => new FileRow(this, this.parent.context, file)));
+  }
+}
+
+/** A file without a known difference from the server. It specifies no context, so that no command acts on all streams. */
+class FileRow extends Row {
+  override readonly path: string;
+
+  constructor(
+    parent: Row,
+    private readonly contextName: string,
+    private readonly file: OtherFile,
+  ) {
+    super(parent);
+    this.path = file.path;
+  }
+
+  override item(): TreeItem {
+    const { path, stream, consumer } = this.file;
+    const item = new TreeItem(consumer ?? stream);
+    item.id = `${this.contextName}//files/equal/${path}`;
+    if (consumer !== undefined) item.description = stream;
     item.iconPath = new ThemeIcon('json');
     item.contextValue = 'file equal';
     item.command = { command: 'vscode.open', title: t('Open'), arguments: [Uri.file(path), { preview: true }] };
@@ -179,8 +213,10 @@ class FileRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return buildTooltip(basename(this.path), [
-      [t('State'), this.isCompared ? t('in sync') : t('not compared')],
+    const { stream, consumer, isCompared } = this.file;
+    return buildTooltip(consumer ?? stream, [
+      [t('Consumer of'), consumer && stream],
+      [t('State'), isCompared ? t('in sync') : t('not compared')],
       [t('File'), this.path],
     ]);
   }
@@ -332,14 +368,22 @@ function describeUnlistedStreams({ unlistedStreamCount }: DriftReport): string {
   return t('consumers of {0} not compared', countOf(unlistedStreamCount, 'stream'));
 }
 
-/** Returns the sorted paths of the files that have no other row. One file can define a stream and its consumers. */
-function listOtherFiles({ states, onlyInFiles, uncompared, problems }: DriftReport): string[] {
+/**
+ * Returns the files that have no other row, each stream before its consumers. A file that defines a stream and its
+ * consumers is listed once, as the stream.
+ */
+function listOtherFiles({ states, onlyInFiles, uncompared, problems }: DriftReport): OtherFile[] {
   const filesOf = (kind: 'same' | 'differs') =>
-    [...states.values()].flatMap((state) => (state.kind === kind ? state.file : []));
-  const listed = new Set([...filesOf('differs'), ...[...onlyInFiles, ...problems].map(({ file }) => file)]);
-  return [...new Set([...filesOf('same'), ...uncompared.values()])]
-    .filter((file) => !listed.has(file))
-    .sort(compareNames);
+    [...states].flatMap(([key, state]) => (state.kind === kind ? { key, file: state.file } : []));
+  const listed = new Set([...filesOf('differs'), ...onlyInFiles, ...problems].map(({ file }) => file));
+  const others = [...filesOf('same'), ...[...uncompared].map(([key, file]) => ({ key, file }))]
+    .filter(({ file }) => !listed.has(file))
+    .sort((a, b) => compareNames(a.key, b.key));
+  return [...groupBy(others, ({ file }) => file)].map(([path, items]) => ({
+    ...parseEntityKey(items[0]?.key ?? ''),
+    path,
+    isCompared: items.every(({ key }) => !uncompared.has(key)),
+  }));
 }
 
 /** Returns the configurations that exist only in files, omitting consumers whose stream is also in the result. */
