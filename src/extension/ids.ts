@@ -100,6 +100,8 @@ export interface CommandTarget {
   readonly selectedWith?: () => readonly CommandTarget[];
   /** Cancels the operation that the row represents. */
   readonly cancel?: () => void;
+  /** The stream whose file an export opens afterward. */
+  readonly streamToEdit?: string;
 }
 
 /** URI schemes of the documents that this extension provides. */

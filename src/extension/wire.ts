@@ -13,6 +13,7 @@ import { registerDraftLenses } from './editors/draftLenses';
 import { registerConfigurationDocuments } from './editors/configuration/configurationDocuments';
 import { registerConfigurationHovers } from './editors/configuration/configurationHovers';
 import { registerConfigurationLenses } from './editors/configuration/configurationLenses';
+import { registerLiveLenses } from './editors/configuration/liveLenses';
 import { registerEntryPages } from './editors/entryPage';
 import { registerQuantityHelp } from './editors/configuration/quantityHelp';
 import { registerSchemaHelp } from './editors/configuration/schemaHelp';
@@ -67,6 +68,7 @@ export function wire(context: ExtensionContext): RunningExtension {
     protectBackupFiles(services.fileContexts),
     watchStoreFolders(services.log),
     registerConfigurationLenses(services.fileContexts, services.configurationFolders),
+    registerLiveLenses(services.drift),
     registerConfigurationHovers(services.configurationFolders),
     registerQuantityHelp(services.configurationFolders),
     registerSchemaHelp(services.configurationFolders, context.asAbsolutePath('media/schemas'), services.log),

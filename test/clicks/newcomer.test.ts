@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { AckPolicy } from 'nats';
 import { noteSummaries } from '../../src/engine/jobs/run/planNotes';
 import { createBackup } from '../support/disk/backupSetFixtures';
@@ -92,6 +93,46 @@ describe('a user who has not read the manual', () => {
     await vscode.runCommand('View: Close All Editors');
     await click(/^stream_ORDERS\.json.*preview/);
     await page.locator('.codelens-decoration a').filter({ hasText: 'Apply to shop' }).waitFor();
+  });
+
+  it("gets from the server's read-only configuration to a file that can be edited", async () => {
+    const vscode = await openContext();
+    const { page } = vscode;
+    const lens = (title: string) => page.locator('.codelens-decoration a').filter({ hasText: title });
+    const click = async (row: RegExp) => await (await vscode.treeRow('Contexts', row)).locator('.label-name').click();
+    const waitForFile = async (name: RegExp) => {
+      await page.getByRole('tab', { name, selected: true }).waitFor();
+      await lens('Apply to shop').waitFor();
+    };
+    await click(/^ORDERS30/);
+    await lens('Export as File to Edit…').waitFor();
+    await vscode.screenshot('newcomer-live-configuration');
+    await lens('Export as File to Edit…').click();
+    await vscode.pickQuickPick('jetstream-backups/shop/config');
+    await waitForFile(/^stream_ORDERS\.json/);
+    await vscode.treeRow('Contexts', /^Configuration filesin sync/);
+    await vscode.screenshot('newcomer-exported-file');
+
+    // A later export adds only its stream, and does not ask about the edits of other files.
+    const orders = temp('workspace', 'jetstream-backups', 'shop', 'config', 'stream_ORDERS.json');
+    writeFileSync(orders, readFileSync(orders, 'utf8').replace('"max_msgs": -1', '"max_msgs": 5'));
+    for (const name of ['REFUNDS', 'RETURNS']) await fill(name, 1);
+    await vscode.treeRow('Contexts', /^Configuration files1 differs/);
+    await click(/^RETURNSno file/);
+    await lens('Export as File to Edit…').click();
+    await waitForFile(/^stream_RETURNS\.json/);
+    await vscode.treeRow('Contexts', /^RETURNS1 message/);
+
+    await vscode.runContextMenuEntry('Contexts', /^ORDERSdiffers/, 'Show Configuration');
+    await lens('Open File to Edit').click();
+    await waitForFile(/^stream_ORDERS\.json/);
+
+    await click(/^REFUNDSno file/);
+    await lens('Export as File to Edit…').waitFor();
+    await deleteStream('REFUNDS');
+    await eventually(async () => assert.match(await vscode.editorText(), /REFUNDS\sno\slonger\sexists/));
+    await lens('to Edit').waitFor({ state: 'hidden' });
+    await vscode.screenshot('newcomer-deleted-configuration');
   });
 
   it('gets all messages back after deleting a stream', async () => {

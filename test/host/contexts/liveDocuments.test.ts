@@ -132,10 +132,21 @@ describe('a live document', () => {
     await commands.executeCommand('workbench.action.files.revert');
   });
 
-  it('is empty while its stream does not exist, and shows the configuration after the stream is created', async () => {
+  it('reports that its stream does not exist, except in a diff, until the stream is created', async () => {
     const missing = await workspace.openTextDocument(liveUri({ context, stream: 'LATER' }));
     const consumer = await workspace.openTextDocument(liveUri({ context, stream: 'LATER', consumer: 'NEW' }));
-    assert.equal(missing.getText() + consumer.getText(), '');
+    const form = Uri.file(join(folder, 'stream_LATER.json'));
+    const diffSide = await workspace.openTextDocument(liveUri({ context, stream: 'LATER', form }));
+    const assertMissing = () =>
+      assert.deepEqual(
+        [missing, consumer, diffSide].map((document) => document.getText()),
+        [
+          '// Stream LATER no longer exists in context live-host.\n',
+          '// Consumer NEW of stream LATER no longer exists in context live-host.\n',
+          '',
+        ],
+      );
+    assertMissing();
     await withClient(server.url, async (_, jsm) => {
       await jsm.streams.add({ name: 'LATER', subjects: ['later'] });
       await jsm.consumers.add('LATER', { durable_name: 'NEW' });
@@ -145,7 +156,7 @@ describe('a live document', () => {
     await eventually(() => assert.match(consumer.getText(), /"durable_name": "NEW"/));
     await deleteStream(server.url, 'LATER');
     await commands.executeCommand('jetstream.refresh', { context });
-    await eventually(() => assert.equal(missing.getText() + consumer.getText(), ''));
+    await eventually(assertMissing);
   });
 
   it('is read from the new server if its context changes during a read', async () => {
@@ -172,7 +183,7 @@ describe('a live document', () => {
     writeContext('comes-and-goes', { url: other.url });
     const document = await workspace.openTextDocument(liveUri({ context: 'comes-and-goes', stream: 'EVENTS' }));
     await window.showTextDocument(document);
-    assert.equal(document.getText(), '');
+    assert.match(document.getText(), /no longer exists/);
     await other.stop();
     await eventually(() => assert.match(document.getText(), /^\/\/ The configuration of stream EVENTS/));
     writeContext('comes-and-goes', { url: other.url, description: 'changed' });

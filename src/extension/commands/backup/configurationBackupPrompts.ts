@@ -4,6 +4,7 @@ import { commands, extensions, Uri, workspace, type CancellationToken } from 'vs
 import {
   assessExport,
   configurationFolderOf,
+  ConfigurationReader,
   isBackupError,
   type BackupConfigurationResult,
   type ComparisonProblem,
@@ -56,6 +57,7 @@ export class ConfigurationBackupPrompts {
 
   /** Backs up the selected contexts sequentially, each into its own folder. */
   async backUp(selection: Selection): Promise<void> {
+    const { streamToEdit } = selection;
     const requests: FolderBackupRequest[] = [];
     let backupFolder: string | undefined;
     const title = t('Export the configuration of which context?');
@@ -70,7 +72,9 @@ export class ConfigurationBackupPrompts {
         directory = backupFolder && configurationFolderOf(backupFolder, each.context);
       }
       if (directory === undefined) return;
-      requests.push({ ...remaining, directory });
+      // A new folder gets the whole account, or the tree would mark every other stream as having no file.
+      const isFirstExport = streamToEdit !== undefined && !existsSync(directory);
+      requests.push(isFirstExport ? { context: each.context, directory } : { ...remaining, directory });
     }
     const added = selection.step?.kind === 'saveConfiguration' ? selection.step.added : undefined;
     await runSequentially(requests, async (request, token) => {
@@ -81,7 +85,15 @@ export class ConfigurationBackupPrompts {
       if (this.hasKnownFolder(request.context))
         await this.services.configurationFolders.map(request.context, request.directory);
       await this.write({ ...request, consumerStreams: confirmed.consumerStreams, omitted, added }, [], token);
+      if (streamToEdit !== undefined) await this.openStreamFile(request, streamToEdit);
     });
+  }
+
+  /** Opens the file that defines a stream, which can have any name. Does nothing if the export has not written one. */
+  private async openStreamFile({ directory }: FolderBackupRequest, stream: string): Promise<void> {
+    const folder = await new ConfigurationReader(directory).read();
+    const file = folder?.configurations.find((each) => each.kind === 'stream' && each.stream === stream)?.file;
+    if (file !== undefined) await commands.executeCommand('vscode.open', Uri.file(file), { preview: true });
   }
 
   /** Assigns selected streams to the folders that have their files, if the context has several folders. */

@@ -38,7 +38,8 @@ type ClickedField =
   | 'messages'
   | 'entryList'
   | 'entryDocument'
-  | 'cancel';
+  | 'cancel'
+  | 'streamToEdit';
 
 /**
  * The items that a command acts on. This is the only form in which commands receive tree items and files. Streams are
@@ -111,6 +112,7 @@ export function parseSelection(args: readonly unknown[]): Selection {
     ...(target.entryList === undefined ? {} : { entryList: target.entryList }),
     ...(target.entryDocument === undefined ? {} : { entryDocument: target.entryDocument }),
     ...(target.cancel === undefined ? {} : { cancel: target.cancel }),
+    ...(target.streamToEdit === undefined ? {} : { streamToEdit: target.streamToEdit }),
   };
 }
 

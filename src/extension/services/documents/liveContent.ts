@@ -46,6 +46,15 @@ function joinEscapedLines(lines: readonly string[]): string {
   return [...lines.map(escapeInvisible), ''].join('\n');
 }
 
+/** Returns the text of a JSON document whose stream or consumer has been deleted, as a comment. */
+export function missingConfigurationText({ context, stream, consumer }: LiveConfiguration): string {
+  const text =
+    consumer === undefined
+      ? t('Stream {0} no longer exists in context {1}.', stream, context)
+      : t('Consumer {0} of stream {1} no longer exists in context {2}.', consumer, stream, context);
+  return `// ${escapeInvisible(text)}\n`;
+}
+
 /**
  * Returns the error text for a document whose configuration could not be read. In a JSON document, the text is a
  * comment.

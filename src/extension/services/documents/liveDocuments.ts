@@ -15,7 +15,12 @@ import { t } from '../../ui/l10n';
 import type { ConnectionChange, Connections } from '../contexts/connections';
 import { isServerUnreachable } from '../contexts/isServerUnreachable';
 import type { ConnectionState } from '../contexts/sharedConnection';
-import { unreadableConfigurationText, readInformationText, readLiveConfiguration } from './liveContent';
+import {
+  missingConfigurationText,
+  unreadableConfigurationText,
+  readInformationText,
+  readLiveConfiguration,
+} from './liveContent';
 import { readLiveUri, type LiveConfiguration } from './uris';
 import { Disposables } from '../disposables';
 import type { RefreshRequest, RefreshRequests } from '../refreshRequests';
@@ -179,7 +184,8 @@ export class LiveDocuments implements Disposable {
     const { answer, of } = document;
     if ('problem' in answer) return unreadableConfigurationText(of, answer.problem);
     if ('words' in answer) return answer.words;
-    if (answer.config === undefined) return '';
+    // In a diff with a file, an empty side shows that the whole file would be added.
+    if (answer.config === undefined) return of.form === undefined ? missingConfigurationText(of) : '';
     const form = of.form === undefined ? '' : await readDocumentText(of.form);
     // While the user types, the file is sometimes invalid JSON. Use the last valid text for the layout.
     if (tryParseJson(form) !== undefined) document.form = form;
