@@ -49,15 +49,16 @@ export function wire(context: ExtensionContext): RunningExtension {
   const operations = new OperationPrompts(services);
   const loadCommands = createCommandLoader(services, operations);
   const api = createApi(loadCommands, services.log);
+  const contextsView = createContextsView(services.contexts, services, services.requests);
   context.subscriptions.push(
-    registerCommands(loadCommands, services),
+    registerCommands(loadCommands, services, contextsView.handleStreamClick),
     trackPaletteConditions(services),
     trackMappedPaths(services.configurationFolders),
     operations.watchInterruptedOperations(),
     warnOfUnusableFolders(services.configurationFolders, services.notifier),
     warnOfIgnoredSettings(context.globalStorageUri, services.notifier),
 
-    createContextsView(services.contexts, services, services.requests),
+    contextsView,
     createBackupsView(services.backupSets, services.entryLists, services.contexts),
     createBucketView(services.bucketView),
     showUnexpandedFolders(services.settings, services.backupSets, services.notifier),

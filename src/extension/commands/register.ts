@@ -3,7 +3,7 @@ import { toBackupError } from '../../engine';
 import type { JetStreamVerbs } from '../api';
 import { commandNames, commandSpecs, type CommandName, type CommandNameIn } from '../commandSpecs';
 import type { Services } from '../createServices';
-import { commandId, type ApiCommandName, type RowCommandName } from '../ids';
+import { commandId, streamClickCommandId, type ApiCommandName, type RowCommandName } from '../ids';
 import { Disposables } from '../services/disposables';
 import type { Log } from '../ui/log';
 import type { Notifier } from '../ui/notify';
@@ -27,7 +27,11 @@ export type LoadCommands = () => Promise<{
  * throws its error. When called in any other way (Command Palette, row, key binding without arguments), it shows the
  * error. Each button in a view's title bar has a separate command that ignores the selection.
  */
-export function registerCommands(load: LoadCommands, ui: Pick<Services, 'log' | 'notifier'>): Disposable {
+export function registerCommands(
+  load: LoadCommands,
+  ui: Pick<Services, 'log' | 'notifier'>,
+  handleStreamClick: () => Promise<void>,
+): Disposable {
   const registrations = new Disposables();
   for (const name of commandNames) {
     const spec = commandSpecs[name];
@@ -46,6 +50,11 @@ export function registerCommands(load: LoadCommands, ui: Pick<Services, 'log' | 
     if (spec.hasTitleCommand)
       registrations.add(commands.registerCommand(`${commandId(name)}.inTitle`, () => handler()));
   }
+  registrations.add(
+    commands.registerCommand(streamClickCommandId, () =>
+      runInteractively('showConfiguration', ui.notifier, handleStreamClick),
+    ),
+  );
   return registrations;
 }
 

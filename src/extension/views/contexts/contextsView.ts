@@ -15,8 +15,8 @@ import { createContextsBadge } from './contextsBadge';
 import { registerMarkDecorations } from './decorations';
 import { ExpandedRowTracker, type UpdateContext } from './expandedRowTracker';
 import { FileOnlyRow } from './filesRow';
+import { previewSelectedStream } from './previewSelectedStream';
 import { maxIndividualRedraws, type ContextsViewServices } from './rowServices';
-import { registerStreamClicks } from './streamClicks';
 
 /** The tree of the Contexts view, which service events keep up to date. */
 export class ContextsTree extends RowTree {
@@ -165,12 +165,11 @@ export function createContextsView(
   contexts: Contexts,
   services: ContextsViewServices & { live: LiveUpdates },
   requests: RefreshRequests,
-): Disposable {
+): Disposable & { handleStreamClick: () => Promise<void> } {
   const { connections, drift, live, losses, schedules } = services;
   const owned = new Disposables();
   const tree = owned.add(new ContextsTree(contexts, services, requests));
   const view = owned.add(createRowView(viewIds.contexts, tree, new StreamDragging()));
-  owned.add(registerStreamClicks(tree, drift));
   const openRows = owned.add(new ExpandedRowTracker(contexts, connections, live, tree.update));
   owned.add(view.onDidExpandElement(({ element }) => openRows.handleExpand(element)));
   owned.add(view.onDidCollapseElement(({ element }) => openRows.handleCollapse(element)));
@@ -197,7 +196,7 @@ export function createContextsView(
   if (schedules) owned.add(schedules.onDidChange(updateBadge));
   updateBadge();
   owned.add(registerMarkDecorations());
-  return owned;
+  return { dispose: () => owned.dispose(), handleStreamClick: () => previewSelectedStream(tree, drift) };
 }
 
 /** MIME type that VS Code assigns to rows dragged from the Contexts view. */
