@@ -172,7 +172,13 @@ export { findOperations, type FoundOperations, type UnfinishedOperation } from '
 export { listClosedStreams, listFences, listUploadsOfPlainRestores } from './jobs/journal/closedStreams';
 export { findFence, heartbeatOf, isKnownAbandoned, type FoundFence } from './jobs/journal/fenceState';
 export { restoredNamesOf, type RunStep } from './jobs/journal/runSteps';
-export { listFinishingSteps, outlineRestore, type RestoreOutline } from './jobs/restore/restoreOutline';
+export {
+  listExistingSteps,
+  listFinishingSteps,
+  omitFromOutline,
+  outlineRestore,
+  type RestoreOutline,
+} from './jobs/restore/restoreOutline';
 export { hasExited, identifyProcess, type Owner } from './disk/owner';
 export type { InterruptedWork, Proposal } from './jobs/recovery/finishInterrupted';
 export type { ReopeningStep } from './jobs/recovery/interrupted/reopenStreams';

@@ -140,7 +140,10 @@ export function createServices(context: ExtensionContext): Services {
   const backupSets = new BackupSets(settings, openedFolders, requests);
   const undoFolders = new BackupDestinations(settings, backupSets, context.globalStorageUri.fsPath);
   const failedRestores = new FailedRestores(context.globalState);
-  const runningRestores = new RunningRestores(context.workspaceState);
+  const runningRestores = new RunningRestores(
+    context.workspaceState,
+    join(context.globalStorageUri.fsPath, 'restore-progress'),
+  );
   const transfers = new Transfers(
     settings,
     runner,

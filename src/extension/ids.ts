@@ -77,6 +77,8 @@ export interface CommandTarget {
   readonly step?: NextStep;
   /** The steps that continue an interrupted restore. They select its backups, streams and options. */
   readonly runSteps?: readonly RunStep[];
+  /** The warnings that the review of `runSteps` shows. */
+  readonly runWarnings?: readonly string[];
   /** Set for a row that groups the backups of a context. It is never selected together with other kinds of rows. */
   readonly isGroup?: true;
   /** URI of a plan document. */

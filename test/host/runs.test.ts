@@ -1,12 +1,18 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { BackupError, identifyProcess } from '../../src/engine';
+import { writeFileSync } from 'node:fs';
+import type { Memento } from 'vscode';
+import { BackupError, identifyProcess, type StreamListing } from '../../src/engine';
 import { reportInterruptedRestores } from '../../src/extension/commands/interrupted/reportInterruptedRestores';
 import { runSequentially } from '../../src/extension/services/runs/cancellation';
 import { Runner } from '../../src/extension/services/runs/runner';
+import { RunningRestores, type RestoreNote } from '../../src/extension/services/runs/runningRestores';
 import { Settings } from '../../src/extension/services/settings';
 import { Log } from '../../src/extension/ui/log';
+import type { NotificationAction } from '../../src/extension/ui/notify';
+import { useTempDir } from '../support/disk/tempDir';
 import { runtime } from '../support/engine/engineRun';
+import { createInMemoryMemento } from '../support/vscode/extensionState';
 
 describe('sequential operations', () => {
   const runner = new Runner(new Settings(), new Log(), runtime);
@@ -50,20 +56,68 @@ describe('a run in a closing window', () => {
   });
 });
 
-describe('the report of a restore that a reload has interrupted', () => {
-  it('does not connect to a context that runs a credential program', async () => {
+describe('the report of a restore that a reload has interrupted @quick', () => {
+  const unreachable = () => Promise.reject(new BackupError('connectionRefused', 'No server.'));
+  const listingOf = (fields: Partial<StreamListing>) => () =>
+    Promise.resolve({ streams: [], missing: [], offline: [], ...fields });
+  const temp = useTempDir();
+  let storage: Memento;
+
+  beforeEach(async () => {
     const owner = { ...identifyProcess(), pid: spawnSync('git', ['--version']).pid };
     const steps = [{ kind: 'restore', source: __dirname, streams: ['ORDERS'], existing: 'fail' }];
-    const note = { context: 'prod', owner, steps, existingSteps: [], lastSequences: { ORDERS: '1' } };
-    const prompts: string[] = [];
+    // This is a note as 0.9.0 stores it.
+    const note = { id: '1', context: 'prod', owner, steps, existingSteps: [], lastSequences: { ORDERS: '1' } };
+    storage = createInMemoryMemento();
+    await storage.update('jetstream.runningRestores', [note]);
+  });
+
+  /** Starts a window, and returns its notification. Without `listStreams`, the context may not connect automatically. */
+  async function start(listStreams?: () => Promise<unknown>, contexts = ['prod']) {
+    let prompt: { text: string; actions: NotificationAction[] } | undefined;
     const services = {
-      runningRestores: { interrupted: [note], has: () => true, forget: () => Promise.resolve() },
-      contexts: { canAutoConnect: () => Promise.resolve(false) },
-      connections: { useAutomatically: () => assert.fail('connected') },
-      operations: { reload: () => Promise.resolve(), interrupted: [], running: [] },
-      notifier: { prompt: (text: string) => prompts.push(text) },
+      runningRestores: new RunningRestores(storage, temp()),
+      contexts: {
+        canAutoConnect: () => Promise.resolve(listStreams !== undefined),
+        list: () => Promise.resolve({ entries: contexts.map((name) => ({ name })) }),
+      },
+      connections: { useAutomatically: listStreams ?? (() => assert.fail('connected')) },
+      operations: { reload: () => Promise.resolve(), recordListing: () => undefined, interrupted: [], running: [] },
+      notifier: { prompt: (text: string, ...actions: NotificationAction[]) => (prompt = { text, actions }) },
     };
     await reportInterruptedRestores(services as never, () => undefined);
-    assert.match(prompts.join(), /The restore into prod was interrupted\. Some of its streams may be unfinished/);
+    return prompt;
+  }
+
+  it('does not connect to a context that runs a credential program', async () => {
+    const { text = '' } = (await start()) ?? {};
+    assert.match(text, /The restore into prod was interrupted\. Some of its streams may be unfinished/);
+  });
+
+  it('is repeated until its streams have been checked', async () => {
+    assert.ok(await start(unreachable));
+    assert.ok(await start(listingOf({ missing: ['ORDERS'] })));
+    assert.ok(await start(listingOf({})));
+    assert.equal(await start(unreachable), undefined);
+  });
+
+  it('is left out if the run has replaced all its streams', async () => {
+    const [note] = storage.get<RestoreNote[]>('jetstream.runningRestores', []);
+    await storage.update('jetstream.runningRestores', [{ ...note, steps: [], existingSteps: note?.steps }]);
+    writeFileSync(temp('1.txt'), 'ORDERS');
+    assert.ok(await start(unreachable), 'an incomplete line does not count');
+    writeFileSync(temp('1.txt'), 'ORDERS\n');
+    assert.equal(await start(unreachable), undefined);
+  });
+
+  it('is not repeated after it has been dismissed', async () => {
+    const { actions = [] } = (await start(unreachable)) ?? {};
+    await actions.find(({ title }) => title === 'Dismiss')!.run();
+    assert.equal(await start(unreachable), undefined);
+  });
+
+  it('is not repeated if its context has been removed', async () => {
+    assert.ok(await start(unreachable, []));
+    assert.equal(await start(unreachable), undefined);
   });
 });

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { AckPolicy, RetentionPolicy } from 'nats';
 import { isKnownAbandoned, parseFence } from '../../../src/engine/jobs/journal/fenceState';
@@ -69,7 +71,7 @@ describe('A window that is reloaded while streams are closed', () => {
       relay.dropConnections();
       await vscode.openContainer('JetStream');
     };
-    return { vscode, location, reloadDuring };
+    return { vscode, location, relay, reloadDuring };
   }
 
   async function assertRestoredAndOpen(url: string, streams: string[]): Promise<void> {
@@ -265,5 +267,82 @@ describe('A window that is reloaded while streams are closed', () => {
     await eventually(async () => assert.deepEqual(await readPayloads(url, streams.at(-1)!), ['old']));
     await eventually(async () => assert.deepEqual(await readFences(url), []));
     await assertRestoredAndOpen(url, streams);
+  });
+
+  /** Closes the window while it replaces the first stream after a wave. The link works, so the window cleans up. */
+  async function closeDuringSecondWave() {
+    const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    const streams = Array.from({ length: maxWaveStreams + 4 }, (_, index) => `S${index + 10}`);
+    const remaining = streams.slice(maxWaveStreams);
+    let isRestoring = false;
+    let closing: Promise<void> | undefined;
+    const closeWindow = (): Promise<void> => (closing ??= site.vscode.shutDown().then(() => delay(1500)));
+    const site = await openSite(url, streams, { retention: RetentionPolicy.Limits, num_replicas: 1 }, (traffic) =>
+      isRestoring && remaining.some((name) => traffic.includes(`STREAM.SNAPSHOT.${name}`)) ? closeWindow() : undefined,
+    );
+    const { vscode, location } = site;
+    for (const stream of streams) await publish(url, stream, 'new');
+    await vscode.runCommand('NATS JetStream: Restore Streams…');
+    await vscode.pickNewestBackup();
+    for (const stream of streams) await vscode.review.choose(stream, 'Replace');
+    isRestoring = true;
+    await vscode.review.repair('Delete and Replace', 'shop');
+    await eventually(() => assert.ok(closing));
+    await closing;
+    await eventually(() => assert.deepEqual(readdirSync(join(location, '.operations')), []));
+    const readActions = async () => {
+      await vscode.review.waitFor(remaining.at(-1)!);
+      const chosen = await vscode.review.frame.locator('tbody .action select option:checked').allTextContents();
+      // The first row is the one for all streams.
+      return chosen.slice(1);
+    };
+    return { ...site, url, streams, readActions };
+  }
+
+  it('preselects only the unreached streams that are unchanged, even after a start without the server', async function () {
+    this.timeout(2 * this.timeout());
+    const { vscode, url, streams, location, relay, readActions } = await closeDuringSecondWave();
+    relay.resetFor();
+    await vscode.open();
+    await vscode.openContainer('JetStream');
+    await vscode.waitForNotification(/The restore into shop was interrupted\. Some of its streams may be unfinished/);
+    await vscode.screenshot('reloaded-unreachable');
+    await vscode.clickNotification(/was interrupted/, 'Finish Restore…');
+    await vscode.waitForNotification(/127\.0\.0\.1/);
+    await vscode.screenshot('reloaded-still-unreachable');
+    await vscode.shutDown();
+    relay.resetFor(0);
+    await vscode.open();
+    await vscode.openContainer('JetStream');
+    const notification = /The restore into shop was interrupted\. Some of its streams may not have been restored/;
+    await vscode.waitForNotification(notification);
+
+    // The notification is already open while the tool replaces a stream.
+    const replace = ['--stream', 'S26', '--existing', 'replace', '--confirm', 'S26', '--next-sequence', 'auto'];
+    await tool.run(0, 'restore', '--yes', '--server', url, '--name', 'shop', '--directory', location, ...replace);
+    const kept = streams.slice(0, maxWaveStreams + 1);
+    for (const stream of kept) await publish(url, stream, 'next');
+    await vscode.clickNotification(notification, 'Finish Restore…');
+    await vscode.review.waitFor('Skip is preselected for S26, which');
+    assert.deepEqual(await readActions(), ['Skip', 'Replace', 'Replace', 'Replace']);
+    await vscode.review.button('Delete and Replace').waitFor();
+    await vscode.screenshot('reloaded-remaining');
+    await vscode.review.repair('Delete and Replace', 'shop');
+    await vscode.waitForNotification(/Restored 3 streams into shop/);
+    for (const stream of streams)
+      assert.deepEqual(await readPayloads(url, stream), kept.includes(stream) ? ['old', 'next'] : ['old'], stream);
+  });
+
+  it('preselects no replace in a protected context', async function () {
+    this.timeout(2 * this.timeout());
+    const { vscode, readActions } = await closeDuringSecondWave();
+    const file = join(vscode.userDataDir, 'User', 'settings.json');
+    const settings = JSON.parse(readFileSync(file, 'utf8')) as object;
+    writeFileSync(file, JSON.stringify({ ...settings, 'jetstream.protectedContexts': ['shop'] }));
+    await vscode.open();
+    await vscode.openContainer('JetStream');
+    await vscode.clickNotification(/The restore into shop was interrupted/, 'Finish Restore…');
+    assert.deepEqual(await readActions(), ['Skip', 'Skip', 'Skip', 'Skip']);
+    await vscode.screenshot('reloaded-protected');
   });
 });

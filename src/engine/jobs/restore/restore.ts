@@ -251,6 +251,7 @@ class PlanRun {
     // A reload cancels a run, and can end its process before all rollbacks have finished.
     const isUndone = result.replaced?.now === 'asItWas' || result.replaced?.now === 'putBack';
     if (isUndone && planned.keptBackups === undefined) await request.run?.unmark(planned.name);
+    if (result.outcome === 'restored' && planned.action !== 'restore') request.onReplaced?.(planned.name);
     return result;
   }
 

@@ -1,8 +1,11 @@
-import type { StreamListing } from '../../model';
+import { createHash } from 'node:crypto';
+import { formatConfiguration } from '../../config/text/canonicalJson';
+import type { StreamInfo, StreamListing } from '../../model';
+import { groupBy } from '../../util/groupBy';
 import { listClosedStreams } from '../journal/closedStreams';
 import { restoredNamesOf, withoutStreams, type RunStep } from '../journal/runSteps';
 import { listRunSteps } from './plan/listRunSteps';
-import type { PlannedStream, RestorePlan } from './plan/restorePlan';
+import type { PlannedStream, RestorePlan, RestoreRequest } from './plan/restorePlan';
 
 /** The streams of a run. An interruption can leave no record of them. */
 export interface RestoreOutline {
@@ -10,8 +13,17 @@ export interface RestoreOutline {
   steps: RunStep[];
   /** The sequence at which each missing stream ends once it is complete, by its name on the server. */
   lastSequences: Record<string, string>;
-  /** The steps for the existing streams. They choose no action, because nothing shows which of them the run has finished. */
+  /** The steps for the existing streams. They choose no action, because these streams can change at any time. */
   existingSteps: RunStep[];
+  /** The action for each existing stream, and the state for which the user has confirmed it. An outline of 0.9.0 has none. */
+  originals?: Record<string, { existing: RestoreRequest['existing']; fingerprint: string }>;
+}
+
+/** The steps that finish the replaces and merges of an interrupted run. */
+export interface ExistingSteps {
+  steps: RunStep[];
+  /** The existing streams whose steps choose no action. */
+  unverified: string[];
 }
 
 /** Returns undefined if the plan changes no messages, or is a repair, which records its losses instead. */
@@ -25,12 +37,65 @@ export function outlineRestore(plan: RestorePlan): RestoreOutline | undefined {
     steps: listSteps(missing),
     lastSequences: Object.fromEntries(missing.map(({ name, expected }) => [name, expected.lastSeq])),
     existingSteps: listSteps(existing),
+    originals: Object.fromEntries(
+      existing.flatMap(({ name, merge, replaces, knownConfig: config }) => {
+        const original = merge?.live ?? (replaces && config && { ...replaces, config });
+        const request = plan.requests?.get(name);
+        if (original === undefined || request === undefined) return [];
+        return [[name, { existing: request.existing, fingerprint: computeFingerprint(original) }]];
+      }),
+    ),
   };
+}
+
+/** Removes streams from an outline, by their names on the server. */
+export function omitFromOutline(outline: RestoreOutline, names: ReadonlySet<string>): RestoreOutline {
+  const omit = <T>(values: Record<string, T>) =>
+    Object.fromEntries(Object.entries(values).filter(([name]) => !names.has(name)));
+  return {
+    steps: withoutStreams(outline.steps, names),
+    lastSequences: omit(outline.lastSequences),
+    existingSteps: withoutStreams(outline.existingSteps, names),
+    originals: omit(outline.originals ?? {}),
+  };
+}
+
+/**
+ * Returns the steps for the existing streams. Only a stream that is still as it was planned gets its action back. A restore by
+ * another process can keep the creation time and the messages, so new messages do not show whether one has preceded them.
+ *
+ * @param listing Undefined if the streams cannot be checked.
+ */
+export function listExistingSteps(
+  { existingSteps, originals = {} }: RestoreOutline,
+  listing: StreamListing | undefined,
+): ExistingSteps {
+  const live = new Map(listing?.streams.map((info) => [info.config.name, info]));
+  const confirmed = new Map(Object.entries(originals));
+  const findAction = (name: string) => {
+    const info = live.get(name);
+    const original = confirmed.get(name);
+    return info && original?.fingerprint === computeFingerprint(info) ? original.existing : 'fail';
+  };
+  // The action of a renamed stream would apply to another stream than the one that has its name in the backup.
+  const steps = existingSteps.flatMap((step) =>
+    step.kind === 'restore' && step.renameTo === undefined
+      ? [...groupBy(step.streams, findAction)].map(([existing, streams]) => ({ ...step, existing, streams }))
+      : step,
+  );
+  const unverified = steps.flatMap((step) => (step.existing === 'fail' && !('renameTo' in step) ? step.streams : []));
+  return { steps, unverified: unverified.filter((name) => listing === undefined || live.has(name)) };
+}
+
+/** A replace can continue at the same last sequence, so the fingerprint also has the number of messages and the last time. */
+function computeFingerprint({ config, state, created }: Pick<StreamInfo, 'config' | 'state' | 'created'>): string {
+  const parts = [created, state.lastSeq, state.lastTime, state.messages, formatConfiguration('stream', config)];
+  return createHash('sha256').update(parts.join()).digest('base64');
 }
 
 /** Returns the steps that finish an interrupted restore. They merge a stream that has only a part of its backup. */
 export function listFinishingSteps(
-  { steps, lastSequences }: Omit<RestoreOutline, 'existingSteps'>,
+  { steps, lastSequences }: Pick<RestoreOutline, 'steps' | 'lastSequences'>,
   listing: StreamListing,
 ): RunStep[] {
   const closed = listClosedStreams(listing);

@@ -41,7 +41,7 @@ export class OperationPrompts {
 
   constructor(
     private readonly services: FinishServices &
-      Pick<Services, 'operations' | 'runningRestores' | 'contexts' | 'connections'>,
+      Pick<Services, 'operations' | 'runningRestores' | 'contexts' | 'connections' | 'access'>,
   ) {
     this.operations = services.operations;
     this.writes = new WritePrompts(services.guard);

@@ -33,6 +33,7 @@ type ClickedField =
   | 'restoreAction'
   | 'step'
   | 'runSteps'
+  | 'runWarnings'
   | 'plan'
   | 'draft'
   | 'messages'
@@ -105,6 +106,7 @@ export function parseSelection(args: readonly unknown[]): Selection {
     ...(target.restoreAction === undefined ? {} : { restoreAction: target.restoreAction }),
     ...(target.step === undefined ? {} : { step: target.step }),
     ...(target.runSteps === undefined ? {} : { runSteps: target.runSteps }),
+    ...(target.runWarnings === undefined ? {} : { runWarnings: target.runWarnings }),
     ...(target.plan === undefined ? {} : { plan: target.plan }),
     ...(target.draft === undefined ? {} : { draft: target.draft }),
     ...(target.messages === undefined ? {} : { messages: target.messages }),

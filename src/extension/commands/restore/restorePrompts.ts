@@ -72,8 +72,8 @@ export class RestorePrompts {
     const selected = getSingleContext(selection);
     if (selected !== undefined) this.writes.assertWritable(selected);
     if (selected !== undefined && selection.runSteps !== undefined) {
-      const steps = selection.runSteps;
-      return void (await this.restoreInto(selected, await readStepSources(steps), { steps }));
+      const { runSteps: steps, runWarnings: warnings = [] } = selection;
+      return void (await this.restoreInto(selected, await readStepSources(steps), { steps, warnings }));
     }
     const sources = await chooseRestoreSources(selection, this.services.backupSets);
     const [first] = sources ?? [];

@@ -1,6 +1,9 @@
+import { appendFile, mkdir, readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { Memento } from 'vscode';
 import {
   identifyProcess,
+  omitFromOutline,
   outlineRestore,
   restoredNamesOf,
   type RestoreOutline,
@@ -17,30 +20,64 @@ export interface RestoreNote extends RestoreOutline {
   owner: Owner;
 }
 
+/** Returns the names that the streams of a note have on the server. */
+export function listNotedStreams({ steps, existingSteps }: RestoreOutline): string[] {
+  return [...steps, ...existingSteps].flatMap(restoredNamesOf);
+}
+
 /** Remembers the restores of this window while they run, because a reload leaves no other trace of them on this machine. */
 export class RunningRestores {
-  /** The restores that were running when this window was last closed or reloaded. */
-  readonly interrupted: readonly RestoreNote[];
+  /** The restores that were running when this window was last closed or reloaded, without the streams that are done by now. */
+  interrupted: readonly RestoreNote[];
   private isClosing = false;
 
-  constructor(private readonly storage: Memento) {
+  /** @param progressFolder Has a file for each note, because `storage` loses the updates of a window that is closing. */
+  constructor(
+    private readonly storage: Memento,
+    private readonly progressFolder: string,
+  ) {
     this.interrupted = this.read();
   }
 
-  /** Runs the restore of a plan. */
-  async track<T>(plan: RestorePlan, restore: () => Promise<T>): Promise<T> {
+  /** Runs the restore of a plan. `restore` must pass each stream that it has replaced or merged to its argument. */
+  async track<T>(plan: RestorePlan, restore: (onReplaced: (stream: string) => void) => Promise<T>): Promise<T> {
+    const { context } = plan;
     const outline = outlineRestore(plan);
-    if (outline === undefined) return await restore();
-    const note = { ...outline, id: crypto.randomUUID(), context: plan.context, owner: identifyProcess() };
-    const isRepeated = ({ context, steps }: RestoreNote) =>
-      context === note.context &&
-      steps.flatMap(restoredNamesOf).some((name) => Object.hasOwn(note.lastSequences, name));
-    await this.write([...this.read().filter((each) => !isRepeated(each)), note]);
+    if (outline === undefined) return await restore(() => undefined);
+    const note = { ...outline, id: crypto.randomUUID(), context, owner: identifyProcess() };
+    await this.removeStreams(context, listNotedStreams(note));
+    await this.write([...this.read(), note]);
+    let progress = Promise.resolve();
     try {
-      return await restore();
+      return await restore((stream) => void (progress = progress.then(() => this.recordFinished(note, stream))));
     } finally {
+      await progress;
       if (!this.isClosing) await this.forget(note);
     }
+  }
+
+  /** Returns the existing streams that the run of a note is known to have replaced or merged. Never throws. */
+  async readFinished(note: RestoreNote): Promise<Set<string>> {
+    const text = await readFile(this.progressFileOf(note), 'utf8').catch(() => '');
+    // A line that was cut off could be the name of another stream.
+    return new Set(text.split('\n').slice(0, -1));
+  }
+
+  /** Removes streams from all notes of a context, and drops the notes that have none left. */
+  async removeStreams(context: string, streams: readonly string[]): Promise<void> {
+    const names = new Set(streams);
+    const update = (notes: readonly RestoreNote[]) =>
+      notes
+        .map((note) => (note.context === context ? { ...note, ...omitFromOutline(note, names) } : note))
+        .filter((note) => listNotedStreams(note).length > 0);
+    this.interrupted = update(this.interrupted);
+    const stored = this.read();
+    if (stored.some((note) => note.context === context)) await this.write(update(stored));
+  }
+
+  /** Returns the remainder of an interrupted restore, even if its note has been forgotten. Undefined if no stream is left. */
+  findRemainder({ id }: RestoreNote): RestoreNote | undefined {
+    return this.interrupted.find((each) => each.id === id);
   }
 
   has({ id }: RestoreNote): boolean {
@@ -62,6 +99,19 @@ export class RunningRestores {
 
   /** Never throws, because a restore must not depend on its note. */
   private async write(notes: readonly RestoreNote[]): Promise<void> {
+    const dropped = this.read().filter(({ id }) => notes.every((each) => each.id !== id));
     await this.storage.update(storageKey, notes.length === 0 ? undefined : notes).then(undefined, () => undefined);
+    for (const note of dropped) await rm(this.progressFileOf(note), { force: true }).catch(() => undefined);
+  }
+
+  /** Never throws. A finished stream that is not recorded is offered again, but no longer matches its original. */
+  private async recordFinished(note: RestoreNote, stream: string): Promise<void> {
+    await mkdir(this.progressFolder, { recursive: true })
+      .then(() => appendFile(this.progressFileOf(note), `${stream}\n`))
+      .catch(() => undefined);
+  }
+
+  private progressFileOf({ id }: RestoreNote): string {
+    return join(this.progressFolder, `${id}.txt`);
   }
 }

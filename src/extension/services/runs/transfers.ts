@@ -169,8 +169,8 @@ export class Transfers {
       asOfTimeOf(source) === undefined || !isWithin(withAsOf(source, undefined), location);
     return await this.runRestore(permit, { title, token }, (target, ctx) => {
       const otherLocations = target.otherLocations?.filter(isWritable) ?? [];
-      return this.runningRestores.track(plan, () =>
-        restore({ ...originalRequest, ...target, undoFolder, otherLocations }, plan, ctx),
+      return this.runningRestores.track(plan, (onReplaced) =>
+        restore({ ...originalRequest, ...target, undoFolder, otherLocations, onReplaced }, plan, ctx),
       );
     });
   }
@@ -200,9 +200,11 @@ export class Transfers {
       startedAt = new Date();
       return start(target, ctx);
     });
+    const restored = result.streams.flatMap(({ outcome, restoredAs }) => (outcome === 'restored' ? restoredAs : []));
+    await this.runningRestores.removeStreams(context, restored);
     await this.failedRestores.record(context, startedAt, result);
     this.requests.request({ context, hasChangedMessages: true });
-    if (result.streams.some(({ outcome }) => outcome === 'restored')) completeWalkthroughStep('restore');
+    if (restored.length > 0) completeWalkthroughStep('restore');
     return result;
   }
 

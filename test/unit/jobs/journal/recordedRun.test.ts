@@ -5,7 +5,7 @@ import { RecordedOperation } from '../../../../src/engine/jobs/journal/recordedO
 import { markInEarlierRuns, RecordedRun } from '../../../../src/engine/jobs/journal/recordedRun';
 import { findUnreachedStreams } from '../../../../src/engine/jobs/recovery/interrupted/findUnreachedStreams';
 import { warnOfFinishedStreams } from '../../../../src/engine/jobs/recovery/interrupted/warnOfFinishedStreams';
-import { listFinishingSteps } from '../../../../src/engine/jobs/restore/restoreOutline';
+import { listExistingSteps, listFinishingSteps } from '../../../../src/engine/jobs/restore/restoreOutline';
 import { listRunSteps } from '../../../../src/engine/jobs/restore/plan/listRunSteps';
 import type { PlannedStream, RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { StreamInfo } from '../../../../src/engine/model';
@@ -100,6 +100,15 @@ describe('the steps that continue a run', () => {
       { ...step, streams: ['A', 'C'], options: { nextSequence: '' } },
       { ...step, streams: ['B'], options: { replicas: '1', until: '7', nextSequence: '' } },
     ]);
+  });
+
+  it('choose no action for the existing streams in an outline of 0.9.0', () => {
+    const existingSteps = [{ ...step, existing: 'fail' as const, streams: ['ORDERS', 'DELETED'] }];
+    const streams = [{ config: { name: 'ORDERS' }, state: {} } as StreamInfo];
+    assert.deepEqual(
+      listExistingSteps({ steps: [], lastSequences: {}, existingSteps }, { streams, missing: [], offline: [] }),
+      { steps: existingSteps, unverified: ['ORDERS'] },
+    );
   });
 
   it('leave out the complete streams of a plain restore, and merge a partial one', () => {

@@ -63,6 +63,7 @@ export async function planEmptyReplacement(
   return {
     replaces: {
       state: live.state,
+      created: live.created,
       lostMessages: 0,
       changedConsumers: deleted.length + consumerChanges.length,
       rewoundConsumers: 0,

@@ -142,6 +142,7 @@ export async function planReplacement(
     upload: canKeepIdentity(api, { ...planned, upload }, live) ? { ...upload, keptCreated: live.created } : upload,
     replaces: {
       state,
+      created: live.created,
       lostMessages,
       changedConsumers: consumerChanges.count,
       rewoundConsumers: consumerChanges.rewoundCount,

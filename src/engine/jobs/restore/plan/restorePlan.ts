@@ -122,6 +122,8 @@ export interface RestoreRequest {
   assertOwner?: (api: JetStreamApi) => Promise<void>;
   /** Receives the last sequence of each upload that may have become a stream, even a partial one that is then removed. */
   onReadable?: (lastSeq: bigint) => void;
+  /** Receives the name of each existing stream as soon as its replace or merge has succeeded. */
+  onReplaced?: (stream: string) => void;
   /** Whether the server's disk has stalled an upload. All stages of a run share this object. */
   disk?: { hasStalled: boolean };
   /** Absolute path of a current backup of the only stream to merge. Default: the plan takes a temporary one. */
@@ -268,6 +270,8 @@ export interface PlannedMerge {
 
 export interface ReplacementEffect {
   state: StreamState;
+  /** Creation time of the existing stream (RFC 3339). */
+  created: string;
   /** Upper bound for the number of existing messages that the restored stream does not have. */
   lostMessages: number;
   /** Number of existing consumers that are moved or deleted. */
