@@ -18,6 +18,8 @@ import { natsServerVersions, newestV1Version } from '../../support/servers/tools
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { openWithContexts } from '../../support/vscode/openWithContexts';
 
+const noteKey = 'jetstream.runningRestores';
+
 describe('A window that is reloaded while streams are closed', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
@@ -64,6 +66,7 @@ describe('A window that is reloaded while streams are closed', () => {
       shouldStall = (traffic) => (isStalled ||= isReached(traffic));
       await start();
       await eventually(() => assert.ok(isStalled));
+      await vscode.waitForStoredState(noteKey);
       await vscode.shutDown();
       await eventually(async () => assert.ok((await readFences(url)).every(isKnownAbandoned)));
       await vscode.open();
@@ -189,6 +192,7 @@ describe('A window that is reloaded while streams are closed', () => {
     phase = 'restoring';
     await vscode.review.press('Restore');
     await eventually(() => assert.equal(phase, 'held'));
+    await vscode.waitForStoredState(noteKey);
     await vscode.reloadWithoutShutdown();
     phase = 'reloaded';
     await vscode.openContainer('JetStream');

@@ -73,6 +73,22 @@ export class VscodeWindow {
     await this.page.evaluate(`window.dispatchEvent(new Event('beforeunload'))`);
   }
 
+  /** Waits until the stored state contains `text`. Served VS Code writes it with a delay, and drops the rest at a shutdown. */
+  async waitForStoredState(text: string): Promise<void> {
+    const readState = `(async () => {
+      const finish = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
+      const values = [];
+      for (const { name } of await indexedDB.databases()) {
+        if (!name.startsWith('vscode-web-state-db-')) continue;
+        const database = await finish(indexedDB.open(name));
+        values.push(await finish(database.transaction('ItemTable').objectStore('ItemTable').getAll()));
+        database.close();
+      }
+      return values.join();
+    })()`;
+    await eventually(async () => assert.ok((await this.page.evaluate<string>(readState)).includes(text), text));
+  }
+
   /** Reloads the page without a shutdown, as after a lost connection. The previous extension host keeps running. */
   async reloadWithoutShutdown(): Promise<void> {
     await this.page.evaluate('void (WebSocket.prototype.send = () => undefined)');
