@@ -100,6 +100,8 @@ describe('the restore review screen', () => {
       await review.frame.getByLabel(label, { exact: true }).and(review.frame.locator(':focus')).waitFor();
     };
     await review.waitFor(/ORDERS already exists in shop/);
+    // A pending comparison is a link, and thus a tab stop.
+    await review.waitFor('Same configuration');
     await vscode.screenshot('review-existing');
 
     await review.frame.getByLabel('Action for ORDERS').press('ArrowDown');

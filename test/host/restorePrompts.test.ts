@@ -242,6 +242,18 @@ describe('the prompts of a restore', () => {
     for (const stream of ['CACHE', 'KV_CONF']) assert.equal((await streamInfo(spare, stream)).state.messages, 2);
   });
 
+  it('compare the temporary backup of a copy with its target, and do not link to that backup', async () => {
+    await withClient(origin, (_, jsm) => jsm.streams.add({ name: 'COPIED' }));
+    await withClient(spare, (_, jsm) => jsm.streams.add({ name: 'COPIED', max_msgs: 200 }));
+    const command = prompts.run('copyStream', { context: 'origin', stream: 'COPIED' });
+    await prompts.pick('spare');
+    const review = await prompts.review('Restore COPIED into spare');
+    await eventually(() => assert.equal(review.row('COPIED').comparison?.text, '1 field differs'));
+    assert.equal(review.row('COPIED').comparison?.linkLabel, undefined);
+    review.dispose();
+    await command;
+  });
+
   it('open and focus a single plan when the configuration of streams from two backups is restored', async () => {
     const command = prompts.run('restoreConfiguration', streamRow(newer, 'KV_CONF'), streamRow(older, 'CACHE'));
     await prompts.pick('spare');
