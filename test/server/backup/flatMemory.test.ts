@@ -47,20 +47,24 @@ describe('memory usage of a transfer', () => {
     });
   }
 
-  it('stays below the same limit for 200 streams that are too large to be buffered', async () => {
-    await withNatsServer({ version: newestV1! }, async (server) => {
-      for (let index = 0; index < 200; index++)
-        await createBigStream(server.url, { name: `S${index}`, megabytes: 1, messageSize: 64 * 1024, mixed: true });
-      const engine = new EngineProcess();
-      try {
-        const { streams } = await engine.backup(backupRequest(plainSettings(server.url), temp('many')));
-        assert.equal(streams.filter(({ outcome }) => outcome === 'backedUp').length, 200);
-        assertPeakMemoryWithinLimit(engine, 'backup');
-      } finally {
-        await engine.kill();
-      }
+  for (const [count, megabytes, kind] of [
+    [200, 3, 'buffered'],
+    [100, 5, 'too large to be buffered'],
+  ] as const)
+    it(`stays below the same limit for ${count} streams that are ${kind}`, async () => {
+      await withNatsServer({ version: newestV1! }, async (server) => {
+        for (let index = 0; index < count; index++)
+          await createBigStream(server.url, { name: `S${index}`, megabytes, messageSize: 64 * 1024, mixed: true });
+        const engine = new EngineProcess();
+        try {
+          const { streams } = await engine.backup(backupRequest(plainSettings(server.url), temp('many')));
+          assert.equal(streams.filter(({ outcome }) => outcome === 'backedUp').length, count);
+          assertPeakMemoryWithinLimit(engine, 'backup');
+        } finally {
+          await engine.kill();
+        }
+      });
     });
-  });
 });
 
 /** Backs up, verifies and restores the stream, checking the peak memory of each step. */

@@ -43,7 +43,7 @@ eachServerTiered('an encrypted backup', (server, version) => {
   const folder = useTempDir();
   useKeys([testKey, otherTestKey], []);
   before(async () => {
-    await createSecretStream(server().url, 'LARGE', 200_000);
+    await createSecretStream(server().url, 'LARGE', 220_000);
     await createSecretStream(server().url, 'SMALL');
   });
 

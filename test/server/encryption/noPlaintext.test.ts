@@ -24,7 +24,7 @@ eachServer('plaintext on disk', (server, version) => {
   const runOptions = () => ({ safetyFolder: folder(), toolVersion: '0.0.0', parallel: 2 });
   useKeys([testKey], []);
   before(async () => {
-    await createSecretStream(server().url, 'LARGE', 200_000);
+    await createSecretStream(server().url, 'LARGE', 220_000);
     await createSecretStream(server().url, 'SMALL');
   });
 

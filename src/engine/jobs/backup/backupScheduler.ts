@@ -2,6 +2,7 @@ import { maxConcurrentFlushes } from '../../backupSet/write/writeSet';
 import { toBackupError, type BackupError } from '../../errors';
 import { serverCodes } from '../../nats/api/apiRequest';
 import { isApiImported } from '../../nats/api/importedApi';
+import { mayCrossLeafNode } from '../../nats/api/leafNodeRoute';
 import { missingExportsError } from '../../nats/stream/missingExports';
 import type { NextStep } from '../../nextStep';
 import { maxSmallTransfersPerWorker } from '../../transfer/threads/workerPool';
@@ -9,20 +10,21 @@ import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { inParallel } from '../../util/async/inParallel';
 import { Semaphore } from '../../util/async/semaphore';
 import { isCommandLine } from '../../util/userTerms';
-import { maxSmallStreamBytes } from '../run/inFlightLimiter';
 import { RunMeter } from '../run/runMeter';
+import { TransferSlot } from '../run/transferSlot';
 import type { DataBackupRun } from './backupRequest';
 import { createEmptyStreamResult, createFailedStreamResult } from './backupStreams';
 import type { ListedStream, StreamBackup } from './buildBackupManifest';
 import { mergeIntoErrorField } from './incompleteBackup';
 import { estimateNewBytes } from './increments/backUpThroughConsumer';
 import type { FindPredecessor } from './increments/findPredecessors';
-import { IncrementTaker } from './increments/incrementTaker';
+import { IncrementTaker, type PlannedIncrement } from './increments/incrementTaker';
 import { removeDeadReaders } from './increments/removeDeadReaders';
 import { OutageRetries } from './outageRetries';
 import { runInReplicationOrder } from './runInReplicationOrder';
+import { classifyBytes, classifySnapshot, maxMediumBytesInFlight, type SizeClass } from './sizeClass';
 import { diagnoseSnapshotError, mayRejectSnapshot } from './snapshot/snapshotErrors';
-import { isSmallStream, SnapshotTaker } from './snapshot/snapshotTaker';
+import { SnapshotTaker, type SnapshotTurn } from './snapshot/snapshotTaker';
 
 /**
  * Schedules the data transfers of a backup. Streams run concurrently, largest first except as ordered by
@@ -37,6 +39,8 @@ export class BackupScheduler {
    * server while others are received.
    */
   private readonly smallStreamSemaphore = new Semaphore(2 * maxSmallTransfersPerWorker);
+  /** Limit on the bytes of medium streams, which is twice the transfer limit for the same reason. */
+  private readonly mediumStreamSemaphore = new Semaphore(2 * maxMediumBytesInFlight);
   /** Streams whose files were flushed when they were written. */
   private readonly flushedStreams = new Set<string>();
   /**
@@ -114,13 +118,11 @@ export class BackupScheduler {
     } = this;
     const skipsMessages = mayRejectSnapshot(api, backup.info) && request.memoryStreams !== true;
     const plan = skipsMessages ? undefined : findPredecessor && (await this.increments.plan(backup, findPredecessor));
-    const increment =
-      typeof plan === 'object'
-        ? await this.transfer(backup, estimateNewBytes(plan) <= maxSmallStreamBytes, () => this.increments.take(plan))
-        : plan;
+    const increment = typeof plan === 'object' ? await this.takeIncrement(plan) : plan;
     if (typeof increment === 'object') return increment;
-    const full = await this.transfer<never>(backup, isSmallStream(backup.info), (isRetry) =>
-      this.takeFullBackup(backup, isRetry || typeof plan === 'object'),
+    const sizeClass = classifySnapshot(backup.info, api.rules);
+    const full = await this.transfer<never>(backup, sizeClass, backup.info.state.bytes, (isRetry, turn) =>
+      this.takeFullBackup(backup, isRetry || typeof plan === 'object', turn),
     );
     if (increment === undefined || full.result.outcome !== 'backedUp') return full;
     this.run.emit({
@@ -132,8 +134,15 @@ export class BackupScheduler {
     return { ...full, result: { ...full.result, fullBecause: increment } };
   }
 
+  private takeIncrement(plan: PlannedIncrement): Promise<StreamBackup | string> {
+    const bytes = estimateNewBytes(plan);
+    return this.transfer(plan.backup, classifyBytes(bytes), bytes, (isRetry, { sizeClass }) =>
+      this.increments.take(plan, sizeClass, isRetry),
+    );
+  }
+
   /** @param isRetry Whether an increment or a snapshot was attempted. */
-  private async takeFullBackup(backup: ListedStream, isRetry: boolean): Promise<StreamBackup> {
+  private async takeFullBackup(backup: ListedStream, isRetry: boolean, turn: SnapshotTurn): Promise<StreamBackup> {
     const { api, request } = this.run;
     if (mayRejectSnapshot(api, backup.info) && request.memoryStreams === true) {
       const read = await this.increments.readMemoryStream(backup);
@@ -141,7 +150,7 @@ export class BackupScheduler {
     }
     if (mayRejectSnapshot(api, backup.info) && !api.clustered) return this.skipMemoryStreamData(backup);
     if (this.lacksExports) throw missingExportsError(backup.info.config.name, request.settings);
-    const { saved, isFlushed } = await this.snapshots.take(backup, { isRetry });
+    const { saved, isFlushed } = await this.snapshots.take(backup, { isRetry }, turn);
     if (isFlushed) this.flushedStreams.add(saved.result.name);
     return saved;
   }
@@ -149,16 +158,22 @@ export class BackupScheduler {
   /** Runs `take` in a concurrency slot, and uploads its files. An error becomes the stream's result. */
   private async transfer<Declined extends string>(
     backup: ListedStream,
-    isSmall: boolean,
-    take: (isRetry: boolean) => Promise<StreamBackup | Declined>,
+    classBySize: SizeClass,
+    bytes: number,
+    take: (isRetry: boolean, turn: SnapshotTurn) => Promise<StreamBackup | Declined>,
   ): Promise<StreamBackup | Declined> {
     const name = backup.info.config.name;
-    const release = await (isSmall ? this.smallStreamSemaphore : this.largeStreamSemaphore).acquire();
+    const mayOverlap = classBySize === 'small' || (await this.mayOverlap(backup));
+    const sizeClass = mayOverlap ? classBySize : 'large';
+    const slot = this.createSlot(sizeClass, bytes);
+    // The stream keeps its concurrency slot until it is uploaded, which limits the temporary disk space.
+    const mayReleaseSlot = mayOverlap && sizeClass === 'large' && this.run.set.uploadStream === undefined;
+    const turn = { sizeClass, slot: mayReleaseSlot ? slot : undefined };
+    await slot.acquire();
     try {
       await this.yielder.yieldIfDue();
-      const saved = await this.retries.transfer(backup.info, take);
-      // The stream keeps its concurrency slot until it is uploaded, which limits the temporary disk space.
-      if (typeof saved === 'object' && saved.result.outcome === 'backedUp') await this.upload(name, isSmall);
+      const saved = await this.retries.transfer(backup.info, sizeClass, (isRetry) => take(isRetry, turn));
+      if (typeof saved === 'object' && saved.result.outcome === 'backedUp') await this.upload(name, sizeClass);
       return saved;
     } catch (thrown) {
       const error = await diagnoseSnapshotError(this.run.api, backup.info, toBackupError(thrown));
@@ -170,14 +185,31 @@ export class BackupScheduler {
         return this.skipMemoryStreamData(backup);
       return this.reportFailure(backup, error);
     } finally {
-      release();
+      slot.release();
     }
   }
 
-  private async upload(stream: string, isSmall: boolean): Promise<void> {
+  /**
+   * Returns whether a stream that is not small may be in progress in addition to the `parallel` ones. A leaf node connection is
+   * shared with other clients and must not fail. The operation that takes a safety backup limits the transfers itself. A
+   * memory stream may have to be read through a consumer.
+   */
+  private async mayOverlap({ info }: ListedStream): Promise<boolean> {
+    const { api, request } = this.run;
+    return request.safety === undefined && !mayRejectSnapshot(api, info) && !(await mayCrossLeafNode(api, info));
+  }
+
+  private createSlot(sizeClass: SizeClass, bytes: number): TransferSlot {
+    if (sizeClass === 'medium')
+      return new TransferSlot((isUrgent) => this.mediumStreamSemaphore.acquire(bytes, isUrgent));
+    const semaphore = sizeClass === 'small' ? this.smallStreamSemaphore : this.largeStreamSemaphore;
+    return new TransferSlot((isUrgent) => semaphore.acquire(1, isUrgent));
+  }
+
+  private async upload(stream: string, sizeClass: SizeClass): Promise<void> {
     await this.run.set.uploadStream?.(stream, (bytes, total) => {
       const progress = this.run.meter.report({ stream, phase: 'store', bytes, total, archiveBytes: bytes, chunks: 0 });
-      if (!isSmall) this.run.emit({ kind: 'progress', progress });
+      if (sizeClass !== 'small') this.run.emit({ kind: 'progress', progress });
     });
   }
 
@@ -189,7 +221,7 @@ export class BackupScheduler {
   }
 
   /**
-   * Flushes a small stream's files to disk. This is deferred until all streams are written, because flushing many files
+   * Flushes the files of a small or medium stream. This is deferred until all streams are written, because flushing many files
    * together costs little more than flushing one. After cancellation, flushes only if the streams are kept.
    *
    * @returns The failed backup, or undefined if there was no error.

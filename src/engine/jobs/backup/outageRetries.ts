@@ -7,6 +7,7 @@ import { unavailableStreamError } from '../server/findAssignedStream';
 import { isFailedDial, isOutage, maxOutageRetries } from '../server/outages';
 import { awaitStreamLeader, isUnreachable, type StreamAvailability } from '../server/streamAvailability';
 import type { DataBackupRun } from './backupRequest';
+import type { SizeClass } from './sizeClass';
 import { hasRewound, mayHaveLostMessages } from './vanishedMessages';
 
 /** Repeats the transfers of a backup that a dropped link or a restarting server has interrupted. */
@@ -17,11 +18,11 @@ export class OutageRetries {
   constructor(private readonly run: DataBackupRun) {}
 
   /** @throws BackupError of the last attempt; `streamNotFound` if the stream was deleted or recreated; `changedMeanwhile` */
-  async transfer<T>(info: StreamInfo, take: (isRetry: boolean) => Promise<T>): Promise<T> {
+  async transfer<T>(info: StreamInfo, sizeClass: SizeClass, take: (isRetry: boolean) => Promise<T>): Promise<T> {
     const { server, reconnection, request, set, emit, signal } = this.run;
     const { name } = info.config;
     const what = `The backup of stream ${name}`;
-    await server.waitUntilReachable(what);
+    await server.waitUnlessActive(what);
     // The publishers of a paused stream must not wait.
     if (request.configBeforePause !== undefined) return await take(false);
     await reconnection.awaitSameServer(what);
@@ -37,7 +38,9 @@ export class OutageRetries {
         return saved;
       } catch (thrown) {
         const error = toBackupError(thrown);
-        if (retries === maxOutageRetries || !(await this.awaitRecovery(info, error, connectionId))) {
+        // If the network has become slow, a medium stream can fail behind others on its connection. Fewer share the retry.
+        const mayHaveQueued = sizeClass === 'medium' && retries === 0;
+        if (retries === maxOutageRetries || !(await this.awaitRecovery(info, error, connectionId, mayHaveQueued))) {
           if (isOutage(error)) throwIfAborted(signal, what);
           throw reconnection.mismatch ?? error;
         }
@@ -67,6 +70,7 @@ export class OutageRetries {
     info: StreamInfo,
     error: BackupError,
     connectionId: string | undefined,
+    mayHaveQueued: boolean,
   ): Promise<boolean> {
     const { api, reconnection } = this.run;
     const { name } = info.config;
@@ -76,7 +80,7 @@ export class OutageRetries {
     if (!mayBeLoading && !(isOutage(error) && (await reconnection.awaitReturn(error)))) return false;
     const isStandalone = !api.clustered && api.isHandledLocally;
     const wouldRecur = isSlowNetworkError(error) || (isStandalone && ['stalled', 'timeout'].includes(error.code));
-    if (wouldRecur && reconnection.connectionId === connectionId) return false;
+    if (wouldRecur && !mayHaveQueued && reconnection.connectionId === connectionId) return false;
     // A request that has timed out has already waited for a leader.
     const found = await this.awaitLeader(name, error.code === 'timeout' ? 0 : reconnection.timeoutMs);
     // The user may not read the stream's state, or a leaf node has not reconnected yet.

@@ -35,7 +35,7 @@ export class InFlightLimiter {
   /**
    * Runs a transfer when capacity is available, and adjusts the limit to the measured throughput.
    *
-   * @param size Maximum size of the stream, up to {@link maxSmallStreamBytes}.
+   * @param size Maximum size of the stream. If it exceeds the current limit, the stream is transferred alone.
    * @param transferredBytes Returns the number of bytes known to have been transferred. Zero leaves the limit unchanged.
    */
   async run<T>(size: number, transfer: () => Promise<T>, transferredBytes: (result: T) => number): Promise<T> {
@@ -45,6 +45,10 @@ export class InFlightLimiter {
       const result = await transfer();
       bytes = transferredBytes(result);
       return result;
+    } catch (error) {
+      // The network may have become so slow that no transfer arrives to measure it.
+      this.bytes.resize(maxSmallStreamBytes);
+      throw error;
     } finally {
       release(bytes);
     }

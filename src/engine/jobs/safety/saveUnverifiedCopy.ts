@@ -35,22 +35,24 @@ export async function saveUnverifiedCopy(
       withApi(request, ctx.signal, async (api) =>
         new SnapshotWindow(api, request).run(
           await api.streamInfo(stream),
-          ({ sizes }) =>
-            pool.run(
-              {
-                kind: 'unverifiedSnapshot',
-                settings,
-                serverVersion: api.rules.version,
-                stream,
-                folder,
-                encryption,
-                configBeforePause,
-                noConsumers: false,
-                idleTimeoutMs: defaultIdleTimeoutMs,
-                ...sizes,
-              },
-              () => undefined,
-              ctx.signal,
+          (withWindow) =>
+            withWindow(({ sizes }) =>
+              pool.run(
+                {
+                  kind: 'unverifiedSnapshot',
+                  settings,
+                  serverVersion: api.rules.version,
+                  stream,
+                  folder,
+                  encryption,
+                  configBeforePause,
+                  noConsumers: false,
+                  idleTimeoutMs: defaultIdleTimeoutMs,
+                  ...sizes,
+                },
+                () => undefined,
+                ctx.signal,
+              ),
             ),
           (text) => Promise.resolve(ctx.emit({ kind: 'message', level: 'info', text })),
         ),

@@ -46,6 +46,8 @@ export class ServerWatch {
    * asleep.
    */
   private missedHeartbeats = 0;
+  /** Number of heartbeats since another connection of the run received something. */
+  private heartbeatsSinceActivity = Infinity;
   private pendingPing: Promise<boolean> | undefined;
   private isClosed = false;
   private readonly heartbeatTimer: NodeJS.Timeout;
@@ -89,6 +91,13 @@ export class ServerWatch {
   /** Records activity from the server. Call this whenever another connection of the run receives something. */
   recordActivity(): void {
     this.missedHeartbeats = 0;
+    this.heartbeatsSinceActivity = 0;
+  }
+
+  /** Like {@link waitUntilReachable}, but sends no ping if a transfer has just received data, which proves as much. */
+  async waitUnlessActive(description: string): Promise<void> {
+    if (this.heartbeatsSinceActivity <= 1) this.assertCanStart(description);
+    else await this.waitUntilReachable(description);
   }
 
   /**
@@ -144,6 +153,7 @@ export class ServerWatch {
 
   private handleHeartbeat(): void {
     this.missedHeartbeats += 1;
+    this.heartbeatsSinceActivity += 1;
     if (this.missedHeartbeats * heartbeatIntervalMs > this.unreachableTimeoutMs) {
       this.abort();
     } else {
@@ -177,7 +187,7 @@ export class ServerWatch {
   private async ping(): Promise<boolean> {
     try {
       await this.connection.flush();
-      this.recordActivity();
+      this.missedHeartbeats = 0;
       return true;
     } catch {
       return false;

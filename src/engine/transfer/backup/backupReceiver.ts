@@ -63,10 +63,13 @@ export class BackupReceiver {
 
   /** Receives a small stream into memory and then writes it. Returns undefined if the stream has grown too large. */
   private async receiveIntoMemory(task: BackupTask, emit: EmitProgress, signal: AbortSignal) {
-    const { stream, folder, expectedBytes: total, recordsSequences } = task;
-    const archive = new InMemoryArchiveSink(stream, () => {
-      emit({ stream, phase: 'backup', bytes: 0, total, archiveBytes: 0, chunks: 0 });
-    });
+    const { stream, folder, expectedBytes: total, recordsSequences, mediumBytes } = task;
+    const onProgress = (archiveBytes: number, chunks: number) => {
+      // The uncompressed size is unknown until the archive is verified.
+      if (chunks === 0 || mediumBytes !== undefined)
+        emit({ stream, phase: 'backup', bytes: Math.min(archiveBytes, total), total, archiveBytes, chunks });
+    };
+    const archive = new InMemoryArchiveSink(stream, onProgress, maxSmallArchiveBytes + 2 * (mediumBytes ?? 0));
     try {
       await receiveSnapshot(task, this.connections, archive, signal);
     } catch (error) {
@@ -159,7 +162,7 @@ class SpoolSink extends AnnouncementSink implements SnapshotSink {
 }
 
 /** Maximum memory that one small stream may use in this thread. */
-const maxBufferedBytes = 1024 * 1024;
+const maxSmallArchiveBytes = 1024 * 1024;
 
 /**
  * Buffers a small archive in memory until the preceding ones have been written. This lets many small streams
@@ -174,9 +177,11 @@ export class InMemoryArchiveSink extends AnnouncementSink implements SnapshotSin
   hasOverflowed = false;
   bytes = 0;
 
+  /** @param onProgress Called for the server's reply, and for each chunk. */
   constructor(
     stream: string,
-    private readonly onAnnounced: () => void,
+    private readonly onProgress: (bytes: number, chunks: number) => void,
+    private readonly maxBytes = maxSmallArchiveBytes,
   ) {
     super(stream);
   }
@@ -197,12 +202,12 @@ export class InMemoryArchiveSink extends AnnouncementSink implements SnapshotSin
   }
 
   get room(): number {
-    return maxBufferedBytes - this.bytes;
+    return this.maxBytes - this.bytes;
   }
 
   override announce(announcement: SnapshotAnnouncement): void {
     super.announce(announcement);
-    this.onAnnounced();
+    this.onProgress(0, 0);
   }
 
   /**
@@ -212,9 +217,10 @@ export class InMemoryArchiveSink extends AnnouncementSink implements SnapshotSin
    */
   chunk(bytes: Uint8Array): void {
     this.bytes += bytes.length;
-    this.hasOverflowed = this.bytes > maxBufferedBytes;
+    this.hasOverflowed = this.bytes > this.maxBytes;
     if (this.hasOverflowed)
       throw new BackupError('internal', `Stream ${this.stream} has grown too large to buffer in memory.`);
     this.chunks.push(new Uint8Array(bytes));
+    this.onProgress(this.bytes, this.chunks.length);
   }
 }

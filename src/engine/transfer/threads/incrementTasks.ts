@@ -42,6 +42,8 @@ export interface ReadStreamTask {
   alwaysScans: boolean;
   /** Whether so few messages are expected that the task can share its thread. */
   isSmall: boolean;
+  /** See `BackupTask.mediumBytes`. */
+  mediumBytes?: number | undefined;
 }
 
 export interface StreamArchiveWritten {

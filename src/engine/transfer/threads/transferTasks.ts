@@ -47,6 +47,8 @@ export interface BackupTask extends SnapshotRequest {
    * `InMemoryArchiveSink`.
    */
   isSmall?: boolean;
+  /** Estimated size of an archive of a few megabytes. Such a task shares its thread only with others of its kind and size. */
+  mediumBytes?: number | undefined;
   /** False if the archive is deleted after its upload, and therefore need not be durable. Default: true. */
   shouldFlush?: boolean;
   /** Undefined if the archive is not to be encrypted. */

@@ -260,7 +260,10 @@ class TransferWorker {
       canShareWorker(task) &&
       this.taskCount < maxTasks &&
       [...this.pending.values()].every(
-        (each) => canShareWorker(each.task) && (each.signal === neverAborted) === (signal === neverAborted),
+        (each) =>
+          canShareWorker(each.task) &&
+          groupOf(each.task) === groupOf(task) &&
+          (each.signal === neverAborted) === (signal === neverAborted),
       )
     );
   }
@@ -368,6 +371,11 @@ class TransferWorker {
 function canShareWorker(task: TransferTask): boolean {
   if (task.kind === 'queueRemovals') return true;
   return indexedReadKinds.includes(task.kind) || ('isSmall' in task && task.isSmall === true);
+}
+
+/** Returns a value that is equal for tasks that may share a connection. Other requests could time out behind a medium archive. */
+function groupOf(task: TransferTask): string {
+  return 'mediumBytes' in task && task.mediumBytes !== undefined ? task.kind : 'small';
 }
 
 /** Returns the error of a task that reports its failure in its result. */

@@ -6,6 +6,7 @@ import { useTool } from '../../../support/engine/useTool';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay } from '../../../support/servers/network/relay';
 import { newestV1Version, newestVersion } from '../../../support/servers/tools';
+import { createBigStream } from '../../../support/streams/bigStream';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 /** Network speed in Mbit/s. At the default, an 8 MiB window takes far longer than the servers' `write_deadline`. */
@@ -50,6 +51,29 @@ describe('the backup of a large stream over a slow network', function () {
       assert.equal(messages.filter((text) => text.includes('with a smaller window')).length, 1, messages.join('\n'));
     });
   }
+
+  it('gives the smaller window to the medium streams that were waiting for their turn', async () => {
+    await withNatsServer({ version: newestVersion }, async ({ url }) => {
+      for (const name of ['A', 'B', 'C']) await createBigStream(url, { name, megabytes: 3 });
+      // The first snapshot arrives slowly, and then loses its connection.
+      const windows: (string | undefined)[] = [];
+      let slowChunks = 0;
+      const late = (bytes: Buffer) => {
+        const requests = bytes.toString('latin1').matchAll(/"deliver_subject"[^}]*}/g);
+        for (const [request] of requests) windows.push(/"window_size":(\d+)/.exec(request)?.[1]);
+        if (windows.length !== 1 || bytes.length < 10_000) return 0;
+        if ((slowChunks += 1) === 20) relay.dropConnections();
+        return 200;
+      };
+      const relay = await startRelay({ target: new URL(url).host, late });
+      const { result } = await runBackup(backupRequest(plainSettings(relay.url), folder())).finally(() => relay.cut());
+      assert.deepEqual(
+        result.streams.map(({ outcome }) => outcome),
+        ['backedUp', 'backedUp', 'backedUp'],
+      );
+      assert.deepEqual(windows, [undefined, '524288', '524288', '524288']);
+    });
+  });
 
   it('keeps a windowSize that the user chose, and names it in the error', async () => {
     const { result } = await backUpSlowly(newestVersion, { windowSize: 16 * 1024 * 1024 });

@@ -54,6 +54,17 @@ describe('the in-flight limit for small streams', () => {
     }
   });
 
+  it('admits one transfer at a time after a failure', async () => {
+    const limiter = new InFlightLimiter(limits, () => 0);
+    const run = (transfer: () => Promise<unknown>) => limiter.run(1_000_000, transfer, () => 1_000_000);
+    await run(() => Promise.resolve());
+    await assert.rejects(run(() => Promise.reject(new Error('The connection was lost.'))));
+    let started = 0;
+    for (let count = 0; count < 4; count += 1) void run(() => new Promise(() => (started += 1)));
+    await setImmediate();
+    assert.equal(started, 1);
+  });
+
   it('keeps transfers below the server timeout while the network slows down', async () => {
     const { longestMs } = await simulate(repeatSize(200, 100_000), (at) => Math.max(125_000, 2_000_000 - at * 100));
     assert.ok(longestMs < 5000, `one took ${longestMs} ms`);

@@ -12,7 +12,6 @@ import type { TransferProgress } from '../../../progress';
 import type { StreamBackupResult } from '../../../results/runResults';
 import type { IncrementParent, ReadStreamTask, StreamArchiveWritten } from '../../../transfer/threads/incrementTasks';
 import { countOf, formatBytes } from '../../../util/text/format';
-import { maxSmallStreamBytes } from '../../run/inFlightLimiter';
 import { hasNoConsumers } from '../../server/hasNoConsumers';
 import { isFailedDial, isOutage } from '../../server/outages';
 import { buildNotRestorableField } from '../../source/notRestorable';
@@ -20,6 +19,7 @@ import type { DataBackupRun } from '../backupRequest';
 import { createArchiveResult, getDurableConsumerConfigs } from '../backupStreams';
 import type { ListedStream, StreamBackup } from '../buildBackupManifest';
 import { findConsumersPastPending, invalidAckFloorError, mergeIntoErrorField } from '../incompleteBackup';
+import type { SizeClass } from '../sizeClass';
 import { mayHaveLostMessages } from '../vanishedMessages';
 import { unlistedConsumersReason } from './planIncrement';
 
@@ -33,6 +33,12 @@ export interface StreamRead {
   previousSample?: JsonObject | undefined;
 }
 
+/** The backup, and the sequence after which its archive starts. */
+export interface CompletedRead {
+  saved: StreamBackup;
+  after: number;
+}
+
 /** Estimates the bytes that a consumer must read. */
 export function estimateNewBytes({ backup, parent }: StreamRead): number {
   const { state } = backup.info;
@@ -42,23 +48,26 @@ export function estimateNewBytes({ backup, parent }: StreamRead): number {
 /**
  * Backs up a stream through a temporary consumer, and adds its files to the set without flushing them.
  *
- * @returns The backup and the sequence after which its archive starts, or a sentence that explains why there is none.
+ * @param mayHaveQueued Whether a timeout or a lost connection may be caused by the other streams on that connection.
+ * @returns The backup, or a sentence that explains why there is none.
  * @throws BackupError if no other kind of backup should be attempted
  */
 export async function backUpThroughConsumer(
   read: StreamRead,
   run: DataBackupRun,
-): Promise<{ saved: StreamBackup; after: number } | string> {
+  sizeClass: SizeClass,
+  mayHaveQueued = false,
+): Promise<CompletedRead | string> {
   const what = `The backup of stream ${read.backup.info.config.name}`;
   run.server.assertCanStart(what);
   const { connectionId } = run.reconnection;
-  const outcome = await readAndAccept(read, run).catch(async (thrown: unknown) => {
+  const outcome = await readAndAccept(read, run, sizeClass).catch(async (thrown: unknown) => {
     const error = toBackupError(thrown);
     if (endsBackupSet(error.code)) throw error;
     if (isOutage(error)) {
       await run.server.waitUntilReachable(what);
       // An outage is no reason for a full backup.
-      if (isFailedDial(error) || run.reconnection.connectionId !== connectionId) throw error;
+      if (mayHaveQueued || isFailedDial(error) || run.reconnection.connectionId !== connectionId) throw error;
     }
     return error.message;
   });
@@ -66,7 +75,11 @@ export async function backUpThroughConsumer(
   return outcome;
 }
 
-async function readAndAccept(read: StreamRead, run: DataBackupRun): ReturnType<typeof backUpThroughConsumer> {
+async function readAndAccept(
+  read: StreamRead,
+  run: DataBackupRun,
+  sizeClass: SizeClass,
+): Promise<CompletedRead | string> {
   const { backup, format, parent } = read;
   const { set, api, pool, server, meter, emit, signal, request } = run;
   const stream = backup.info.config.name;
@@ -88,7 +101,8 @@ async function readAndAccept(read: StreamRead, run: DataBackupRun): ReturnType<t
     expectsNoConsumers: request.consumers && !isListed,
     recordsSequences: request.incremental === true,
     alwaysScans: request.alwaysScansSequences === true,
-    isSmall: estimateNewBytes(read) <= maxSmallStreamBytes,
+    isSmall: sizeClass !== 'large',
+    mediumBytes: sizeClass === 'medium' ? estimateNewBytes(read) : undefined,
   };
   const onProgress = (progress: TransferProgress) => {
     server.recordActivity();

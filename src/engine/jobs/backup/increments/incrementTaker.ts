@@ -2,14 +2,17 @@ import { maxSmallTransfersPerWorker } from '../../../transfer/threads/workerPool
 import { InFlightLimiter, maxSmallStreamBytes } from '../../run/inFlightLimiter';
 import type { DataBackupRun } from '../backupRequest';
 import type { ListedStream, StreamBackup } from '../buildBackupManifest';
-import { backUpThroughConsumer, estimateNewBytes, type StreamRead } from './backUpThroughConsumer';
+import { maxMediumBytesInFlight, type SizeClass } from '../sizeClass';
+import { backUpThroughConsumer, estimateNewBytes, type CompletedRead, type StreamRead } from './backUpThroughConsumer';
 import type { FindPredecessor, Predecessor } from './findPredecessors';
 import { findReaderObstacle, fullFormatOf, planIncrement } from './planIncrement';
 
 /** Maximum total bytes in flight for small increments. */
 const maxInFlightBytes = 4 * 1024 * 1024;
+/** Divisor for the part of a medium increment that counts as in flight. Its consumer fits each request to the throughput. */
+const requestsPerMediumRead = 4;
 
-interface PlannedIncrement extends StreamRead {
+export interface PlannedIncrement extends StreamRead {
   predecessor: Predecessor;
 }
 
@@ -19,6 +22,10 @@ interface PlannedIncrement extends StreamRead {
  */
 export class IncrementTaker {
   private readonly smallReads = new InFlightLimiter({ streams: maxSmallTransfersPerWorker, bytes: maxInFlightBytes });
+  private readonly mediumReads = new InFlightLimiter({
+    streams: maxSmallTransfersPerWorker,
+    bytes: maxMediumBytesInFlight / requestsPerMediumRead,
+  });
 
   constructor(private readonly run: DataBackupRun) {}
 
@@ -33,8 +40,8 @@ export class IncrementTaker {
   }
 
   /** @throws BackupError if a full backup should not be attempted either */
-  async take(plan: PlannedIncrement): Promise<StreamBackup | string> {
-    const outcome = await this.read(plan);
+  async take(plan: PlannedIncrement, sizeClass: SizeClass, isRetry: boolean): Promise<StreamBackup | string> {
+    const outcome = await (sizeClass === 'medium' ? this.readMedium(plan, isRetry) : this.read(plan));
     return typeof outcome === 'string' ? outcome : linkTo(plan.predecessor, outcome.saved, outcome.after);
   }
 
@@ -45,11 +52,18 @@ export class IncrementTaker {
     return typeof outcome === 'string' ? outcome : outcome.saved;
   }
 
-  private async read(read: StreamRead): ReturnType<typeof backUpThroughConsumer> {
+  private async read(read: StreamRead): Promise<CompletedRead | string> {
     const bytes = estimateNewBytes(read);
-    const transfer = () => backUpThroughConsumer(read, this.run);
-    if (bytes > maxSmallStreamBytes) return await transfer();
+    if (bytes > maxSmallStreamBytes) return await backUpThroughConsumer(read, this.run, 'large');
+    const transfer = () => backUpThroughConsumer(read, this.run, 'small');
     return await this.smallReads.run(bytes, transfer, (outcome) => (typeof outcome === 'string' ? 0 : bytes));
+  }
+
+  private async readMedium(read: StreamRead, isRetry: boolean): Promise<CompletedRead | string> {
+    const bytes = estimateNewBytes(read);
+    const share = Math.max(maxSmallStreamBytes, Math.ceil(bytes / requestsPerMediumRead));
+    const transfer = () => backUpThroughConsumer(read, this.run, 'medium', !isRetry);
+    return await this.mediumReads.run(share, transfer, (outcome) => (typeof outcome === 'string' ? 0 : bytes));
   }
 }
 

@@ -104,6 +104,12 @@ export async function removeReadersFromSnapshot(
   return rewritten;
 }
 
+/** Returns whether {@link completeSnapshot} or {@link removeReadersFromSnapshot} may need a worker for a snapshot. */
+export function mayNeedRewrite(context: TailContext, snapshot: Snapshot): boolean {
+  const { readerCount } = toSnapshotToRewrite(context, snapshot);
+  return readerCount > 0 || countSubjectsAtRisk(snapshot, undefined, context.api.rules) > 0;
+}
+
 function toSnapshotToRewrite(
   { encryption, recordsSequences }: TailContext,
   { config, state, summary, folder, key }: Snapshot,

@@ -6,25 +6,22 @@ import type { BackupTask, BackupTaskResult } from '../../../transfer/threads/tra
 import { maxSmallTransfersPerWorker } from '../../../transfer/threads/workerPool';
 import { retry } from '../../../util/async/retry';
 import { Semaphore } from '../../../util/async/semaphore';
-import { InFlightLimiter, maxSmallStreamBytes } from '../../run/inFlightLimiter';
+import { InFlightLimiter } from '../../run/inFlightLimiter';
+import type { TransferSlot } from '../../run/transferSlot';
 import { unavailableStreamError } from '../../server/findAssignedStream';
 import { isUnreachable, readAvailability } from '../../server/streamAvailability';
 import type { DataBackupRun } from '../backupRequest';
 import type { ListedStream, StreamBackup } from '../buildBackupManifest';
+import { estimateSnapshotBytes, maxMediumBytesInFlight, type SizeClass } from '../sizeClass';
 import { acceptSnapshot, type AcceptSnapshotContext, type EarlierAttempts } from './acceptSnapshot';
-import type { Snapshot } from './completeSnapshot';
+import { mayNeedRewrite, type Snapshot } from './completeSnapshot';
 import { retakeUntilNoBlockIsSkipped } from './skippedBlock';
 import { diagnoseSnapshotError, isRetryableSnapshotError, mayRejectSnapshot } from './snapshotErrors';
-import { SnapshotWindow, type SnapshotAttempt } from './snapshotWindow';
+import { SnapshotWindow, type SnapshotAttempt, type WithWindow } from './snapshotWindow';
 
 /** Default timeout between two chunks. A server with a slow disk may need more than 5 s. */
 export const defaultIdleTimeoutMs = 30_000;
 
-/**
- * Maximum message bytes and consumers (whose state can be large) of a small stream. Many small streams are backed up
- * concurrently, because latency would otherwise dominate.
- */
-const smallStreamLimits = { bytes: maxSmallStreamBytes, consumers: 50 };
 /** Maximum total bytes in flight for small streams. They are buffered in memory until they are written. */
 const maxInFlightBytes = 4 * 1024 * 1024;
 const maxConcurrentTailReads = 2;
@@ -35,6 +32,13 @@ const busyTimeoutMs = 15 * 60_000;
 /** Time in which a server releases a snapshot that its client has aborted. */
 const abortedSnapshotTimeoutMs = 10_000;
 
+/** The place of a snapshot among the concurrent transfers. */
+export interface SnapshotTurn {
+  sizeClass: SizeClass;
+  /** The stream's slot, if the next stream may use it while this one is compared with the server. */
+  slot: TransferSlot | undefined;
+}
+
 interface TakenSnapshot {
   saved: StreamBackup;
   /** Whether the stream's files are flushed. Otherwise the caller must flush them. */
@@ -43,10 +47,10 @@ interface TakenSnapshot {
 
 /** Takes the snapshots of a backup's streams and adds them to its set. */
 export class SnapshotTaker {
-  private readonly inFlightLimiter = new InFlightLimiter({
-    streams: maxSmallTransfersPerWorker,
-    bytes: maxInFlightBytes,
-  });
+  private readonly limiters = {
+    small: new InFlightLimiter({ streams: maxSmallTransfersPerWorker, bytes: maxInFlightBytes }),
+    medium: new InFlightLimiter({ streams: maxSmallTransfersPerWorker, bytes: maxMediumBytesInFlight }),
+  };
   private readonly context: AcceptSnapshotContext;
   private readonly window: SnapshotWindow;
 
@@ -76,11 +80,11 @@ export class SnapshotTaker {
    * Takes a snapshot and retries once after a transient failure, which is common for an active stream. If the retry
    * fails because of a single consumer, takes a snapshot without consumers.
    */
-  async take(backup: ListedStream, earlier: EarlierAttempts): Promise<TakenSnapshot> {
+  async take(backup: ListedStream, earlier: EarlierAttempts, turn: SnapshotTurn): Promise<TakenSnapshot> {
     const name = backup.info.config.name;
     const { consumers } = this.run.request;
     try {
-      return await this.attemptSnapshot(backup, consumers, earlier);
+      return await this.attemptSnapshot(backup, consumers, earlier, turn);
     } catch (thrown) {
       const error = await diagnoseSnapshotError(this.run.api, backup.info, toBackupError(thrown));
       if (mayRejectSnapshot(this.run.api, backup.info) || !isRetryableSnapshotError(error)) throw error;
@@ -92,7 +96,7 @@ export class SnapshotTaker {
     await this.run.set.discardStream(name);
     await this.assertHasLeader(name);
     try {
-      return await this.attemptSnapshot(backup, consumers, { isRetry: true });
+      return await this.attemptSnapshot(backup, consumers, { isRetry: true }, turn);
     } catch (thrown) {
       const error = toBackupError(thrown);
       const problem = describeConsumerProblem(error);
@@ -103,7 +107,7 @@ export class SnapshotTaker {
       );
       await this.run.set.discardStream(name);
       const consumersPastPending = error.consumer === undefined ? [] : [error.consumer];
-      return await this.attemptSnapshot(backup, false, { isRetry: true, consumersPastPending });
+      return await this.attemptSnapshot(backup, false, { isRetry: true, consumersPastPending }, turn);
     }
   }
 
@@ -125,14 +129,18 @@ export class SnapshotTaker {
     backup: ListedStream,
     consumers: boolean,
     earlier: EarlierAttempts,
+    { sizeClass, slot }: SnapshotTurn,
   ): Promise<TakenSnapshot> {
     const name = backup.info.config.name;
+    await slot?.acquire();
     let { isRetry } = earlier;
     // Publishers must not wait for another client's snapshot. Before a retry, the server may still be ending our own.
     const getTimeoutMs = () =>
       this.run.request.configBeforePause === undefined ? busyTimeoutMs : isRetry ? abortedSnapshotTimeoutMs : 0;
-    const transfer = (attempt: SnapshotAttempt) =>
-      this.retryWhileBusy(name, getTimeoutMs(), () => this.transferSnapshot(backup.info, consumers, attempt, isRetry));
+    const transfer = (withWindow: WithWindow) =>
+      this.retryWhileBusy(name, getTimeoutMs(), () =>
+        this.transferSnapshot(backup.info, sizeClass, consumers, withWindow, isRetry),
+      );
     const discard = () => {
       isRetry = true;
       return this.run.set.discardStream(name);
@@ -144,6 +152,8 @@ export class SnapshotTaker {
         await this.run.server.waitUntilReachable(`The backup of stream ${name}`);
       });
     const snapshot = await retakeUntilNoBlockIsSkipped(name, takeSnapshot, { ...this.context, discard });
+    // Messages that must be added to the snapshot could disappear while the next stream uses the only connection.
+    if (!mayNeedRewrite(this.context, snapshot)) slot?.release();
     const saved = await acceptSnapshot(this.context, backup, snapshot, { ...earlier, isRetry });
     return { saved, isFlushed: snapshot.isFlushed };
   }
@@ -168,16 +178,18 @@ export class SnapshotTaker {
 
   private async transferSnapshot(
     info: StreamInfo,
+    sizeClass: SizeClass,
     consumers: boolean,
-    attempt: SnapshotAttempt,
+    withWindow: WithWindow,
     isRetry: boolean,
   ): Promise<Snapshot> {
     const { settings, encryption, idleTimeoutMs, configBeforePause } = this.run.request;
     const stream = info.config.name;
     const folder = await this.run.set.createStreamFolder(stream);
+    const size = sizeClass === 'medium' ? estimateSnapshotBytes(info, this.run.api.rules) : info.state.bytes;
     // The first chunk immediately follows the snapshot response, so the first progress event marks the snapshot time.
     let takenAt: Date | undefined;
-    const task: BackupTask = {
+    const task: Omit<BackupTask, keyof SnapshotAttempt['sizes']> = {
       kind: 'backup',
       settings,
       serverVersion: this.run.api.rules.version,
@@ -190,37 +202,36 @@ export class SnapshotTaker {
       replyTimeoutMs: this.run.api.clustered && !isRetry && !configBeforePause ? defaultIdleTimeoutMs : undefined,
       imported: this.run.isApiImported,
       // A snapshot that outgrows its memory buffer starts again, which would prolong a pause.
-      isSmall: isSmallStream(info) && configBeforePause === undefined,
+      isSmall: sizeClass !== 'large' && configBeforePause === undefined,
+      mediumBytes: sizeClass === 'medium' ? size : undefined,
       configBeforePause,
       shouldFlush: this.run.set.uploadStream === undefined,
       encryption,
       recordsSequences: this.context.recordsSequences,
-      ...attempt.sizes,
     };
-    const progress = (value: TransferProgress) => {
-      takenAt ??= new Date();
-      attempt.onProgress(value);
-      this.run.server.recordActivity();
-      this.run.emit({ kind: 'progress', progress: this.run.meter.report(value) });
-    };
-    const receive = () => {
+    const runTask = ({ sizes, onProgress, restartSignal }: SnapshotAttempt) => {
       this.run.server.assertCanStart(`The backup of stream ${stream}`);
-      return this.run.pool.run(task, progress, AbortSignal.any([this.run.signal, attempt.restartSignal]));
+      const progress = (value: TransferProgress) => {
+        takenAt ??= new Date();
+        onProgress(value);
+        this.run.server.recordActivity();
+        this.run.emit({ kind: 'progress', progress: this.run.meter.report(value) });
+      };
+      return this.run.pool.run({ ...task, ...sizes }, progress, AbortSignal.any([this.run.signal, restartSignal]));
     };
+    const receive = () => withWindow(runTask);
     const transferredBytesOf = ({ summary }: BackupTaskResult) => summary.archiveBytes;
-    const result = await (isSmallStream(info)
-      ? this.inFlightLimiter.run(info.state.bytes, receive, transferredBytesOf)
-      : receive());
+    const result = await (sizeClass === 'large'
+      ? receive()
+      : this.limiters[sizeClass].run(size, receive, transferredBytesOf));
+    // The last progress event of a large stream preceded the flush of its archive.
+    if (sizeClass === 'large') this.run.server.recordActivity();
     const { chunks, summary } = result;
     const { archiveBytes, uncompressedBytes: bytes } = summary;
     // A small stream reports no intermediate progress.
     this.run.meter.report({ stream, phase: 'backup', bytes, total: info.state.bytes, archiveBytes, chunks });
     return { ...result, folder, takenAt: takenAt ?? new Date() };
   }
-}
-
-export function isSmallStream({ state }: StreamInfo): boolean {
-  return state.bytes <= smallStreamLimits.bytes && state.consumerCount <= smallStreamLimits.consumers;
 }
 
 /** Returns what is wrong with a consumer, if one made a snapshot fail. */

@@ -16,6 +16,12 @@ export interface SnapshotAttempt {
   restartSignal: AbortSignal;
 }
 
+/**
+ * Receives a snapshot with the current window, and shrinks the window if it was too large. Call this while the stream has its
+ * turn, so that the waiting streams get the new window.
+ */
+export type WithWindow = <T>(receive: (attempt: SnapshotAttempt) => Promise<T>) => Promise<T>;
+
 /** Chunk size in bytes. It is small, because a server aborts if a slow network needs more than 5 s for one chunk. */
 const defaultChunkSize = 128 * 1024;
 /** Largest window in bytes. One of 32 MiB is no faster at a round trip of 40 ms, and uses 30 MB more memory. */
@@ -65,27 +71,33 @@ export class SnapshotWindow {
    */
   async run<T>(
     info: StreamInfo,
-    transfer: (attempt: SnapshotAttempt) => Promise<T>,
+    transfer: (withWindow: WithWindow) => Promise<T>,
     prepareRetry: (message: string) => Promise<void>,
   ): Promise<T> {
     const isAutomatic = this.api.rules.hasWindowSize && this.request.windowSize === undefined;
     const isBehindLeafNode = await mayCrossLeafNode(this.api, info);
     for (;;) {
-      const chosenSize = isAutomatic ? this.chooseWindowSize(isBehindLeafNode) : undefined;
       const restart = new AbortController();
-      const onProgress =
-        isBehindLeafNode && chosenSize !== undefined ? this.watchThroughput(chosenSize, restart) : () => undefined;
+      let isTooLarge = false as boolean;
+      const withWindow: WithWindow = async (receive) => {
+        const chosenSize = isAutomatic ? this.chooseWindowSize(isBehindLeafNode) : undefined;
+        const onProgress =
+          isBehindLeafNode && chosenSize !== undefined ? this.watchThroughput(chosenSize, restart) : () => undefined;
+        const sizes = this.sizesOf(chosenSize, isBehindLeafNode);
+        try {
+          return await receive({ sizes, onProgress, restartSignal: restart.signal });
+        } catch (error) {
+          const smallerSize = fallbackWindowSizes.find((size) => size < (chosenSize ?? Infinity));
+          if (!isAutomatic || !isSlowNetworkError(error) || smallerSize === undefined) throw error;
+          isTooLarge = true;
+          this.fallbackSize = Math.min(smallerSize, this.fallbackSize ?? Infinity);
+          throw error;
+        }
+      };
       try {
-        return await transfer({
-          sizes: this.sizesOf(chosenSize, isBehindLeafNode),
-          onProgress,
-          restartSignal: restart.signal,
-        });
+        return await transfer(withWindow);
       } catch (error) {
-        const smallerSize = fallbackWindowSizes.find((size) => size < (chosenSize ?? Infinity));
-        const isTooLarge = isAutomatic && isSlowNetworkError(error) && smallerSize !== undefined;
-        if (isTooLarge) this.fallbackSize = Math.min(smallerSize, this.fallbackSize ?? Infinity);
-        else if (!restart.signal.aborted) throw error;
+        if (!isTooLarge && !restart.signal.aborted) throw error;
         const [change, cause] = isTooLarge
           ? ['smaller', 'an outage or a slow network interrupted it']
           : ['larger', 'the network is fast enough'];
