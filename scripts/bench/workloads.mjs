@@ -33,6 +33,36 @@
 /** @type {Workload[]} */
 export const workloads = [
   {
+    id: 'medium-far',
+    title: '100 streams of 1 MB, 40 ms round trip',
+    streams: 100,
+    messages: 1000,
+    messageSize: 960,
+    roundTripMs: 40,
+    cluster: false,
+    inQuick: false,
+  },
+  {
+    id: 'medium',
+    title: '100 streams of 1 MB, loopback',
+    streams: 100,
+    messages: 1000,
+    messageSize: 960,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+  },
+  {
+    id: 'large-far',
+    title: '30 streams of 10 MB, 40 ms round trip',
+    streams: 30,
+    messages: 10_000,
+    messageSize: 960,
+    roundTripMs: 40,
+    cluster: false,
+    inQuick: false,
+  },
+  {
     id: 'many-far',
     title: '300 streams of 20 messages, 40 ms round trip',
     streams: 300,
