@@ -241,9 +241,9 @@ function requestRestore(
         if (!isApiReply(message.data)) return;
         const json = readReply(message.data, operation);
         // If the server that a cluster chose for the restore has crashed, the others create the stream empty, and its new
-        // leader can confirm that to this inbox (`processStreamLeaderChange`). That counts as no reply.
-        if (json['type'] === 'io.nats.jetstream.api.v1.stream_create_response') return;
-        resolve(parseSnapshotSubject(textOf(json['deliver_subject']), 'RESTORE', operation));
+        // leader can confirm that to this inbox (`processStreamLeaderChange`). The chosen server then never replies.
+        if (json['type'] === 'io.nats.jetstream.api.v1.stream_create_response') reject(createdEmptyError(operation));
+        else resolve(parseSnapshotSubject(textOf(json['deliver_subject']), 'RESTORE', operation));
       } catch (thrown) {
         reject(toBackupError(thrown));
         failure.fail(toBackupError(thrown));
@@ -253,6 +253,11 @@ function requestRestore(
   const body = stringifyJson({ config: upload.config, state: upload.state });
   connection.publish(request, body, inbox);
   return reply;
+}
+
+function createdEmptyError(operation: string): BackupError {
+  const text = `${operation}: the server that the cluster chose for the upload did not reply, and the other servers created the stream empty.`;
+  return new BackupError('timeout', text);
 }
 
 function requestTimeoutError(operation: string): BackupError {

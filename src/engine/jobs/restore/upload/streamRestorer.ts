@@ -50,6 +50,7 @@ import { classifyLeftover, isLoadedFromExistingFiles } from './attempts/classify
 import { cleanUpFailedRestore, describeLeftBehind, listCompletionSteps } from './attempts/cleanUpFailedRestore';
 import { convertUpload } from './attempts/convertUpload';
 import { FinalStateDetector } from './attempts/finalStateDetector';
+import { removeUnstartedUpload } from './attempts/removeUnstartedUpload';
 import { removeUpload, type Cleanup } from './attempts/removeUpload';
 import { UploadAttempts } from './attempts/uploadAttempts';
 import {
@@ -246,7 +247,10 @@ export class StreamRestorer {
     const isSwap = this.request.assertOwner !== undefined;
     const cleanup = { ...this.cleanupOf(name), mirroredSeq: isSwap ? undefined : planned.mirroredSeq };
     const signal = cleanup.isConfirmed ? this.cleanupSignal : this.querySignal;
-    const leftBehind = await cleanUpFailedRestore(this.api, upload, failure, cleanup, signal);
+    const wasUnstarted = await removeUnstartedUpload(this.api, upload, failure, cleanup);
+    const leftBehind = wasUnstarted
+      ? 'nothing'
+      : await cleanUpFailedRestore(this.api, upload, failure, cleanup, signal);
     // A replace removes the leftover in its rollback, or else keeps its own record.
     await temporary.abandon({
       keepsRecord: leftBehind !== 'nothing' && !this.request.followsDeletion && !upload.openConfig,
@@ -255,11 +259,13 @@ export class StreamRestorer {
     const retry =
       leftBehind === 'nothing' &&
       !this.ctx.signal.aborted &&
-      (failure.hasReturned
-        ? attempts.chooseAfterOutage(planned, failure)
-        : await attempts.chooseAfterFailure(planned, failure));
+      (wasUnstarted
+        ? attempts.chooseAfterUnstarted(planned)
+        : failure.hasReturned
+          ? attempts.chooseAfterOutage(planned, failure)
+          : await attempts.chooseAfterFailure(planned, failure));
     if (retry) {
-      const text = `${describeFailure(name, failure)} ${retry.text}`;
+      const text = `${retry.cause ?? describeFailure(name, failure)} ${retry.text}`;
       const level = isFailedDial(failure.error)
         ? ({ level: 'info', brief: '' } as const)
         : ({ level: 'warning' } as const);

@@ -2,6 +2,7 @@ import { mirrorAndSourcesOf } from '../../../../config/names/origins';
 import { isAccountLimit, isOutOfSpace } from '../../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { isConsumerIncomplete, isStalledRestore, isTooLargeToPlace } from '../../../../nats/api/serverTexts';
+import { offlineDetectionTimeoutMs } from '../../../../nats/cluster/replicaHealth';
 import type { StreamRestoreResult } from '../../../../results/runResults';
 import type { RestoreTaskFailure } from '../../../../transfer/threads/transferTasks';
 import { isFailedDial, maxOutageRetries } from '../../../server/outages';
@@ -20,6 +21,8 @@ const maxConsumerRetries = 2;
 export interface Retry {
   attempt: UploadedStream;
   text: string;
+  /** The sentence that explains the failure, if its error does not. */
+  cause?: string;
   /** True if an earlier retry has announced this upload. A worker dials once a second during an outage. */
   isAnnounced?: boolean;
 }
@@ -32,6 +35,8 @@ export class UploadAttempts {
   private consumerFailures = 0;
   private outages = 0;
   private hasAnnouncedOutage = false;
+  /** Time by which the cluster reports the server of an unstarted upload as offline, on the `performance.now()` clock. */
+  private offlineDeadline: number | undefined;
 
   constructor(
     private readonly api: JetStreamApi,
@@ -92,6 +97,14 @@ export class UploadAttempts {
     const isAnnounced = this.hasAnnouncedOutage && isFailedDial(error);
     this.hasAnnouncedOutage = true;
     return this.outages > maxOutageRetries ? undefined : { attempt: failed, text: 'Uploading it again.', isAnnounced };
+  }
+
+  /** Returns the same upload again, for as long as the cluster can assign it to a crashed server. */
+  chooseAfterUnstarted(failed: UploadedStream): Retry | undefined {
+    this.offlineDeadline ??= performance.now() + offlineDetectionTimeoutMs;
+    if (performance.now() > this.offlineDeadline) return undefined;
+    const cause = `The cluster assigned the restore of stream ${failed.name} to a server that does not respond.`;
+    return { attempt: failed, cause, text: 'Requesting it again.' };
   }
 
   /** Returns true for the first upload whose consumers a new cluster may have deleted. A server does that only once. */
