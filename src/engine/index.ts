@@ -230,6 +230,7 @@ export {
   formatConsumerNames,
   listLostConsumers,
   warnOfLostConsumers,
+  type LostStreamConsumer,
 } from './jobs/recovery/risks/lostConsumers';
 export { describeLimitsInReach } from './jobs/recovery/risks/limitsInReach';
 export { toNextSteps } from './jobs/recovery/runbook/toNextSteps';

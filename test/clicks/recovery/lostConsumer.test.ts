@@ -63,6 +63,7 @@ describe('A consumer whose only replica is lost, by clicks', () => {
     await expectInRunbook(/The lost peer of LOG > billing was removed/);
     await vscode.screenshot('lost-consumer-removed');
 
+    await vscode.clickRowButton('Recovery', /^prod/, 'Open Runbook');
     await locatePageButton(vscode, 'Restore Consumer billing of LOG…').click();
     await vscode.answerDialog('Restore');
     await vscode.waitForNotification(/billing continues at sequence 6/);

@@ -93,6 +93,25 @@ for (const version of natsServerVersions.slice(-2)) {
         }
       });
 
+    it('delete no stream whose leader has only just crashed, without a system context', async () => {
+      const site = await start();
+      const { cluster } = site;
+      for (const name of ['LOG', 'UNSAVED']) await cluster.accounts.createStream(name, ['n3', 'n1', 'n2']);
+      await cluster.accounts.createStream('SCALED', ['n3']);
+      await run(0, 'backup', ...prod, '--exclude', 'UNSAVED');
+      await cluster.scale(['SCALED'], 2);
+      await cluster.moveLeadersTo('n3', ['LOG', 'UNSAVED', 'SCALED']);
+      await eventually(async () => {
+        if (/│ n1\* /.test((await site.runInShell('nats server report jetstream --context system')).output)) return;
+        await site.runInShell('nats server cluster step-down --host n1 --context system --force');
+        assert.fail('n1 is not the meta leader');
+      });
+      await cluster.server('n3').stop();
+
+      const { out } = await run(8, 'assess', ...prod, '--verbose');
+      assert.doesNotMatch(out, /No replica can be reached|--assume-lost|nats stream rm/);
+    });
+
     it('report a limit that a peer removal has reached, until it is raised', async () => {
       const site = await start({ maxFile: limit });
       const { accounts, client } = site.cluster;
@@ -167,6 +186,27 @@ for (const version of natsServerVersions.slice(-2)) {
       for (const line of commands) await site.paste(line);
       await eventually(() => run(0, 'assess', ...prod, ...withSystemContext));
     });
+
+    if (serverRules(version).supportsMetaRescue)
+      it('address the rescue to the domain of the cluster', async () => {
+        const site = await start({ domain: 'hub' });
+        await site.cluster.accounts.createStream('LOG', ['n1', 'n2', 'n3']);
+        await run(0, 'backup', ...prod);
+        for (const name of ['n2', 'n3']) await site.cluster.server(name).stop();
+
+        const plain = await site.runInShell('nats server cluster rescue --context system');
+        assert.match(plain.output, /specify it using --js-domain/);
+        for (const flags of [withSystemContext, []]) {
+          const { commands } = await eventually(async () =>
+            findStep(await site.readSteps('prod', flags), /rescue the/),
+          );
+          const line = (commands[0] ?? '').replace('<SYSTEM-CONTEXT>', 'system');
+          // The NATS CLI stops at its prompt, which needs a terminal.
+          await eventually(async () =>
+            assert.match((await site.runInShell(line)).output, /Use the above report/, line),
+          );
+        }
+      });
 
     it('drop the lost replica in a scale to two once the NATS CLI shows it as offline', async function () {
       this.timeout(2 * offlineDetectionTimeoutMs);

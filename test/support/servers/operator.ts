@@ -26,6 +26,8 @@ export interface Operator {
   /** Returns the server's configuration with a second JetStream account, and a user of that account. */
   addAccount(): { config: string; user: OperatorUser };
   createSystemUser(): OperatorUser;
+  /** Returns {@link config} with other limits for the JetStream account. */
+  withTiers(tiers: TieredLimits): string;
   /** Adds an auth callout that admits the clients with this token to the JetStream account. */
   addCallout(token: string): Callout;
 }
@@ -77,6 +79,10 @@ export function createOperatorSetup(tiers?: TieredLimits): Operator {
       return { config: config.replace(/ }$/, `, ${entry} }`), user: createOperatorUser(other, 'user', {}) };
     },
     createSystemUser: () => createOperatorUser(system, 'sys', {}),
+    withTiers: (other) => {
+      const claims = { type: 'account', limits: { ...accountLimits, tiered_limits: other } };
+      return config.replace(accountJwt, encodeJwt(operator, account, 'A', claims));
+    },
     addCallout: (token) => createCallout(operator, account, config, token),
   };
 }

@@ -157,6 +157,8 @@ export interface ServerRules {
   refusedRemovalKeepsPeer: boolean;
   /** Whether a server that was removed from the meta group rejoins it when it comes back online (up to 2.14). */
   removedServersRejoin: boolean;
+  /** Whether an account's usage stops including the bytes of a server that is removed from the meta group (2.14+, `removeRemoteUsage`). */
+  removalReleasesUsage: boolean;
   /**
    * Whether a peer removal gives every durable consumer all of its stream's peers (`removePeerFromStreamLocked`). One that had a
    * single replica on a running server can then get a leader without its position.
@@ -273,6 +275,7 @@ function buildRules(version: string): ServerRules {
     mirrorsKeepPositionAfterRollback: isVersionAtLeast(14),
     refusedRemovalKeepsPeer: isVersionAtLeast(15),
     removedServersRejoin: !isVersionAtLeast(15),
+    removalReleasesUsage: isVersionAtLeast(14),
     removalResetsSingleReplicaConsumers: !isVersionAtLeast(15),
     supportsMirrorPromotion: isVersionAtLeast(12),
     supportsPreferredLeader: isVersionAtLeast(11),

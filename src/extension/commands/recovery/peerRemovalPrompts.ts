@@ -5,6 +5,7 @@ import {
   listLostConsumers,
   listOtherContextsAtRisk,
   planStreamRemoval,
+  type LostStreamConsumer,
   type RecoveryReport,
   type ReplicaOutcome,
   type ServerRemovalPlan,
@@ -95,15 +96,25 @@ export class PeerRemovalPrompts {
     if (!(await runPromptSteps(t('Remove {0} from {1}', peer, streamsLabel), () => [step]))) return;
     const permit = await this.writes.requestPermit(context, t('Remove {0} from {1}', peer, streamsLabel));
     if (permit === undefined) return;
+    const consumers = await this.readLostConsumers(report, peer);
     const outcomes = (await this.services.peers.removeFromStreams(permit, { peer, streams })).streams;
     const changed = new Set(outcomes.flatMap(({ name, outcome }) => (outcome === 'failed' ? [] : name)));
-    const lost = listLostConsumers(report.streams, peer).filter(({ stream }) => changed.has(stream));
+    const lost = consumers.filter(({ stream }) => changed.has(stream));
     this.reportResult(
       context,
       outcomes,
       peer,
       lost.map((consumer) => ({ ...consumer, context })),
     );
+  }
+
+  /** Reads the positions of running consumers again, because their applications were stopped only after the first assessment. */
+  private async readLostConsumers(report: RecoveryReport, peer: string): Promise<LostStreamConsumer[]> {
+    const earlier = listLostConsumers(report.streams, peer);
+    if (earlier.every(({ until }) => until === undefined)) return earlier;
+    const { streams } = await withViewProgress(viewIds.recovery, () => this.services.recoveries.assess(report.context));
+    const current = listLostConsumers(streams, peer);
+    return earlier.map((old) => current.find(({ stream, name }) => stream === old.stream && name === old.name) ?? old);
   }
 
   private async removeServer(context: string, peer: string): Promise<void> {

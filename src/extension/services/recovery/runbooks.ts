@@ -3,6 +3,7 @@ import {
   CancellationTokenSource,
   EventEmitter,
   languages,
+  TabInputText,
   Uri,
   window,
   workspace,
@@ -142,10 +143,14 @@ export class Runbooks implements Disposable {
 }
 
 /** Returns whether the recovery is complete, so that opening the runbook again starts a new incident. */
-function isResolved({ runbook, offline }: RunbookPage): boolean {
-  // The step that restores positions is never shown as done.
+function isResolved({ uri, runbook, offline }: RunbookPage): boolean {
+  const hasTab = window.tabGroups.all
+    .flatMap(({ tabs }) => tabs)
+    .some(({ input }) => input instanceof TabInputText && input.uri.toString() === uri.toString());
+  // An assessment cannot always show that these steps are done, and a new runbook would lack them, so they end with the tab.
+  const dismissed = hasTab ? [] : ['restorePositions', 'removeServer'];
   const isSettled = runbook?.steps.every(
-    ({ kind, state, phase }) => state === 'done' || phase === 'afterwards' || kind === 'restorePositions',
+    ({ kind, state, phase }) => state === 'done' || phase === 'afterwards' || dismissed.includes(kind),
   );
   return offline === undefined && isSettled === true;
 }

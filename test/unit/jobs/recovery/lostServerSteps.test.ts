@@ -22,6 +22,10 @@ describe('the steps for a lost server', () => {
     assert.deepEqual(await listAssumed(buildReport(createTopology('n1 n2 n3-'), saved('n3-'), silent, leftover)), [
       'S',
     ]);
+    const unknown = [saved('', { name: 'ONE', replicas: 1 }), saved('', { name: 'TWO', replicas: 2 })];
+    const listUnknown = (allServers: boolean) =>
+      listAssumed(buildReport(createTopology('n1 n2 n3-', { allServers }), ...unknown));
+    assert.deepEqual([await listUnknown(false), await listUnknown(true)], [['ONE'], ['ONE', 'TWO']]);
     const leaderless = createTopology('n1 n2- n3-', { quorumOfMeta: { held: false } });
     assert.deepEqual(await listAssumed(buildReport(leaderless, saved('n3-'))), []);
   });
@@ -30,11 +34,50 @@ describe('the steps for a lost server', () => {
     const lost = saved('n1 n2 n3-', { lostConsumers: [{ name: 'C', source: '/backups/earlier' }] });
     const before = await buildRunbook(buildReport(createTopology('n1 n2 n3- n4'), lost));
     assert.match(summarizeSteps(before).join(), /stopConsumers S > C,.*removePeer.*restorePositions S > C \(waits/);
+    const unchecked = await buildRunbook(buildReport(createTopology('n1 n2 n3- n4'), saved('n1 n2 n3-')), before);
+    assert.deepEqual(summarizeSteps(unchecked), summarizeSteps(before));
     const removed = await buildRunbook(buildReport(createTopology('n1 n2 n4'), saved('n1 n2 n4')), before);
     const step = removed.steps.find(({ kind }) => kind === 'restorePositions');
     assert.deepEqual([step?.state, step?.commands?.[0]?.lostConsumer?.source], ['open', '/backups/earlier']);
     const restarted = await buildRunbook(buildReport(createTopology('n1 n2 n3 n4'), saved('n1 n2 n3')), before);
     assert.doesNotMatch(summarizeSteps(restarted).join(), /S > C/);
+  });
+
+  it('show a server as removed only if a system context can see that', async () => {
+    const readState = async (allServers: boolean) => {
+      const before = await buildRunbook(
+        buildReport(createTopology('n1 n2 n3- n4', { allServers }), saved('n1 n2 n3-')),
+      );
+      const after = buildReport(createTopology('n1 n2 n4', { allServers }), saved('n1 n2 n4'));
+      return (await buildRunbook(after, before)).steps.find(({ kind }) => kind === 'removeServer')?.state;
+    };
+    assert.deepEqual([await readState(true), await readState(false)], ['done', 'open']);
+  });
+
+  it('promise that a removal releases the lost bytes only from 2.14', async () => {
+    const limitsInReach = [{ storage: 'file' as const, limit: 10, advisedLimit: 14, lostBytes: 3 }];
+    const explain = async (serverVersion: string) => {
+      const report = buildReport(createTopology('n1 n2 n3-', { serverVersion, limitsInReach }), saved('n1 n2 n3-'));
+      return (await buildRunbook(report)).steps.find(({ kind }) => kind === 'raiseLimit')?.why ?? '';
+    };
+    assert.match(await explain('2.14.11'), /until it is removed/);
+    assert.match(await explain('2.12.15'), /until each of the other servers has been restarted/);
+  });
+
+  it('rescue a cluster in its own domain', async () => {
+    const readCommand = async (fields: Partial<MetaQuorum>) => {
+      const topology = createTopology('n1 n2- n3-', {
+        serverVersion: '2.15.4',
+        quorumOfMeta: { held: false, ...fields },
+      });
+      const { steps } = await buildRunbook(buildReport({ ...topology, systemContext: 'sys' }, saved('n3-')));
+      return steps
+        .find(({ kind }) => kind === 'regainMajority')
+        ?.typed?.[0]?.replace('nats server cluster rescue ', '');
+    };
+    assert.equal(await readCommand({ domain: 'hub' }), '--js-domain hub --context sys');
+    assert.equal(await readCommand({ domain: 'a;b' }), '--js-domain <DOMAIN> --context sys');
+    assert.equal(await readCommand({ systemContextDomain: 'edge' }), '--context <SYSTEM-CONTEXT WITHOUT A DOMAIN>');
   });
 
   it('doubt only the interest streams that have good replicas on two other servers', () => {

@@ -135,7 +135,14 @@ async function observeAccount(
   { request, api, system, listing, backedUp, assessedAt, signal }: AssessmentRun,
   { own, unmatched, areComplete }: AccountReports,
 ): Promise<Observation> {
-  const listed = await discoverStreams(api, listing, { reports: own, areComplete }, backedUp, signal);
+  const listed = await discoverStreams(
+    api,
+    listing,
+    { reports: own, areComplete },
+    backedUp,
+    assessedAt.getTime(),
+    signal,
+  );
   // An offline server explains a missing leader, and the reports show it without a wait.
   const reported = new ServerStatusTracker(own, assessedAt.getTime());
   const unexplained = listed.streams.filter(
@@ -168,6 +175,7 @@ function buildPicture(
   const { own, unmatched } = reports;
   const clustered = standaloneServer === undefined;
   const ownAccount = system.account ?? own.flatMap(({ accounts }) => accounts)[0]?.id;
+  const domain = api.isHandledLocally ? api.server.domain : domainInPrefixOf(request.settings);
   return {
     context: request.settings.context,
     ...(own.length > 0 && request.systemSettings && { systemContext: request.systemSettings.context }),
@@ -176,7 +184,7 @@ function buildPicture(
     serverVersion: api.rules.version,
     clustered,
     // Only a meta leader can list streams, so a listing implies a quorum.
-    ...(clustered ? { quorumOfMeta: meta ?? { held: listing !== undefined } } : {}),
+    ...(clustered ? { quorumOfMeta: meta ?? { held: listing !== undefined, ...(domain && { domain }) } } : {}),
     servers: servers.list(),
     allServers: own.length > 0,
     notKnown: [

@@ -1,16 +1,19 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { isBackupError, isCancelled } from '../../../errors';
 import type { StreamInfo, StreamListing } from '../../../model';
 import { apiRequest } from '../../../nats/api/apiRequest';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamInfo } from '../../../nats/api/replies';
 import type { ServerReport } from '../../../nats/cluster/serverReports';
-import { throwIfAborted } from '../../../util/async/abort';
+import { raceWithAbort, throwIfAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
 import { assignedStreamsOf, isMetaLeaderMissing } from '../../server/findAssignedStream';
 
 /** Number of timeouts after which no further stream is queried individually. More would take minutes. */
 const maxTimeouts = 64;
 const replyTimeoutMs = 2000;
+/** Time after a crash by which the other replicas have started an election, which takes them up to nine seconds. They do not reply until then. */
+export const electionStartMs = 10_000;
 
 export interface ListedStreams {
   /** Listed streams, plus those that the listing omits but that individual replicas or servers reported. */
@@ -56,6 +59,7 @@ export async function doesMetaLeaderRespond(api: JetStreamApi): Promise<boolean>
  *
  * @param servers The servers' reports, and whether they include every replica on a running server.
  * @param backedUp Names of the streams that have backups.
+ * @param since Start of the assessment, in milliseconds since the Unix epoch.
  * @throws BackupError `cancelled`
  */
 export async function discoverStreams(
@@ -63,6 +67,7 @@ export async function discoverStreams(
   listing: StreamListing | undefined,
   { reports, areComplete }: { reports: readonly ServerReport[]; areComplete: boolean },
   backedUp: Iterable<string>,
+  since: number,
   signal: AbortSignal,
 ): Promise<ListedStreams> {
   const reported = streamsFromReports(reports);
@@ -82,20 +87,34 @@ export async function discoverStreams(
   // A stream counts as unresponsive without a request of its own only if the listing and all reports agree.
   const namesToQuery = areComplete && listing !== undefined ? [] : candidates;
   const notQueried: string[] = [];
-  let timeouts = 0;
-  await inParallel(namesToQuery, maxConcurrentApiRequests, async (name) => {
+  const timedOut = new Map<string, number>();
+  const query = async (name: string) => {
     throwIfAborted(signal, 'The assessment');
-    if (timeouts >= maxTimeouts) return void notQueried.push(name);
-    const startTime = performance.now();
+    const startTime = Date.now();
     const info = await queryReplica(api, name);
     // A server that knows that the stream is unavailable says so immediately.
-    if (info === undefined && performance.now() - startTime > replyTimeoutMs / 2) timeouts += 1;
+    if (info === undefined && Date.now() - startTime > replyTimeoutMs / 2) timedOut.set(name, startTime);
     if (info === 'notThere') return;
     if (info === undefined) return void silent.add(name);
     streams.set(name, info);
     silent.delete(name);
     if (info.cluster?.leader !== undefined) leaders.add(info.cluster.leader);
+  };
+  await inParallel(namesToQuery, maxConcurrentApiRequests, async (name) => {
+    if (timedOut.size >= maxTimeouts) notQueried.push(name);
+    else await query(name);
   });
+  // A stream whose leader has only just crashed would otherwise count as lost, although its other replicas are running.
+  const electionTime = since + electionStartMs;
+  const askedEarly = [...timedOut].flatMap(([name, time]) => (time < electionTime ? name : []));
+  if (listing !== undefined && askedEarly.length > 0) {
+    await raceWithAbort(
+      delay(Math.max(0, electionTime - Date.now()), undefined, { ref: false }),
+      signal,
+      'The assessment',
+    );
+    await inParallel(askedEarly, maxConcurrentApiRequests, query);
+  }
   for (const name of notQueried) silent.add(name);
   return { streams: [...streams.values()], silent, notQueried: areComplete ? [] : notQueried, leaders };
 }

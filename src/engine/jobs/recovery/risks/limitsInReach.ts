@@ -6,6 +6,7 @@ import { tierNameOf } from '../../../config/verdict/server/accountRules';
 import { isBackupError, isCancelled } from '../../../errors';
 import type { AccountInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { serverRules } from '../../../nats/api/serverRules';
 import type { LimitInReach, RecoveryPicture, SeenStream } from '../../../results/recoveryResults';
 import { formatBytes, joinNames } from '../../../util/text/format';
 import { findQuota } from '../../restore/checks/checkQuota';
@@ -21,8 +22,12 @@ const advisedShare = 0.75;
  */
 const minLostShares = { withOfflineServer: 0.01, otherwise: 0.1 };
 
-export const lostBytesExplanation =
-  "A lost server's bytes count against the limit until it is removed from the cluster. At the limit, a restore fails and the streams reject publishers.";
+export function explainLostBytes({ serverVersion }: RecoveryPicture): string {
+  const end = serverRules(serverVersion).removalReleasesUsage
+    ? 'it is removed from the cluster'
+    : 'each of the other servers has been restarted';
+  return `A lost server's bytes count against the limit until ${end}. At the limit, a restore fails and the streams reject publishers.`;
+}
 
 /**
  * Returns the storage limits that the account has nearly reached because of a lost server, or will once its copies are replaced.
@@ -37,7 +42,7 @@ export async function findLimitsInReach(
 ): Promise<LimitInReach[]> {
   const hasOfflineServer = servers.some(({ online }) => !online) || (!allServers && streams.some(isUnreachable));
   // Without a system account, a lost server is invisible once no stream has a replica on it.
-  if (!clustered || (allServers && !hasOfflineServer)) return [];
+  if (!clustered || (allServers && !hasOfflineServer && api.rules.removalReleasesUsage)) return [];
   const account = await api.accountInfo().catch((error: unknown) => {
     if (!isBackupError(error) || isCancelled(error)) throw error;
   });
@@ -98,7 +103,7 @@ export function describeLimitsInReach(limits: readonly LimitInReach[]): string {
 }
 
 /** Returns the warning for a new replica of a stream whose account is near its limit, or none. */
-export function warnOfLimit(stream: SeenStream, { limitsInReach = [] }: RecoveryPicture): string[] {
-  const limits = limitsInReach.filter((each) => isCountedIn(stream, each));
-  return limits.length === 0 ? [] : [`${describeLimitsInReach(limits)} ${lostBytesExplanation}`];
+export function warnOfLimit(stream: SeenStream, picture: RecoveryPicture): string[] {
+  const limits = (picture.limitsInReach ?? []).filter((each) => isCountedIn(stream, each));
+  return limits.length === 0 ? [] : [`${describeLimitsInReach(limits)} ${explainLostBytes(picture)}`];
 }

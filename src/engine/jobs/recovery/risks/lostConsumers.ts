@@ -16,11 +16,10 @@ import type { LostConsumer, SeenStream } from '../../../results/recoveryResults'
 import { raceWithAbort } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
 import { joinFirstNames } from '../../../util/text/format';
+import { electionStartMs } from './discoverStreams';
 import { isOffline } from './peerStates';
 import type { RecoveryRequest } from './recoveryRequest';
 
-/** Time after a crash by which the other replicas of a consumer have started an election, which takes them up to nine seconds. */
-const electionStartMs = 10_000;
 const probeTimeoutMs = 1500;
 const maxConcurrentProbes = 64;
 const maxNamedConsumers = 20;

@@ -16,3 +16,9 @@ export function buildShellCommand(command: string, name: string, context: string
     ' ',
   );
 }
+
+/** Adds `--js-domain` to a command if there is a domain. An unsafe one is replaced with a placeholder. */
+export function withDomainFlag(command: string, domain: string | undefined): string {
+  if (domain === undefined) return command;
+  return `${command} --js-domain ${shellSafeWordPattern.test(domain) ? domain : '<DOMAIN>'}`;
+}

@@ -226,10 +226,13 @@ export const compareConfigurationRule: StepRule = {
  */
 function assumingLoss(
   names: readonly string[],
-  { streams, hasMetaQuorum }: RunbookState,
+  { streams, hasMetaQuorum, report }: RunbookState,
   step: RunbookText,
 ): RunbookText {
-  const assumeLost = namesOf(lookUpStreams(names, streams).filter(({ peers }) => peers.every(isOffline)));
+  // A stream that does not reply has no known peers, and only the servers' reports rule out a running replica.
+  const hasNoRunningReplica = ({ peers, replicas, wasNotQueried }: StreamRecovery) =>
+    peers.length > 0 ? peers.every(isOffline) : !wasNotQueried && (replicas === 1 || report.allServers);
+  const assumeLost = namesOf(lookUpStreams(names, streams).filter(hasNoRunningReplica));
   if (!hasMetaQuorum || assumeLost.length === 0 || step.commands === undefined) return step;
   return {
     ...step,

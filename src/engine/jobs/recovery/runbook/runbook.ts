@@ -5,7 +5,7 @@ import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { groupBy } from '../../../util/groupBy';
 import { clientRestartAdvice } from '../../server/clientRestart';
 import { describeConsumersAhead } from '../../server/consumersAhead';
-import { describeLimitsInReach, limitLabelOf, lostBytesExplanation } from '../risks/limitsInReach';
+import { describeLimitsInReach, explainLostBytes, limitLabelOf } from '../risks/limitsInReach';
 import { consumerLabelOf, listLostConsumers, type LostStreamConsumer } from '../risks/lostConsumers';
 import { isOffline } from '../risks/peerStates';
 import { restorePositionsRule, stopConsumersRule } from './lostConsumerSteps';
@@ -81,9 +81,9 @@ const raiseLimitRule: StepRule = {
   phase: 'first',
   findAffected: ({ report }) => report.limitsInReach?.map(limitLabelOf) ?? [],
   getSettledState: (_, { hasMetaQuorum }) => (hasMetaQuorum ? 'done' : undefined),
-  describe: (_, { report: { limitsInReach = [] } }) => ({
-    text: describeLimitsInReach(limitsInReach),
-    why: `${lostBytesExplanation} If you cannot raise it, see "If the account is near its limit" in the manual.`,
+  describe: (_, { report }) => ({
+    text: describeLimitsInReach(report.limitsInReach ?? []),
+    why: `${explainLostBytes(report)} If you cannot raise it, see "If the account is near its limit" in the manual.`,
   }),
   describeDone: () => "The account's limit leaves room for the recovery.",
 };
@@ -235,6 +235,9 @@ function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): Omit<
     streams,
     streamsWithVerdict,
     deadServers,
+    unseenServers: report.allServers
+      ? []
+      : (memory.namesByStepKind.removeServer ?? []).filter((name) => !servers.some((each) => each.name === name)),
     // A rescue lasts only a few minutes, in which the dead servers must be removed.
     serversToReplace: hasMetaQuorum && !meta?.isRescued ? deadServers.filter(hasStrandedReplica) : [],
     needsOldNames: stranded.some(({ conditions }) => conditions.quorum.state === 'notMet'),

@@ -3,7 +3,7 @@ import type { RecoveryReport } from '../../../results/recoveryResults';
 import { reusedNameAdvice } from '../../server/interestAdvice';
 import { isOffline } from '../risks/peerStates';
 import { planCliRemoval } from '../risks/planCliRemoval';
-import { buildShellCommand } from './buildShellCommand';
+import { buildShellCommand, withDomainFlag } from './buildShellCommand';
 import { findStreamsAwaitingServerRemoval } from './replicaSteps';
 import { formatNamesOrCount, singularOrPlural, type RunbookState, type RunbookText, type StepRule } from './step';
 
@@ -16,8 +16,12 @@ const isOnline = (name: string, { report }: RunbookState) =>
 const listOfflineServers = ({ deadServers: dead, hasMetaQuorum: hasQuorum }: RunbookState) =>
   hasQuorum || dead.length > 0 ? [...dead] : [unknownServersPlaceholder];
 
-const buildSystemCommand = (command: string, { systemContext = '' }: RecoveryReport) =>
-  buildShellCommand(command, '', systemContext, '<SYSTEM-CONTEXT>');
+/** Builds a command for the system account. The NATS CLI selects the servers by its domain, which no flag can unset. */
+function buildSystemCommand(command: string, report: RecoveryReport, domain: string | undefined): string {
+  if (planCliRemoval(report).needsOtherContext)
+    return buildShellCommand(command, '', '', '<SYSTEM-CONTEXT WITHOUT A DOMAIN>');
+  return buildShellCommand(withDomainFlag(command, domain), '', report.systemContext ?? '', '<SYSTEM-CONTEXT>');
+}
 
 export const startServersRule: StepRule = {
   kind: 'startServers',
@@ -70,7 +74,7 @@ export const evacuateServerRule: StepRule = {
   describe: (_, { report }) => ({
     text: 'If another server is also about to fail, move its streams to other servers while it is still running.',
     why: 'Run this command as a system account user. Wait until the server has no streams before you stop it.',
-    typed: [buildSystemCommand('nats server cluster evacuate NAME', report)],
+    typed: [buildSystemCommand('nats server cluster evacuate NAME', report, planCliRemoval(report).domain)],
   }),
   describeDone: () => '',
 };
@@ -97,7 +101,11 @@ export const regainQuorumRule: StepRule = {
         `If you cannot start replacements, rescue the cluster with this command. When asked how many servers are needed, enter ${needed}. ` +
         'The rescue lasts five minutes, so complete the next steps within that time. ' +
         'Never run it on both sides of a network partition: the cluster would split permanently.';
-      return { text, why: `${why} ${rescueAdvice}`, typed: [buildSystemCommand('nats server cluster rescue', report)] };
+      return {
+        text,
+        why: `${why} ${rescueAdvice}`,
+        typed: [buildSystemCommand('nats server cluster rescue', report, report.quorumOfMeta?.domain)],
+      };
     }
     const restoreTargets = [...streams.values()].flatMap(({ name, lastVerifiedBackup }) => {
       const backup = restorableBackupOf(lastVerifiedBackup);
@@ -174,12 +182,17 @@ function describeEmptyRestart({ streamsWithVerdict }: RunbookState, advice: stri
   return lost.length === 0 ? warning : `${warning} This applies to ${formatNamesOrCount(lost)}. ${advice}`;
 }
 
+const unseenServerNote =
+  'Without a system context, this step stays open even after the removal. Skip it for a server that has returned.';
+
 export const removeServerRule: StepRule = {
   kind: 'removeServer',
   phase: 'ifGone',
-  findAffected: ({ deadServers, serversToReplace, needsOldNames, hasMetaQuorum, report }) => {
+  findAffected: ({ deadServers, unseenServers, serversToReplace, needsOldNames, hasMetaQuorum, report }) => {
     const isReused = (name: string) => needsOldNames && serversToReplace.includes(name);
-    return report.clustered && hasMetaQuorum ? deadServers.filter((name) => !isReused(name)) : [];
+    return report.clustered && hasMetaQuorum
+      ? [...deadServers, ...unseenServers].filter((name) => !isReused(name))
+      : [];
   },
   getSettledState: (name, runbookState) =>
     runbookState.deadServers.includes(name) || isOnline(name, runbookState) ? undefined : 'done',
@@ -191,6 +204,7 @@ export const removeServerRule: StepRule = {
     return {
       text: `Remove ${formatNamesOrCount(names, 'servers')} from the cluster.`,
       why: [
+        ...(runbookState.unseenServers.length === 0 ? [] : [unseenServerNote]),
         `The single-replica streams that other accounts have on ${singularOrPlural(names, 'it', 'them')} would restart empty, and their single-replica consumers would lose their positions, so assess and restore those accounts first.`,
         `Until the removal, ${singularOrPlural(names, 'it still counts', 'they still count')} toward the quorum size.`,
         ...(waiting.length === 0 ? [] : [continueText]),

@@ -122,6 +122,8 @@ export interface RunbookState {
   streamsWithVerdict: (...verdicts: RecoveryVerdict[]) => StreamRecovery[];
   /** Servers that are cluster members but do not respond. */
   deadServers: readonly string[];
+  /** Servers that were to be removed, and that are invisible without a system account since they lost their last replica. */
+  unseenServers: readonly string[];
   /** Dead servers that need a replacement, because no other server can take over their replicas. */
   serversToReplace: readonly string[];
   /** Whether the replacements need the old names, because a stream on the dead servers has no quorum. */

@@ -45,7 +45,7 @@ export function checkQuota(stream: SizedStream, server: TargetServer): UploadVar
     const usageText = `the account uses ${formatBytes(used)} of ${formatBytes(limit)}`;
     const advice =
       server.clustered && server.unresponsiveStreams.size > 0
-        ? 'That includes the bytes of a lost server until it is removed from the cluster, so raise the limit first.'
+        ? 'The bytes of a lost server still count, so raise the limit first.'
         : 'Free space or raise the limit.';
     throw createRejection(`needs ${formatBytes(streamBytes)} of ${storageLabel}; ${usageText}. ${advice}`);
   }
