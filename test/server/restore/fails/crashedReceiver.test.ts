@@ -16,48 +16,44 @@ describe('a restore that a cluster assigns to a crashed server', () => {
   const cleanUp = useCleanUp();
   const { run, folder } = useTool();
 
-  describe('after the other servers have created the stream @quick', () => {
-    let cluster: InterestCluster;
-    before(async () => {
-      cluster = await InterestCluster.start(natsServerVersions.at(-1) ?? '');
+  /** Restores LOG, which had two messages. The cluster's choice is random, so a client acts as the other servers for the first request. */
+  async function restoreAfterEmptyCreation(exitCode: number, newMessages: readonly string[]) {
+    const cluster = cleanUp(await InterestCluster.start(natsServerVersions.at(-1) ?? ''), (each) => each.stop());
+    const { client } = cluster;
+    const create = async (payloads: readonly string[]) => {
+      const reply = await cluster.request('STREAM.CREATE.LOG', { name: 'LOG', num_replicas: 3 });
+      for (const payload of payloads) await eventually(() => client.jetstream().publish('LOG', payload));
+      return JSON.stringify(reply);
+    };
+    await create(['first', 'second']);
+    writeContextFiles(folder(), cluster.contexts);
+    await run(0, 'backup', ...prod);
+    await cluster.request('STREAM.DELETE.LOG');
+    await cluster.server('n3').end();
+    await cluster.request('STREAM.NAMES');
+    client.subscribe('_JS.API.STREAM.RESTORE.LOG', {
+      callback: (_, request) => void create(newMessages).then((reply) => request.respond(reply)),
     });
-    after(() => cluster.stop());
+    await client.flush();
+    let isDiverted = false;
+    const hold = (bytes: Buffer) => {
+      const index = isDiverted ? -1 : bytes.indexOf('PUB $JS.API.STREAM.RESTORE.LOG');
+      if (index >= 0) bytes.write('PUB _', index);
+      isDiverted ||= index >= 0;
+      return undefined;
+    };
+    const relay = cleanUp(await startRelay({ target: new URL(cluster.url).host, hold }), (each) => each.cut());
+    writeContextFiles(folder(), { prod: { url: relay.url } });
+    const { log } = await run(exitCode, 'restore', 'latest', ...prod, '--yes');
+    return { isRepeated: retryPattern.test(log), messages: await cluster.accounts.readMessageCount('LOG') };
+  }
 
-    it('is repeated only if that stream has no message', async () => {
-      const { accounts, client } = cluster;
-      const names = ['EMPTY', 'USED'];
-      for (const name of names) {
-        await cluster.request(`STREAM.CREATE.${name}`, { name, num_replicas: 3 });
-        for (const payload of ['first', 'second']) await eventually(() => client.jetstream().publish(name, payload));
-      }
-      writeContextFiles(folder(), cluster.contexts);
-      await run(0, 'backup', ...prod);
-      for (const name of names) await cluster.request(`STREAM.DELETE.${name}`);
-      await cluster.server('n3').end();
-      await cluster.request('STREAM.NAMES');
-      // The cluster's choice is random, so this client receives each first request, and does what the other servers would.
-      const createInstead = async (name: string, inbox: string) => {
-        const reply = await cluster.request(`STREAM.CREATE.${name}`, { name, num_replicas: 3 });
-        if (name === 'USED') await eventually(() => client.jetstream().publish(name, 'new'));
-        client.publish(inbox, JSON.stringify(reply));
-      };
-      client.subscribe('_JS.API.STREAM.RESTORE.*', {
-        callback: (_, { subject, reply = '' }) => void createInstead(subject.split('.').at(-1) ?? '', reply),
-      });
-      await client.flush();
-      const pending = new Set(names);
-      const hold = (bytes: Buffer) => {
-        for (const { index, 1: name = '' } of bytes.toString('latin1').matchAll(/PUB \$JS.API.STREAM.RESTORE.(\w+)/g))
-          if (pending.delete(name)) bytes.write('_', index + 'PUB '.length);
-        return undefined;
-      };
-      const relay = cleanUp(await startRelay({ target: new URL(cluster.url).host, hold }), (each) => each.cut());
-      writeContextFiles(folder(), { prod: { url: relay.url } });
+  it('is repeated if the other servers have created the stream empty @quick', async () => {
+    assert.deepEqual(await restoreAfterEmptyCreation(0, []), { isRepeated: true, messages: 2 });
+  });
 
-      const { log } = await run(3, 'restore', 'latest', ...prod, '--yes');
-      assert.match(log, retryPattern);
-      assert.deepEqual(await Promise.all(names.map((name) => accounts.readMessageCount(name))), [2, 1]);
-    });
+  it('keeps the stream of the other servers if it has accepted a message', async () => {
+    assert.deepEqual(await restoreAfterEmptyCreation(1, ['new']), { isRepeated: false, messages: 1 });
   });
 
   for (const state of ['missing', 'lost'] as const)
