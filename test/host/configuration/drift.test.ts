@@ -145,6 +145,12 @@ describe('configuration drift in the Contexts tree', () => {
     assert.equal((await tree.row('KV_settings')).item().command, undefined);
   });
 
+  it("gives a stream's row a command without arguments, which VS Code keeps during a redraw", async () => {
+    const { command } = (await tree.row('ORDERS')).item();
+    assert.ok(command);
+    assert.equal(command.arguments, undefined);
+  });
+
   it('updates when files are changed, added or deleted, without querying the server', async () => {
     await backUp();
     const { subjects, connection } = await watchRequests(server.url);
