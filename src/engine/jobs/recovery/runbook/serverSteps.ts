@@ -204,7 +204,6 @@ export const removeServerRule: StepRule = {
     return {
       text: `Remove ${formatNamesOrCount(names, 'servers')} from the cluster.`,
       why: [
-        ...(runbookState.unseenServers.length === 0 ? [] : [unseenServerNote]),
         `The single-replica streams that other accounts have on ${singularOrPlural(names, 'it', 'them')} would restart empty, and their single-replica consumers would lose their positions, so assess and restore those accounts first.`,
         `Until the removal, ${singularOrPlural(names, 'it still counts', 'they still count')} toward the quorum size.`,
         ...(waiting.length === 0 ? [] : [continueText]),
@@ -212,6 +211,7 @@ export const removeServerRule: StepRule = {
           ? 'Data that exists only on the disk of a removed server is not reused.'
           : 'A removed server can rejoin only under a different name.',
         ...planCliRemoval(runbookState.report).preparations,
+        ...(runbookState.unseenServers.length === 0 ? [] : [unseenServerNote]),
       ].join(' '),
       commands: names.map((server) => ({ id: 'removePeer', targets: [{ server }] })),
     };
