@@ -221,8 +221,8 @@ export class BackupScheduler {
   }
 
   /**
-   * Flushes the files of a small or medium stream. This is deferred until all streams are written, because flushing many files
-   * together costs little more than flushing one. After cancellation, flushes only if the streams are kept.
+   * Flushes the files of a small or medium stream. This is deferred until all streams are written, because flushing many
+   * files together costs little more than flushing one. After cancellation, flushes only if the streams are kept.
    *
    * @returns The failed backup, or undefined if there was no error.
    */

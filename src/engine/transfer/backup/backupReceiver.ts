@@ -161,7 +161,7 @@ class SpoolSink extends AnnouncementSink implements SnapshotSink {
   }
 }
 
-/** Maximum memory that one small stream may use in this thread. */
+/** Maximum memory that one small stream may use in this thread. A medium stream gets twice its estimated size more. */
 const maxSmallArchiveBytes = 1024 * 1024;
 
 /**
