@@ -228,4 +228,15 @@ describe('restoring and browsing a set in object storage', () => {
       });
     });
   }
+
+  it('compares a stream of a large set without listing the folders of the others', async () => {
+    const names = Array.from({ length: 340 }, (_, index) => `MANY${index}`);
+    await withClient(url(), (_, jsm) => Promise.all(names.map((name) => jsm.streams.add({ name }))));
+    const source = await backUp();
+    await withClient(url(), (_, jsm) => Promise.all(names.map((name) => jsm.streams.delete(name))));
+    const request = { source, streams: ['ORDERS'], settings: plainSettings(url()) };
+    const { result } = await finishRun((ctx) => compareConfiguration(request, ctx), signal);
+    assert.deepEqual([result.pairs[0]?.compared.state, result.problems], ['same', []]);
+    assert.equal(proxy().requests.filter(({ query }) => query.get('prefix')?.includes('MANY')).length, 0);
+  });
 });

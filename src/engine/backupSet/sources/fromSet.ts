@@ -144,10 +144,9 @@ async function readStreamsWithoutManifest(path: string, onlyStreamFolder: string
 /** Returns the manifest's SHA-256 for each file in `config`, keyed by absolute path. */
 async function collectConfigFileHashes(path: string, manifest: Manifest | undefined): Promise<Map<string, string>> {
   const listedHashes = new Map<string, string>();
-  const files = manifest === undefined ? [] : (await collapseMissingFiles(path, manifest, manifest.files)).files;
-  await mapYielding(files, (file) => {
-    if (file.path.startsWith(`${configFolder}/`)) listedHashes.set(joinPath(path, file.path), file.sha256);
-  });
+  const listed = manifest?.files.filter((file) => file.path.startsWith(`${configFolder}/`)) ?? [];
+  const { files } = await collapseMissingFiles(path, manifest ?? {}, listed);
+  await mapYielding(files, (file) => void listedHashes.set(joinPath(path, file.path), file.sha256));
   return listedHashes;
 }
 
