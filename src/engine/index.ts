@@ -173,8 +173,7 @@ export { listClosedStreams, listFences, listUploadsOfPlainRestores } from './job
 export { findFence, heartbeatOf, isKnownAbandoned, type FoundFence } from './jobs/journal/fenceState';
 export { restoredNamesOf, type RunStep } from './jobs/journal/runSteps';
 export {
-  listExistingSteps,
-  listFinishingSteps,
+  listRemainingSteps,
   omitFromOutline,
   outlineRestore,
   type RestoreOutline,

@@ -19,8 +19,8 @@ export interface RestoreOutline {
   originals?: Record<string, { existing: RestoreRequest['existing']; fingerprint: string }>;
 }
 
-/** The steps that finish the replaces and merges of an interrupted run. */
-export interface ExistingSteps {
+/** The steps that finish an interrupted run. */
+export interface RemainingSteps {
   steps: RunStep[];
   /** The existing streams whose steps choose no action. */
   unverified: string[];
@@ -61,30 +61,38 @@ export function omitFromOutline(outline: RestoreOutline, names: ReadonlySet<stri
 }
 
 /**
- * Returns the steps for the existing streams. Only a stream that is still as it was planned gets its action back. A restore by
+ * Returns the steps for all streams. An existing stream gets its action back only if it is still as it was planned. A restore by
  * another process can keep the creation time and the messages, so new messages do not show whether one has preceded them.
  *
  * @param listing Undefined if the streams cannot be checked.
+ * @param mayChoose Whether a step may choose a replace or a merge.
  */
-export function listExistingSteps(
-  { existingSteps, originals = {} }: RestoreOutline,
+export function listRemainingSteps(
+  outline: RestoreOutline,
   listing: StreamListing | undefined,
-): ExistingSteps {
+  mayChoose: boolean,
+): RemainingSteps {
+  const { existingSteps, originals = {} } = outline;
+  const finishing = listing === undefined ? outline.steps : listFinishingSteps(outline, listing);
+  const withheld = mayChoose ? [] : finishing.filter(({ existing }) => existing === 'merge');
   const live = new Map(listing?.streams.map((info) => [info.config.name, info]));
   const confirmed = new Map(Object.entries(originals));
   const findAction = (name: string) => {
     const info = live.get(name);
     const original = confirmed.get(name);
-    return info && original?.fingerprint === computeFingerprint(info) ? original.existing : 'fail';
+    return mayChoose && info && original?.fingerprint === computeFingerprint(info) ? original.existing : 'fail';
   };
   // The action of a renamed stream would apply to another stream than the one that has its name in the backup.
-  const steps = existingSteps.flatMap((step) =>
+  const steps = [...withheld, ...existingSteps].flatMap((step) =>
     step.kind === 'restore' && step.renameTo === undefined
       ? [...groupBy(step.streams, findAction)].map(([existing, streams]) => ({ ...step, existing, streams }))
       : step,
   );
   const unverified = steps.flatMap((step) => (step.existing === 'fail' && !('renameTo' in step) ? step.streams : []));
-  return { steps, unverified: unverified.filter((name) => listing === undefined || live.has(name)) };
+  return {
+    steps: [...finishing.filter((step) => !withheld.includes(step)), ...steps],
+    unverified: unverified.filter((name) => listing === undefined || live.has(name)),
+  };
 }
 
 /** A replace can continue at the same last sequence, so the fingerprint also has the number of messages and the last time. */

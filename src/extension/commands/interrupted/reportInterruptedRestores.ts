@@ -4,8 +4,7 @@ import {
   hasExited,
   isBackupError,
   listClosedStreams,
-  listExistingSteps,
-  listFinishingSteps,
+  listRemainingSteps,
   restoredNamesOf,
   type RunStep,
   type StreamListing,
@@ -112,7 +111,7 @@ async function updateNote(
   const finished = await runningRestores.readFinished(original);
   const note = runningRestores.findRemainder(original);
   if (note === undefined) return [];
-  const steps = [...listMissingSteps(note, listing), ...note.existingSteps];
+  const { steps } = listRemainingSteps(note, listing, false);
   const remaining = new Set(steps.flatMap(restoredNamesOf).filter((name) => !finished.has(name)));
   const done = listNotedStreams(note).filter((name) => !remaining.has(name));
   await runningRestores.removeStreams(note.context, done);
@@ -137,20 +136,16 @@ async function openReview(services: RestoreServices, original: RestoreNote): Pro
   if (note === undefined)
     return notifier.info(t('The interrupted restore into {0} has no remaining streams.', context));
   const canPreselect = hasExited(owner) && (await contexts.canAutoConnect(context));
-  const { steps, unverified } = listExistingSteps(note, canPreselect ? listing : undefined);
+  const { steps, unverified } = listRemainingSteps(note, listing, canPreselect);
   const warning = t(
     'Skip is preselected for {0}, which may have been restored already or have received new messages.',
     joinFirstStreams(unverified, maxNames),
   );
   await createCommandAction(t('Finish Restore…'), 'restoreStream', {
     context,
-    runSteps: [...listMissingSteps(note, listing), ...steps],
+    runSteps: steps,
     runWarnings: unverified.length > 0 ? [warning] : [],
   }).run();
-}
-
-function listMissingSteps(note: RestoreNote, listing: StreamListing | undefined): RunStep[] {
-  return listing === undefined ? note.steps : listFinishingSteps(note, listing);
 }
 
 /** A user who may not list streams can still restore them. */

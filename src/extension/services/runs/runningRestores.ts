@@ -45,8 +45,8 @@ export class RunningRestores {
     const outline = outlineRestore(plan);
     if (outline === undefined) return await restore(() => undefined);
     const note = { ...outline, id: crypto.randomUUID(), context, owner: identifyProcess() };
-    await this.removeStreams(context, listNotedStreams(note));
-    await this.write([...this.read(), note]);
+    // A reload between two updates would lose these streams from both the earlier notes and this one.
+    await this.write([...this.omit(context, listNotedStreams(note)), note]);
     let progress = Promise.resolve();
     try {
       return await restore((stream) => void (progress = progress.then(() => this.recordFinished(note, stream))));
@@ -65,14 +65,8 @@ export class RunningRestores {
 
   /** Removes streams from all notes of a context, and drops the notes that have none left. */
   async removeStreams(context: string, streams: readonly string[]): Promise<void> {
-    const names = new Set(streams);
-    const update = (notes: readonly RestoreNote[]) =>
-      notes
-        .map((note) => (note.context === context ? { ...note, ...omitFromOutline(note, names) } : note))
-        .filter((note) => listNotedStreams(note).length > 0);
-    this.interrupted = update(this.interrupted);
-    const stored = this.read();
-    if (stored.some((note) => note.context === context)) await this.write(update(stored));
+    const notes = this.omit(context, streams);
+    if (this.read().some((note) => note.context === context)) await this.write(notes);
   }
 
   /** Returns the remainder of an interrupted restore, even if its note has been forgotten. Undefined if no stream is left. */
@@ -93,6 +87,17 @@ export class RunningRestores {
     this.isClosing = true;
   }
 
+  /** Removes streams from {@link interrupted}, and returns the stored notes without them. */
+  private omit(context: string, streams: readonly string[]): RestoreNote[] {
+    const names = new Set(streams);
+    const update = (notes: readonly RestoreNote[]) =>
+      notes
+        .map((note) => (note.context === context ? { ...note, ...omitFromOutline(note, names) } : note))
+        .filter((note) => listNotedStreams(note).length > 0);
+    this.interrupted = update(this.interrupted);
+    return update(this.read());
+  }
+
   private read(): RestoreNote[] {
     return this.storage.get<RestoreNote[]>(storageKey, []);
   }
@@ -100,8 +105,12 @@ export class RunningRestores {
   /** Never throws, because a restore must not depend on its note. */
   private async write(notes: readonly RestoreNote[]): Promise<void> {
     const dropped = this.read().filter(({ id }) => notes.every((each) => each.id !== id));
-    await this.storage.update(storageKey, notes.length === 0 ? undefined : notes).then(undefined, () => undefined);
-    for (const note of dropped) await rm(this.progressFileOf(note), { force: true }).catch(() => undefined);
+    try {
+      await this.storage.update(storageKey, notes.length === 0 ? undefined : notes);
+      for (const note of dropped) await rm(this.progressFileOf(note), { force: true });
+    } catch {
+      // A closing window rejects the update. The next one then has the notes, and needs their files.
+    }
   }
 
   /** Never throws. A finished stream that is not recorded is offered again, but no longer matches its original. */

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import type { JetStreamManager, NatsConnection } from 'nats';
 import { discardRestorePlan } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { ReplaceRequest } from '../../../../src/engine/jobs/restore/replace/replaceStream';
-import { listExistingSteps } from '../../../../src/engine/jobs/restore/restoreOutline';
+import { listRemainingSteps } from '../../../../src/engine/jobs/restore/restoreOutline';
 import { autoNextSequence } from '../../../../src/engine/jobs/restore/rewrite/nextSequence';
 import { withApi } from '../../../../src/engine/jobs/server/withApi';
 import { listNotedStreams, RunningRestores } from '../../../../src/extension/services/runs/runningRestores';
@@ -56,10 +56,13 @@ eachServerTiered("a window's note of an interrupted restore", (server) => {
     return new RunningRestores(storage, temp('progress'));
   }
 
-  async function readActions({ interrupted: [note] }: RunningRestores): Promise<Record<string, unknown>> {
+  async function readActions(
+    { interrupted: [note] }: RunningRestores,
+    mayChoose = true,
+  ): Promise<Record<string, unknown>> {
     const target = { settings: plainSettings(server().url) };
     const listing = await withApi(target, new AbortController().signal, (api) => api.listStreams());
-    const { steps } = listExistingSteps(note ?? assert.fail('there is no note'), listing);
+    const { steps } = listRemainingSteps(note ?? assert.fail('there is no note'), listing, mayChoose);
     return Object.fromEntries(steps.flatMap(({ streams, existing }) => streams.map((name) => [name, existing])));
   }
 
@@ -113,6 +116,39 @@ eachServerTiered("a window's note of an interrupted restore", (server) => {
     await prepare(['ORDERS', 'COPY']);
     const extra = { renameTo: 'COPY', overrides: { config: { subjects: ['COPY'] } } };
     assert.deepEqual(await readActions(await interruptAtStart(['ORDERS'], extra)), { ORDERS: 'fail' });
+  });
+
+  it('chooses no merge in a protected context for a missing stream that exists by now @quick', async () => {
+    await prepare(['ORDERS']);
+    await change((_, jsm) => jsm.streams.delete('ORDERS'));
+    const notes = await interruptAtStart(['ORDERS']);
+    await change((_, jsm) => jsm.streams.add({ name: 'ORDERS' }));
+    assert.deepEqual(await readActions(notes), { ORDERS: 'merge' });
+    assert.deepEqual(await readActions(notes, false), { ORDERS: 'fail' });
+  });
+
+  it('keeps a note and its progress if the window closes during an update of its storage @quick', async () => {
+    await prepare(['ORDERS']);
+    const { plan: planned } = await plan(['ORDERS']);
+    await discardRestorePlan(planned);
+    const storage = createMemento();
+    /** Opens a window that is closed after one update of its storage. VS Code rejects all later ones. */
+    const openWindow = () => {
+      let updates = 0;
+      const update = (key: string, value: unknown) =>
+        ++updates > 1 ? Promise.reject(new Error('Canceled')) : storage.update(key, value);
+      const notes = new RunningRestores({ ...storage, update }, temp('progress'));
+      notes.close();
+      return notes;
+    };
+    await openWindow().track(planned, () => Promise.resolve());
+    const repeating = openWindow();
+    await repeating.track(planned, (record) => Promise.resolve(record('ORDERS')));
+    await repeating.removeStreams(planned.context, ['ORDERS']);
+
+    const notes = openWindow();
+    assert.deepEqual(notes.interrupted.map(listNotedStreams), [['ORDERS']]);
+    assert.deepEqual([...(await notes.readFinished(notes.interrupted[0]!))], ['ORDERS']);
   });
 
   it('loses only the streams of a later restore, even if that fails', async () => {

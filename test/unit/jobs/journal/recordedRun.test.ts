@@ -5,7 +5,7 @@ import { RecordedOperation } from '../../../../src/engine/jobs/journal/recordedO
 import { markInEarlierRuns, RecordedRun } from '../../../../src/engine/jobs/journal/recordedRun';
 import { findUnreachedStreams } from '../../../../src/engine/jobs/recovery/interrupted/findUnreachedStreams';
 import { warnOfFinishedStreams } from '../../../../src/engine/jobs/recovery/interrupted/warnOfFinishedStreams';
-import { listExistingSteps, listFinishingSteps } from '../../../../src/engine/jobs/restore/restoreOutline';
+import { listFinishingSteps, listRemainingSteps } from '../../../../src/engine/jobs/restore/restoreOutline';
 import { listRunSteps } from '../../../../src/engine/jobs/restore/plan/listRunSteps';
 import type { PlannedStream, RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { StreamInfo } from '../../../../src/engine/model';
@@ -106,7 +106,7 @@ describe('the steps that continue a run', () => {
     const existingSteps = [{ ...step, existing: 'fail' as const, streams: ['ORDERS', 'DELETED'] }];
     const streams = [{ config: { name: 'ORDERS' }, state: {} } as StreamInfo];
     assert.deepEqual(
-      listExistingSteps({ steps: [], lastSequences: {}, existingSteps }, { streams, missing: [], offline: [] }),
+      listRemainingSteps({ steps: [], lastSequences: {}, existingSteps }, { streams, missing: [], offline: [] }, true),
       { steps: existingSteps, unverified: ['ORDERS'] },
     );
   });
