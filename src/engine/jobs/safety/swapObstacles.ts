@@ -231,10 +231,11 @@ export async function findHoldObstacle(
       probe(['CREATE', name], { stream_name: unused }),
       probe(['LIST', name], { offset: 1e9 }),
       probe(['INFO', name, unused]),
+      probe(['DELETE', name, unused]),
     ];
     return !isBackupError(await orDenial(Promise.all(probes)));
   });
-  return isAllowed ? undefined : 'a missing permission for CONSUMER.CREATE, LIST or INFO';
+  return isAllowed ? undefined : 'a missing permission for CONSUMER.CREATE, LIST, INFO or DELETE';
 }
 
 /** Returns how many more streams like `config` the account allows. */

@@ -1,5 +1,5 @@
 import { BackupError, toBackupError, type ErrorCode } from '../../errors';
-import { isOutOfSpace } from '../../nats/api/apiRequest';
+import { isOutOfSpace, serverCodes } from '../../nats/api/apiRequest';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { raceWithAbort, withTimeout } from '../../util/async/abort';
 import { retry } from '../../util/async/retry';
@@ -52,6 +52,21 @@ export async function retryRequest<T>(
   return await raceWithAbort(reply, signal, description).catch((error: unknown) =>
     Promise.reject(toBackupError(error)),
   );
+}
+
+/** Like {@link retryRequest}, but returns a rejection by the server without repeating the request, unless the cluster has no meta leader. */
+export async function retryUntilReply(
+  connection: ServerConnection,
+  description: string,
+  signal: AbortSignal,
+  sendRequest: () => Promise<unknown>,
+): Promise<BackupError | undefined> {
+  const toRejection = (thrown: unknown) => {
+    const error = toBackupError(thrown);
+    if (error.serverCode === undefined || error.serverCode === serverCodes.noMetaLeader) throw error;
+    return error;
+  };
+  return await retryRequest(connection, description, signal, () => sendRequest().then(() => undefined, toRejection));
 }
 
 async function respondsToPing(connection: ServerConnection): Promise<boolean> {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { AckPolicy, RetentionPolicy, type ConsumerConfig, type ConsumerInfo } from 'nats';
+import { setTimeout as delay } from 'node:timers/promises';
+import { AckPolicy, RetentionPolicy, type ConsumerConfig, type ConsumerInfo, type NatsConnection } from 'nats';
 import { drainConsumer } from '../../../support/application/checkAftermath';
 import { backlog, describeServers, useSwapSite } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
@@ -146,7 +147,9 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version, newestVersion])
 for (const version of ['2.10.29', '2.12.15', newestV1Version])
   describe(`a named consumer that is declared while its interest mirror has limits retention on nats-server ${version} @versions`, () => {
     const site = useSwapSite(version, 3, buildDeniedUserConfig('no_create', '$JS.API.CONSUMER.CREATE.>'));
-    const named = { name: 'named', ack_policy: AckPolicy.Explicit, inactive_threshold: 3600e9 };
+    // This limit is below the usual lifetime of the hold.
+    const limits = { inactive_threshold: 500e9 };
+    const named = { name: 'named', ack_policy: AckPolicy.Explicit, ...limits };
     const restore = ['restore', '--stream', 'ORDERS'];
     const declare = (name = 'named') =>
       withClient(site.url(), (nc) =>
@@ -167,7 +170,7 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
     beforeEach(async () => {
       await withClient(site.url(), async (nc, jsm) => {
         await jsm.streams.add({ name: 'ORIGIN' });
-        const mirror = { name: 'ORDERS', mirror: { name: 'ORIGIN' }, num_replicas: 3 };
+        const mirror = { name: 'ORDERS', mirror: { name: 'ORIGIN' }, num_replicas: 3, consumer_limits: limits };
         await jsm.streams.add({ ...mirror, retention: RetentionPolicy.Interest });
         await jsm.consumers.add('ORDERS', { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
         await declare();
@@ -226,6 +229,48 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
       await site.run(0, 'restore', '--resolve', 'finish');
       await assertKeepBacklog('named', 'new');
     });
+
+    it(`gets its own configuration from the resolution of a restore that was killed after that change${quick}`, async () => {
+      await site.kill(restore, 'before the hold is released');
+      await site.run(0, 'restore', '--resolve', 'finish');
+      await assertKeepBacklog('named');
+    });
+
+    for (const drop of ['before the hold', 'before the hold is released'] as const)
+      it(`gets all replicas if the link drops ${drop}${drop === 'before the hold' ? '' : quick}`, async () => {
+        const { reached, ended } = site.start(restore, (step) => {
+          if (step !== drop) return undefined;
+          site.dropLink();
+          return new Promise(() => undefined);
+        });
+        const { code, out } = await ended;
+        assert.equal(code, 0, out);
+        assert.ok(reached.has(drop), out);
+        await assertKeepBacklog('named');
+      });
+
+    // 2.10 takes 6 to 20 s to reply to a consumer's scale-up, so there the restore asks to stop such an application.
+    if (version !== '2.10.29')
+      it('gets all replicas if it is declared five times a second, while new readers appear', async () => {
+        let isRestoring = true;
+        const repeat = (send: (nc: NatsConnection) => void) =>
+          withClient(site.url(), async (nc) => {
+            await awaitConsumer();
+            while (isRestoring) await delay(200).then(() => send(nc));
+          });
+        const create = (subject: string, config: object) => (nc: NatsConnection) =>
+          nc.publish(`$JS.API.CONSUMER.CREATE.${subject}`, JSON.stringify({ stream_name: 'ORDERS', config }), {
+            reply: 'unused',
+          });
+        const reader = { ack_policy: AckPolicy.Explicit, inactive_threshold: 1e9 };
+        await Promise.all([
+          repeat(create('ORDERS.named', named)),
+          repeat(create('ORDERS', reader)),
+          site.run(0, ...restore).finally(() => (isRestoring = false)),
+        ]);
+        await eventually(async () => assert.equal((await site.readInfo()).state.consumer_count, 2));
+        await assertKeepBacklog('named');
+      });
 
     it(`keeps its backlog, without that retention, if max_consumers has no room for the hold${quick}`, async () => {
       const { code, out } = await site.start([...restore, '--config', '{"max_consumers":2}'], (step) =>

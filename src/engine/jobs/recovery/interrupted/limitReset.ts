@@ -9,7 +9,7 @@ import { minBigint } from '../../../util/bigintBounds';
 import { countOf } from '../../../util/text/format';
 import { countMessagesAtRisk } from '../../configuration/plan/messagesAtRisk';
 import type { OperationRecord } from '../../journal/operationRecord';
-import { returnToInterest } from '../../restore/upload/returnToInterest';
+import { resumeReturnToInterest, returnToInterest } from '../../restore/upload/returnToInterest';
 import type { OperationContext } from '../../run/operationContext';
 import { findAssignedStream } from '../../server/findAssignedStream';
 import { assertSameServer, omitStreamFromIdentity } from '../../server/knownServer';
@@ -42,7 +42,7 @@ export async function applyLimitReset(
 ): Promise<void> {
   const live = await readStream(api, operation);
   const { limits, removesMessages } = await buildLimitReset(api, operation, live);
-  if (live === undefined || limits.length === 0) return;
+  if (live === undefined) return;
   if (removesMessages && !isConfirmed) {
     const text = `Setting back the limits of stream ${operation.stream} removes messages. Confirm that by specifying the stream's name.`;
     throw new BackupError('confirmationRequired', text, { option: 'confirm' });
@@ -50,8 +50,12 @@ export async function applyLimitReset(
   const values = Object.fromEntries(limits.map(({ field, planned }) => [field, planned]));
   const update = async (changes: Partial<StreamConfig>) =>
     void (await api.updateStream({ ...withoutServerMetadata(live.config), ...values, ...changes }));
-  if (!limits.some(({ field }) => field === 'retention')) return await update({});
-  for (const text of await returnToInterest(api, live.config, (retention) => update({ retention }), ctx.signal))
+  const isRetention = ({ field }: TemporaryValue) => field === 'retention';
+  const isRelaxed = limits.some(isRetention);
+  if (!isRelaxed && limits.length > 0) await update({});
+  if (!isRelaxed && !(operation.limits?.some(isRetention) && live.config.retention === 'interest')) return;
+  const complete = isRelaxed ? returnToInterest : resumeReturnToInterest;
+  for (const text of (await complete(api, live.config, (retention) => update({ retention }), ctx.signal)).nextSteps)
     ctx.emit({ kind: 'message', level: 'warning', text, affectsResult: true });
 }
 

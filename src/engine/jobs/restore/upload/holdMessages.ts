@@ -1,12 +1,15 @@
 import { toBackupError } from '../../../errors';
+import type { StreamConfig } from '../../../model';
+import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { numberOf, objectOf } from '../../../nats/api/replies';
 import { neverAborted } from '../../../util/async/abort';
-import { retryRequest } from '../../server/retryRequest';
+import { retryRequest, retryUntilReply } from '../../server/retryRequest';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
 import { awaitGroups, readConsumerGroups, readGroups } from './readGroups';
-import type { Shortfall } from './withShortfall';
+import { noShortfall, type Shortfall } from './withShortfall';
 
 /** Name of the consumer of {@link holdMessages}. */
 export const holderName = '_JETSTREAM_BACKUP_HOLD';
@@ -17,26 +20,47 @@ const holderLifetimeMs = 600_000;
  * Makes every replica of an interest stream keep all messages, with an unused consumer. A replica otherwise discards new messages
  * until it has their consumer. Returns false if that fails, for example at `max_consumers`.
  */
-export async function holdMessages(api: JetStreamApi, stream: string, replicas: number): Promise<boolean> {
-  try {
-    await api.createConsumer(stream, {
+export async function holdMessages(api: JetStreamApi, config: StreamConfig): Promise<boolean> {
+  const { name: stream, num_replicas: replicas = 1 } = config;
+  const maxLifetimeNs = numberOf(objectOf(config['consumer_limits'])['inactive_threshold']) || Infinity;
+  const create = () =>
+    api.createConsumer(stream, {
       name: holderName,
       ack_policy: 'explicit',
       num_replicas: replicas,
-      inactive_threshold: holderLifetimeMs * 1e6,
+      inactive_threshold: Math.min(holderLifetimeMs * 1e6, maxLifetimeNs),
     });
-    return await awaitGroups(async () => [
+  try {
+    if (await retryUntilReply(api.connection, `Creating a consumer of ${stream}`, neverAborted, create)) return false;
+    const read = async () => [
       { prefix: '', cluster: (await api.findConsumer(stream, holderName))?.cluster, size: replicas },
-    ]);
+    ];
+    if (await awaitGroups(read)) return true;
+    await deleteHolder(api, stream);
+    return false;
   } catch {
     return false;
   }
 }
 
+/** Deletes the consumer of {@link holdMessages}, if the stream has it. Never throws. */
+export async function deleteHolder(api: JetStreamApi, stream: string): Promise<Shortfall> {
+  const send = () => api.deleteConsumer(stream, holderName);
+  const description = `Deleting a consumer of ${stream}`;
+  const error = await retryUntilReply(api.connection, description, neverAborted, send).catch(toBackupError);
+  if (error === undefined || error.serverCode === serverCodes.consumerNotFound) return noShortfall;
+  return {
+    differences: diffValues('configuration', `consumer ${holderName}`, 'deleted', 'unconfirmed'),
+    nextSteps: [
+      `Delete the temporary consumer ${holderName} of ${stream}. It keeps all messages for up to 10 minutes, so a size limit can evict the backlog. ${error.message}`,
+    ],
+  };
+}
+
 /** Waits until every replica of an interest stream has its consumers, without which it would discard new messages. Never throws. */
 export async function awaitConsumerReplicas(api: JetStreamApi, upload: PlannedUpload): Promise<Shortfall> {
   const { name, num_replicas: replicas = 1 } = upload.config;
-  if (await awaitGroups(() => readConsumerGroups(api, upload, replicas))) return { differences: [], nextSteps: [] };
+  if (await awaitGroups(() => readConsumerGroups(api, upload, replicas))) return noShortfall;
   return {
     differences: diffValues('configuration', 'replicas of its consumers', replicas, 'unconfirmed'),
     nextSteps: [describeUnreplicatedInterest(name)],
@@ -58,7 +82,7 @@ export async function releaseHeldMessages(target: ServerTarget, upload: PlannedU
     (api) => retryRequest(api.connection, `Reading stream ${name}`, neverAborted, () => release(api)),
     // A user who may not read consumers has not created this one.
   ).catch((error: unknown) => toBackupError(error).code === 'permissionDenied');
-  if (isReleased) return { differences: [], nextSteps: [] };
+  if (isReleased) return noShortfall;
   return {
     differences: diffValues('configuration', 'replicas of its consumers', replicas, 'unconfirmed'),
     nextSteps: [

@@ -165,7 +165,8 @@ async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas:
   if (groups[0]?.cluster?.leader === undefined)
     throw new BackupError('timeout', `Stream ${stream} has no leader after it was given ${replicas} replicas.`);
   const canOpen =
-    isMigratingConsumers(groups) && (retention !== 'interest' || (await holdMessages(api, stream, replicas)));
+    isMigratingConsumers(groups) &&
+    (retention !== 'interest' || (await holdMessages(api, { ...upload.config, num_replicas: replicas })));
   return canOpen ? [] : groups.filter((group) => !isSettled(group));
 }
 

@@ -1,6 +1,6 @@
 import { replicateEphemeral, unsetExplicitReplicas } from '../../../config/fields/explicitReplicas';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
-import { BackupError, isBackupError, toBackupError } from '../../../errors';
+import { BackupError, isBackupError } from '../../../errors';
 import type { ConsumerConfig, ConsumerInfo, StreamConfig } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
@@ -8,102 +8,164 @@ import { orDenial } from '../../../nats/api/orDenial';
 import { inParallel } from '../../../util/async/inParallel';
 import { poll } from '../../../util/async/retry';
 import { joinFirstNames } from '../../../util/text/format';
-import { retryRequest } from '../../server/retryRequest';
-import { holderName, holdMessages } from './holdMessages';
+import { retryRequest, retryUntilReply } from '../../server/retryRequest';
+import { deleteHolder, holderName, holdMessages } from './holdMessages';
 import { groupPollIntervalMs, hasAllReplicas, replicaStallTimeoutMs } from './readGroups';
+import { noShortfall, type Shortfall } from './withShortfall';
+
+/** Number of updates after which a new consumer no longer causes another one. Readers can appear faster than they are replicated. */
+const maxRoundsForNewConsumers = 3;
+
+/** Sends the stream's final configuration with the given retention. */
+type RetentionUpdate = (retention: 'limits' | 'interest') => Promise<void>;
 
 /**
- * Ends the temporary limits retention of a stream, once each ephemeral consumer has all replicas. That includes the consumers that
+ * Ends the temporary limits retention of a stream, and gives each ephemeral consumer all replicas. That includes the consumers that
  * an application has created or declared in the meantime, because each such request leaves one replica (see `replicateEphemeral`).
  *
- * @param update Sends the stream's final configuration with the given retention.
- * @param needsHold Whether the stream keeps limits retention if its messages cannot be held during the update.
- * @returns Advice about the consumers.
+ * @param restored The ephemeral consumers of the backup. If their messages cannot be held during the update, the stream keeps limits retention.
+ * @returns Advice about the consumers, and a difference if a temporary consumer remains.
  * @throws BackupError if the stream keeps limits retention.
  */
 export async function returnToInterest(
   api: JetStreamApi,
-  { name: stream, num_replicas: replicas = 1 }: StreamConfig,
-  update: (retention: 'limits' | 'interest') => Promise<void>,
+  config: StreamConfig,
+  update: RetentionUpdate,
   signal: AbortSignal,
-  needsHold = false,
-): Promise<string[]> {
-  if (replicas <= 1 || api.rules.retentionUpdateScalesConsumers) return await update('interest').then(() => []);
-  const deadline = performance.now() + replicaStallTimeoutMs;
-  const list = async () => {
+  restored: readonly string[] = [],
+): Promise<Shortfall> {
+  if (keepsConsumerReplicas(api, config)) return await update('interest').then(() => noShortfall);
+  const consumers = new EphemeralConsumers(api, config, signal);
+  // A listing lacks a restored consumer until that has a leader.
+  const known = [...restored, ...(await consumers.list()).map(({ name }) => name)];
+  // A declaration can arrive just before the update. The other replicas would then remove the backlog that only its consumer needs.
+  const isHeld = known.length > 0 && (await holdMessages(api, config));
+  let advice: string[];
+  try {
+    if (restored.length > 0 && !isHeld) {
+      const text = `The temporary consumer that protects the backlog during that change could not be created. First stop the applications that declare consumers of ${config.name}.`;
+      throw new BackupError('serverError', text);
+    }
+    advice = await consumers.updateRetention(update, known, isHeld);
+  } catch (error) {
+    if (isHeld) await deleteHolder(api, config.name);
+    throw error;
+  }
+  const { differences, nextSteps } = isHeld ? await deleteHolder(api, config.name) : noShortfall;
+  return { differences, nextSteps: [...advice, ...nextSteps, ...(await consumers.unsetReplicas())] };
+}
+
+/** Completes {@link returnToInterest} for a process that was killed after the update. */
+export async function resumeReturnToInterest(
+  api: JetStreamApi,
+  config: StreamConfig,
+  update: RetentionUpdate,
+  signal: AbortSignal,
+): Promise<Shortfall> {
+  if (keepsConsumerReplicas(api, config)) return noShortfall;
+  const holder = await orDenial(api.findConsumer(config.name, holderName));
+  if (holder === undefined || isBackupError(holder))
+    return { differences: [], nextSteps: await new EphemeralConsumers(api, config, signal).unsetReplicas() };
+  await update('limits');
+  return await returnToInterest(api, config, update, signal);
+}
+
+function keepsConsumerReplicas({ rules }: JetStreamApi, { num_replicas: replicas = 1 }: StreamConfig): boolean {
+  return replicas <= 1 || rules.retentionUpdateScalesConsumers;
+}
+
+/** The consumers of a replicated stream that have no durable name. */
+class EphemeralConsumers {
+  private readonly stream: string;
+  private readonly replicas: number;
+
+  constructor(
+    private readonly api: JetStreamApi,
+    { name, num_replicas: replicas = 1 }: StreamConfig,
+    private readonly signal: AbortSignal,
+  ) {
+    this.stream = name;
+    this.replicas = replicas;
+  }
+
+  async list(): Promise<ConsumerInfo[]> {
+    const { api, stream, signal } = this;
     const read = () => orDenial(api.listConsumers(stream));
     const listed = await retryRequest(api.connection, `Reading stream ${stream}`, signal, read);
     return isBackupError(listed) ? [] : listed.filter(({ config }) => config.durable_name === undefined);
-  };
-  const replicate = async () => {
-    const waiting = await inParallel(await list(), maxConcurrentApiRequests, async (consumer) => {
-      const changes = replicateEphemeral(consumer.config, replicas);
-      if (changes) await updateConsumer(api, stream, consumer, changes);
-      return changes || !hasAllReplicas({ prefix: '', cluster: consumer.cluster, size: replicas })
-        ? [consumer.name]
-        : [];
-    });
-    return waiting.flat();
-  };
-  // A declaration can arrive just before the update. The other replicas would then remove the backlog that only its consumer needs.
-  const isExposed = (await list()).length > 0;
-  const isHeld = isExposed && (await holdMessages(api, stream, replicas));
-  const disturbed = new Set<string>();
-  try {
-    if (needsHold && isExposed && !isHeld) {
-      const text = `The temporary consumer that protects the backlog during that change could not be created. First stop the applications that declare consumers of ${stream}.`;
-      throw new BackupError('serverError', text);
-    }
-    for (;;) {
-      const waiting = await poll(replicate, {
-        delayMs: groupPollIntervalMs,
-        isDone: ({ length }) => length === 0 || performance.now() > deadline,
-      });
-      if (waiting.length > 0) {
-        const text = `These consumers of ${stream} do not have all their replicas yet: ${joinFirstNames(waiting, 10)}. Check their servers, and stop the applications that declare them.`;
-        throw new BackupError('timeout', text);
-      }
+  }
+
+  /** Repeats the update until it leaves none of the `known` consumers with too few replicas. Returns advice about the others. */
+  async updateRetention(update: RetentionUpdate, known: readonly string[], isHeld: boolean): Promise<string[]> {
+    const { stream } = this;
+    const deadline = performance.now() + replicaStallTimeoutMs;
+    const isKnown = ({ name }: ConsumerInfo) => known.includes(name);
+    const disturbed = new Set<string>();
+    for (let round = 1; ; round += 1) {
+      if (round > 1 || known.length > 0) await this.replicate();
+      // Each wait under limits retention gives an application time for its next declaration.
+      if (!isHeld && known.length > 0) await this.listShort(isKnown, deadline);
       await update('interest');
       // The stream already has its retention, so a failed reading must not report the opposite.
-      const consumers = await list().catch(() => []);
-      const short = consumers.filter(({ cluster }) => cluster?.leader && 1 + cluster.replicas.length < replicas);
-      if (short.length === 0)
-        return [...describeDisturbed(stream, isHeld ? [] : [...disturbed]), ...(await unset(api, stream, consumers))];
-      for (const { name } of short) disturbed.add(name);
+      const short = await this.listShort(isKnown, deadline).catch(() => []);
+      const isLast = round >= maxRoundsForNewConsumers && !short.some(isKnown);
+      for (const { name } of isLast || !isHeld ? short : []) disturbed.add(name);
+      if (isLast || short.length === 0) return describeDisturbed(stream, [...disturbed]);
       // Only under limits retention does an update of a consumer add its replicas.
       await update('limits');
+      if (performance.now() > deadline) {
+        const names = short.map(({ name }) => name);
+        const text = `These consumers of ${stream} do not have all their replicas yet: ${joinFirstNames(names, 10)}. Check their servers, and stop the applications that declare them.`;
+        throw new BackupError('timeout', text);
+      }
     }
-  } finally {
-    // If this fails, the server deletes that consumer after a few minutes.
-    if (isExposed) await api.deleteConsumer(stream, holderName).catch(() => undefined);
   }
-}
 
-/** Changes fields of a consumer, unless it has expired or was deleted. */
-async function updateConsumer(
-  api: JetStreamApi,
-  stream: string,
-  { name, config }: ConsumerInfo,
-  changes: ConsumerConfig,
-): Promise<void> {
-  // The configuration of an ephemeral consumer may lack its name.
-  await api.updateConsumer(stream, withoutServerMetadata({ ...config, name, ...changes })).catch((error: unknown) => {
-    if (toBackupError(error).serverCode !== serverCodes.consumerDoesNotExist) throw error;
-  });
-}
+  /** Gives the marked consumers their own `num_replicas` again, and returns the advice for those that keep the temporary one. */
+  async unsetReplicas(): Promise<string[]> {
+    const failed: string[] = [];
+    await inParallel(await this.list().catch(() => []), maxConcurrentApiRequests, (consumer) =>
+      this.update(consumer, unsetExplicitReplicas(consumer.config)).catch(() => failed.push(consumer.name)),
+    );
+    if (failed.length === 0) return [];
+    return [
+      `Update these consumers of ${this.stream} with their own configuration, or a request that creates one again is rejected: ${joinFirstNames(failed, 10)}. ` +
+        'The restore could not undo its temporary num_replicas.',
+    ];
+  }
 
-/** Gives the marked consumers their own `num_replicas` again, and returns the advice for those that keep the temporary one. */
-async function unset(api: JetStreamApi, stream: string, consumers: readonly ConsumerInfo[]): Promise<string[]> {
-  const failed: string[] = [];
-  await inParallel(consumers, maxConcurrentApiRequests, async (consumer) => {
-    const changes = unsetExplicitReplicas(consumer.config);
-    if (changes) await updateConsumer(api, stream, consumer, changes).catch(() => failed.push(consumer.name));
-  });
-  if (failed.length === 0) return [];
-  return [
-    `Update these consumers of ${stream} with their own configuration, or a request that creates one again is rejected: ${joinFirstNames(failed, 10)}. ` +
-      'The restore could not undo its temporary num_replicas, which needs the permission to create consumers.',
-  ];
+  private async replicate(): Promise<void> {
+    const short = (await this.list()).filter((consumer) => this.hasTooFewPeers(consumer));
+    await inParallel(short, maxConcurrentApiRequests, (consumer) =>
+      this.update(consumer, replicateEphemeral(consumer.config, this.replicas)),
+    );
+  }
+
+  /** Returns the consumers that have too few replicas. If there is none, waits until the replicas of the awaited ones are current. */
+  private async listShort(isAwaited: (consumer: ConsumerInfo) => boolean, deadline: number): Promise<ConsumerInfo[]> {
+    const isShort = (consumer: ConsumerInfo) => consumer.cluster?.leader !== undefined && this.hasTooFewPeers(consumer);
+    const isReady = ({ cluster }: ConsumerInfo) => hasAllReplicas({ prefix: '', cluster, size: this.replicas });
+    const consumers = await poll(() => this.list(), {
+      delayMs: groupPollIntervalMs,
+      isDone: (listed) =>
+        listed.some(isShort) || listed.filter(isAwaited).every(isReady) || performance.now() > deadline,
+    });
+    return consumers.filter(isShort);
+  }
+
+  private hasTooFewPeers({ cluster }: ConsumerInfo): boolean {
+    return 1 + (cluster?.replicas.length ?? 0) < this.replicas;
+  }
+
+  /** Changes fields of a consumer, unless it has expired or was deleted. */
+  private async update({ name, config }: ConsumerInfo, changes: ConsumerConfig | undefined): Promise<void> {
+    if (changes === undefined) return;
+    const { api, stream, signal } = this;
+    // The configuration of an ephemeral consumer may lack its name.
+    const send = () => api.updateConsumer(stream, withoutServerMetadata({ ...config, name, ...changes }));
+    const rejection = await retryUntilReply(api.connection, `Updating consumer ${name} of ${stream}`, signal, send);
+    if (rejection && rejection.serverCode !== serverCodes.consumerDoesNotExist) throw rejection;
+  }
 }
 
 function describeDisturbed(stream: string, names: readonly string[]): string[] {

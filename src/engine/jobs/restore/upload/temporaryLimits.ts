@@ -13,10 +13,11 @@ import { RecordedOperation } from '../../journal/recordedOperation';
 import type { KnownServer } from '../../server/knownServer';
 import { retryRequest } from '../../server/retryRequest';
 import type { RelaxedLimit } from '../checks/findRelaxedLimits';
-import { listDurableConsumers, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
+import { listConsumers, listDurableConsumers, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
 import { awaitGroups, groupPollIntervalMs, readConsumerGroups } from './readGroups';
 import { returnToInterest } from './returnToInterest';
+import { noShortfall } from './withShortfall';
 
 /** Time in which a cluster assigns the consumers of an archive, which it starts to do after its reply. */
 const consumerAssignmentTimeoutMs = 10_000;
@@ -77,15 +78,17 @@ export class TemporaryLimits {
         await api.updateStream({ ...config, ...(subjects && { subjects }), ...changes });
       });
     try {
-      let nextSteps: string[] = [];
+      let left = noShortfall;
       if (limits.some(({ field }) => field === 'retention')) {
         await assertConsumersExist(api, upload, signal);
         await assertConsumersReplicated(api, upload, signal);
-        const needsHold = upload.method?.ephemeralReplicas !== undefined;
-        nextSteps = await returnToInterest(api, config, (retention) => update({ retention }), signal, needsHold);
+        const names = (upload.method?.ephemeralReplicas ? listConsumers(upload) : []).flatMap((each) =>
+          each.config.durable_name === undefined ? each.name : [],
+        );
+        left = await returnToInterest(api, config, (retention) => update({ retention }), signal, names);
       } else await update({});
       await this.operation?.end();
-      return { differences: [], ...(nextSteps.length > 0 && { nextSteps }) };
+      return left.nextSteps.length > 0 ? left : { differences: [] };
     } catch (thrown) {
       await this.writeDeferredRecord?.();
       await this.operation?.interrupt();
