@@ -1,4 +1,4 @@
-import { isOnHold } from '../../../config/fields/consumerSettings';
+import { inactiveThresholdMsOf, isOnHold } from '../../../config/fields/consumerSettings';
 import { createPlaceholderSubjectError, findUploadEnd } from '../../../config/names/pausedSubject';
 import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
 import { skipUnlessCanceled } from '../../../errors';
@@ -95,8 +95,13 @@ async function listUnfinishedConsumers(
   const late = source.missingConsumers.filter((each) => isUsersDurableConsumer(each.config) && !isOnHold(each.config));
   if (late.length === 0 || state.lastSeq < summary.lastSeq) return [];
   const { consumers, missing: unresponsive } = await api.readConsumerListing(config.name);
-  const finished = new Set([...unresponsive, ...consumers.flatMap((each) => (isOnHold(each.config) ? [] : each.name))]);
-  return late.flatMap(({ name }) => (finished.has(name) ? [] : name));
+  const live = new Map(consumers.map((each) => [each.name, each.config]));
+  return late.flatMap(({ name, config: saved }) => {
+    const found = live.get(name);
+    if (found !== undefined) return isOnHold(found) ? name : [];
+    // The server deletes a consumer with an inactive_threshold by itself, so its absence is no sign of a killed restore.
+    return unresponsive.includes(name) || inactiveThresholdMsOf(saved) < Infinity ? [] : name;
+  });
 }
 
 /** Rejects a repeated restore unless the closed upload of the earlier one holds only messages of the same archive. */
