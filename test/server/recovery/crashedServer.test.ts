@@ -98,6 +98,8 @@ for (const version of natsServerVersions.slice(-2)) {
       const { cluster } = site;
       for (const name of ['LOG', 'UNSAVED']) await cluster.accounts.createStream(name, ['n3', 'n1', 'n2']);
       await cluster.accounts.createStream('SCALED', ['n3']);
+      // Its leader still reports n3 as current directly after the crash.
+      await cluster.accounts.createStream('OTHER', ['n1', 'n2', 'n3']);
       await run(0, 'backup', ...prod, '--exclude', 'UNSAVED');
       await cluster.scale(['SCALED'], 2);
       await cluster.moveLeadersTo('n3', ['LOG', 'UNSAVED', 'SCALED']);
@@ -110,6 +112,8 @@ for (const version of natsServerVersions.slice(-2)) {
 
       const { out } = await run(8, 'assess', ...prod, '--verbose');
       assert.doesNotMatch(out, /No replica can be reached|--assume-lost|nats stream rm/);
+      assert.doesNotMatch(out, /n3 is online|servers are online/);
+      assert.match(out, /SCALED: The stream has lost its quorum. Start n3/);
     });
 
     it('report a limit that a peer removal has reached, until it is raised', async () => {

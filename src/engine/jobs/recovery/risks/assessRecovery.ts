@@ -82,8 +82,17 @@ export async function assessRecovery(request: RecoveryRequest, ctx: OperationCon
   return await assess(request, ctx.signal);
 }
 
-/** @param awaitsMetaLeader Whether to start again if the meta group turns out to have been electing a leader. */
-async function assess(request: RecoveryRequest, signal: AbortSignal, awaitsMetaLeader = true): Promise<RecoveryReport> {
+/**
+ * Starts again, at most twice, if the meta group or a stream turns out to have been electing a leader.
+ *
+ * @param firstStart Start of the first attempt in milliseconds since the Unix epoch, if this is a repetition for a stream.
+ */
+async function assess(
+  request: RecoveryRequest,
+  signal: AbortSignal,
+  awaitsMetaLeader = true,
+  firstStart?: number,
+): Promise<RecoveryReport> {
   const backedUp = [...((await request.catalog?.selectRecoveryBackups())?.keys() ?? [])];
   const watch = await ServerWatch.connect(request, signal);
   let systemRequest: Promise<SystemAccount> | undefined;
@@ -95,7 +104,11 @@ async function assess(request: RecoveryRequest, signal: AbortSignal, awaitsMetaL
     throwIfAborted(signal, 'The assessment');
     const run = { request, api, system, listing, backedUp, assessedAt, signal };
     const reports = await readAccountReports(run);
-    const observation = await observeAccount(run, reports);
+    const since = firstStart ?? assessedAt.getTime();
+    const { own, areComplete } = reports;
+    const listed = await discoverStreams(api, listing, { reports: own, areComplete }, backedUp, since, signal);
+    if (listed.isOutdated && firstStart === undefined) return await assess(request, signal, false, since);
+    const observation = await observeAccount(run, reports, listed);
     const { servers, meta } = observation;
     const canElect =
       reports.own.length === 0 || servers.list().filter(({ online }) => online).length >= (meta?.needed ?? 0);
@@ -130,19 +143,12 @@ async function readAccountReports({ system, listing, backedUp }: AssessmentRun):
   return { own, latestReports, unmatched, differing, suspects, isAccountUnknown, areComplete };
 }
 
-/** Finds the account's streams, and the state of the servers that host them. */
+/** Finds the state of the account's streams, and of the servers that host them. */
 async function observeAccount(
-  { request, api, system, listing, backedUp, assessedAt, signal }: AssessmentRun,
-  { own, unmatched, areComplete }: AccountReports,
+  { request, api, system, listing, assessedAt, signal }: AssessmentRun,
+  { own, unmatched }: AccountReports,
+  listed: ListedStreams,
 ): Promise<Observation> {
-  const listed = await discoverStreams(
-    api,
-    listing,
-    { reports: own, areComplete },
-    backedUp,
-    assessedAt.getTime(),
-    signal,
-  );
   // An offline server explains a missing leader, and the reports show it without a wait.
   const reported = new ServerStatusTracker(own, assessedAt.getTime());
   const unexplained = listed.streams.filter(

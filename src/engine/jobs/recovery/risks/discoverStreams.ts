@@ -23,6 +23,8 @@ export interface ListedStreams {
   notQueried: string[];
   /** Names of the servers that responded as the leader of a stream. */
   leaders: Set<string>;
+  /** Whether a stream replied only after an election had started. The listing then still shows its crashed leader as online. */
+  isOutdated: boolean;
 }
 
 /**
@@ -116,7 +118,8 @@ export async function discoverStreams(
     await inParallel(askedEarly, maxConcurrentApiRequests, query);
   }
   for (const name of notQueried) silent.add(name);
-  return { streams: [...streams.values()], silent, notQueried: areComplete ? [] : notQueried, leaders };
+  const isOutdated = askedEarly.some((name) => streams.has(name));
+  return { streams: [...streams.values()], silent, notQueried: areComplete ? [] : notQueried, leaders, isOutdated };
 }
 
 /** Returns each stream as reported by its leader, or else by its first replica. */
