@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import type { Memento } from 'vscode';
-import { BackupError, identifyProcess, type StreamListing } from '../../src/engine';
+import { BackupError, identifyProcess, type StreamInfo, type StreamListing } from '../../src/engine';
 import { reportInterruptedRestores } from '../../src/extension/commands/interrupted/reportInterruptedRestores';
+import { RestorePrompts } from '../../src/extension/commands/restore/restorePrompts';
 import { runSequentially } from '../../src/extension/services/runs/cancellation';
 import { Runner } from '../../src/extension/services/runs/runner';
 import { RunningRestores, type RestoreNote } from '../../src/extension/services/runs/runningRestores';
@@ -94,10 +95,28 @@ describe('the report of a restore that a reload has interrupted @quick', () => {
     assert.match(text, /The restore into prod was interrupted\. Some of its streams may be unfinished/);
   });
 
-  it('is repeated until its streams have been checked', async () => {
+  it('is repeated until its streams have been restored', async () => {
     assert.ok(await start(unreachable));
     assert.ok(await start(listingOf({ missing: ['ORDERS'] })));
     assert.ok(await start(listingOf({})));
+    assert.ok(await start(listingOf({})));
+    const restored = { config: { name: 'ORDERS' }, state: { lastSeq: 1n } } as StreamInfo;
+    assert.equal(await start(listingOf({ streams: [restored] })), undefined);
+    assert.equal(await start(unreachable), undefined);
+  });
+
+  it('is not repeated for a stream that a confirmed review has skipped, unless it rejects publishers', async () => {
+    const skip = async (closed: string[]) => {
+      const runningRestores = new RunningRestores(storage, temp());
+      const services = { runningRestores, operations: { closedStreamsOf: () => new Set(closed) } };
+      const screen = { show: ({ run }: { run: (approved: object) => Promise<unknown> }) => run({ updates: [] }) };
+      const writes = { assertWritable: () => undefined };
+      const prompts = new RestorePrompts(services as never, {} as never, screen as never, {} as never, writes as never);
+      await prompts.restoreInto('prod', [], { steps: runningRestores.interrupted[0]?.steps });
+    };
+    await skip(['ORDERS']);
+    assert.ok(await start(unreachable));
+    await skip([]);
     assert.equal(await start(unreachable), undefined);
   });
 
@@ -111,7 +130,7 @@ describe('the report of a restore that a reload has interrupted @quick', () => {
   });
 
   it('is not repeated after it has been dismissed', async () => {
-    const { actions = [] } = (await start(unreachable)) ?? {};
+    const { actions = [] } = (await start(listingOf({}))) ?? {};
     await actions.find(({ title }) => title === 'Dismiss')!.run();
     assert.equal(await start(unreachable), undefined);
   });

@@ -328,6 +328,15 @@ describe('A window that is reloaded while streams are closed', () => {
     for (const stream of kept) await publish(url, stream, 'next');
     await vscode.clickNotification(notification, 'Finish Restore…');
     await vscode.review.waitFor('Skip is preselected for S26, which');
+    // Closing the review is no decision.
+    await vscode.runCommand('View: Close All Editors');
+    await vscode.shutDown();
+    await vscode.open();
+    await vscode.openContainer('JetStream');
+    await vscode.waitForNotification(notification);
+    await vscode.screenshot('reloaded-again');
+    await vscode.clickNotification(notification, 'Finish Restore…');
+    await vscode.review.waitFor('Skip is preselected for S26, which');
     assert.deepEqual(await readActions(), ['Skip', 'Replace', 'Replace', 'Replace']);
     await vscode.review.button('Delete and Replace').waitFor();
     await vscode.screenshot('reloaded-remaining');

@@ -98,7 +98,7 @@ async function report(services: RestoreServices, note: RestoreNote): Promise<boo
 }
 
 /**
- * Removes the streams that need no step from a note. Keeps it for the next start only if a stream is closed or could not be checked.
+ * Removes the streams that need no step from a note.
  *
  * @param listing Undefined if the context could not be checked.
  * @returns The closed streams.
@@ -116,11 +116,9 @@ async function updateNote(
   const done = listNotedStreams(note).filter((name) => !remaining.has(name));
   await runningRestores.removeStreams(note.context, done);
   if (listing === undefined) return [];
-  const closed = [...listClosedStreams(listing).keys()].filter(
+  return [...listClosedStreams(listing).keys()].filter(
     (name) => remaining.has(name) && Object.hasOwn(note.lastSequences, name),
   );
-  if (closed.length === 0 && !listing.missing.some((name) => remaining.has(name))) await runningRestores.forget(note);
-  return closed;
 }
 
 /** Checks the streams again, because a notification can stay open for hours. Then opens the review of the remaining ones. */

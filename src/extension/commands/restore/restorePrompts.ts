@@ -7,6 +7,7 @@ import {
   needsConfirmation,
   openBackup,
   readLiveAccount,
+  restoredNamesOf,
   sortBySeverity,
   type Finding,
   type JsonObject,
@@ -15,6 +16,7 @@ import {
   type RestorePlan,
   type RestoreRequest,
   type RestoreResult,
+  type RunStep,
   type ServerComparison,
 } from '../../../engine';
 import { escapeInvisible, groupBy } from '../../../engine/helpers';
@@ -60,7 +62,7 @@ export class RestorePrompts {
   constructor(
     private readonly services: Pick<
       Services,
-      'transfers' | 'backupSets' | 'pages' | 'notifier' | 'access' | 'connections'
+      'transfers' | 'backupSets' | 'pages' | 'notifier' | 'access' | 'connections' | 'operations' | 'runningRestores'
     >,
     private readonly contexts: ContextPrompts,
     private readonly screen: ReviewScreen,
@@ -130,6 +132,7 @@ export class RestorePrompts {
       confirm: async ({ plan }) =>
         plan === undefined ? null : await this.confirm(context, plan, options.repair !== undefined),
       run: async ({ plan, updates, sourceNames }, permit) => {
+        if (options.steps !== undefined) await this.forgetSkipped(context, options.steps, plan);
         const result = plan && permit ? await this.run(permit, plan, sourceNames, options) : undefined;
         for (const [source, rows] of groupBy(updates, ({ from }) => from.source)) {
           const streams = rows.map(({ stream }) => stream);
@@ -147,6 +150,19 @@ export class RestorePrompts {
     { renameTo, overrides }: { renameTo: string; overrides: { config?: JsonObject } },
   ): Promise<RestoreResult | undefined> {
     return await this.restoreInto(context, [source], { preset: { as: renameTo, config: overrides.config ?? {} } });
+  }
+
+  /** Removes the streams that the user has left out from the note of their interrupted restore, unless they reject publishers. */
+  private async forgetSkipped(
+    context: string,
+    steps: readonly RunStep[],
+    plan: RestorePlan | undefined,
+  ): Promise<void> {
+    const { operations, runningRestores } = this.services;
+    const closed = operations.closedStreamsOf(context);
+    const chosen = new Set(plan?.streams.flatMap(({ action, name }) => (action === 'skip' ? [] : name)));
+    const skipped = steps.flatMap(restoredNamesOf).filter((name) => !chosen.has(name) && !closed.has(name));
+    await runningRestores.removeStreams(context, skipped);
   }
 
   /** Returns whether a context exists, is disposable and is not protected. */
