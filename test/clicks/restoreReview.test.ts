@@ -151,7 +151,7 @@ describe('the restore review screen', () => {
     await vscode.screenshotInBothThemes('review-differences');
     await review.choose('All streams', 'Update configurations only');
     await review.waitFor(/changes to 2 streams.*nothing to update in 9 streams/);
-    await review.frame.getByLabel('Only with differences (3)').press('Space');
+    await review.frame.getByLabel('Only with configuration differences (3)').press('Space');
     await review.waitFor(/1–3 of 3.*2 fields differ.*1 consumer missing.*1 extra consumer/);
 
     await review.frame.getByLabel('Action for EVENTS').press('Tab');
@@ -165,6 +165,24 @@ describe('the restore review screen', () => {
     await review.press('Preview Changes');
     await locatePageButton(vscode, 'Apply (2)').waitFor();
     await vscode.screenshot('review-differences-plan');
+  });
+
+  it('compares again after the user has applied its diff', async () => {
+    await createSampleStreams(url);
+    await backUp();
+    await withClient(url, (_, jsm) => jsm.streams.update('EVENTS', { description: 'Changed' }));
+    const vscode = await openReview();
+    const { review, page } = vscode;
+    await review.choose('All streams', 'Update configurations only');
+    await review.waitFor(/changes to EVENTS/);
+    await vscode.screenshot('review-before-apply');
+    await review.press('1 field differs (diff of EVENTS)');
+    await page.locator('.editor-actions').getByText('Apply…').click();
+    await locatePageButton(vscode, 'Apply (1)').click();
+    await vscode.waitForNotification(/1 updated/);
+    await page.getByRole('tab', { name: /^Restore into/ }).click();
+    await review.waitFor('There is nothing to update in 3 streams.');
+    await vscode.screenshot('review-after-apply');
   });
 
   it('shows names that contain HTML or invisible characters as text', async () => {

@@ -105,7 +105,15 @@ export function createCommands(
   );
   const comparisonPrompts = new ComparisonPrompts(services, fileRequests);
   const { backupSets, keys } = services;
-  const review = new ReviewScreen(transfers, backupSets, contextPrompts, keys, notifier, services.comparisons);
+  const review = new ReviewScreen(
+    transfers,
+    backupSets,
+    contextPrompts,
+    keys,
+    notifier,
+    services.comparisons,
+    requests,
+  );
   const restorePrompts = new RestorePrompts(services, contextPrompts, review, configurationPrompts, writePrompts);
   const copyPrompts = new CopyPrompts(services, contextPrompts, writePrompts, restorePrompts);
   const promotionPrompts = new PromotionPrompts(

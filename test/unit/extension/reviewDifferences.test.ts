@@ -42,7 +42,8 @@ describe('the differences in the restore review', () => {
     const names = namesOf(60);
     const { review } = openPending(names, { compare: (_, streams) => Promise.resolve(toResult(streams, found)) });
     review.apply({ kind: 'action', row: 'all', value: 'update' });
-    const { rows, status } = await readView(review);
+    const { rows, status, list } = await readView(review);
+    assert.equal(list?.onlyDifferences?.label, 'Only with configuration differences');
     assert.deepEqual([rows[1]?.comparison?.text, rows[1]?.comparison?.linkLabel], ['Same configuration', undefined]);
     assert.match(status.text, /changes to 4 streams .* nothing to update in 56 streams/);
     const sent = { kind: 'list', query: '', hasOnlyWarnings: false, hasOnlyDifferences: true, page: 0 };
@@ -68,6 +69,14 @@ describe('the differences in the restore review', () => {
     assert.equal((await readView(review)).status.text, 'There is nothing to update in 2 streams.');
     // The server may have changed since the comparison, so the plan gets every stream.
     assert.equal(review.approve(revision)?.updates.length, 2);
+  });
+
+  it('announces a configuration plan only for the streams that an update may change', async () => {
+    const { review, requests } = openPending(['A', 'B']);
+    review.apply({ kind: 'action', row: 'all', value: 'update' });
+    assert.match(JSON.stringify(await readView(review)), /plan opens next/);
+    requests[0]?.finish(toResult(['A', 'B'], { B: { extraConsumers: ['C'] } }));
+    assert.doesNotMatch(JSON.stringify(await readView(review)), /plan opens next/);
   });
 
   it('counts every stream if the comparison fails, and keeps the links to the diffs', async () => {

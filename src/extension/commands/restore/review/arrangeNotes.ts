@@ -1,6 +1,7 @@
 import {
   describeSkippedEmptyStream,
   isShownInFull,
+  mayNeedUpdate,
   needsWarningSign,
   noteSummaries,
   type PlanWarning,
@@ -149,8 +150,8 @@ function describeSkip({ target }: RestoreReview, { row, action, name }: RowChoic
   return warning === undefined ? [] : [warning];
 }
 
-function describeAction({ target }: RestoreReview, { row, action, name }: RowChoice): string | undefined {
-  if (action === 'update')
+function describeAction({ target, comparisons }: RestoreReview, { row, action, name }: RowChoice): string | undefined {
+  if (action === 'update' && mayNeedUpdate(comparisons.find(row)))
     return t('A configuration plan opens next. No messages are restored, and lower limits can delete existing ones.');
   if (action === 'replace' && row.preset.as !== undefined)
     return t('Replace is selected because this step needs the name {0}, which an existing stream has.', name);

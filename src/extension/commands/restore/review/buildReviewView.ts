@@ -111,7 +111,12 @@ function describeDifferenceFilter(review: RestoreReview): ListView['onlyDifferen
     return differences !== undefined && differences.problem === undefined;
   });
   const count = groupDigits(rows.filter((row) => mayDiffer(review, row)).length);
-  return { label: isComplete ? t('Only with differences ({0})', count) : t('Only with differences'), isChecked };
+  return {
+    label: isComplete
+      ? t('Only with configuration differences ({0})', count)
+      : t('Only with configuration differences'),
+    isChecked,
+  };
 }
 
 /** Warns of a backup from a server with another name, even if nothing is planned yet. A repair has its own cautions. */

@@ -16,7 +16,7 @@ export class ReviewComparisons {
 
   /**
    * @param listDueRows Returns the rows that should be compared now, unless they have a result.
-   * @param onCompared Called whenever more rows have a result.
+   * @param onCompared Called whenever the results have changed.
    */
   constructor(
     private readonly engine: ComparingEngine,
@@ -37,6 +37,13 @@ export class ReviewComparisons {
 
   record(source: string, differences: ReadonlyMap<string, StreamDifferences>): void {
     this.results.set(source, new Map([...(this.results.get(source) ?? []), ...differences]));
+    this.onCompared();
+  }
+
+  /** Drops all results, and compares the due rows again. */
+  repeat(): void {
+    this.clear();
+    this.update();
     this.onCompared();
   }
 

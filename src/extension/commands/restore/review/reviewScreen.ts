@@ -20,6 +20,7 @@ import type { BackupSets } from '../../../services/backups/backupSets';
 import type { Comparisons } from '../../../services/configuration/comparisons';
 import { isDisposableContext } from '../../../services/disposableContexts';
 import { backupUri } from '../../../services/documents/uris';
+import type { RefreshRequests } from '../../../services/refreshRequests';
 import type { ContextRequest } from '../../../services/runs/runner';
 import type { Transfers } from '../../../services/runs/transfers';
 import type { EncryptionKeys } from '../../../services/storage/encryptionKeys';
@@ -79,6 +80,7 @@ export class ReviewScreen {
     private readonly keys: EncryptionKeys,
     private readonly notifier: Notifier,
     private readonly comparisons: Comparisons,
+    private readonly requests: RefreshRequests,
   ) {}
 
   /**
@@ -124,6 +126,10 @@ export class ReviewScreen {
       onChange: () => panel.render(),
     };
     const review: RestoreReview = new RestoreReview(context, rows, target, services, [...gaps, ...warnings]);
+    // An Apply from a row's diff changes the server while the review is open.
+    const changes = this.requests.onDidRequest((change) => {
+      if (change.context === context && change.stream === undefined) review.comparisons.repeat();
+    });
     let isOpen = true;
     let settle: (approved: ApprovedRestore | undefined) => void = () => undefined;
     const panel = openWebviewPanel({
@@ -136,6 +142,7 @@ export class ReviewScreen {
       },
       onClose: () => {
         isOpen = false;
+        changes.dispose();
         // A restore may need the comparison's connection.
         review.comparisons.clear();
         settle(undefined);
