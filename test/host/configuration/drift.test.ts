@@ -145,6 +145,17 @@ describe('configuration drift in the Contexts tree', () => {
     assert.equal((await tree.row('KV_settings')).item().command, undefined);
   });
 
+  it('names the stream of a consumer that differs or is missing, except below that stream', async () => {
+    await backUp();
+    const dispatch = join(config, 'stream_ORDERS_consumer_DISPATCH.json');
+    writeFileSync(dispatch, readFileSync(dispatch, 'utf8').replace('{', '{"description":"Edited",'));
+    writeFileSync(join(config, 'stream_ORDERS_consumer_OLD.json'), '{"durable_name":"OLD","ack_policy":"explicit"}');
+    const readDescription = async (...path: string[]) => (await tree.row(...path)).item().description;
+    await eventually(async () => assert.equal(await readDescription('ORDERS', 'OLD'), 'missing'));
+    assert.equal(await readDescription('Configuration files', 'DISPATCH'), 'ORDERS · 1 field');
+    assert.equal(await readDescription('Configuration files', 'OLD'), 'ORDERS · missing');
+  });
+
   it("gives a stream's row a command without arguments, which VS Code keeps during a redraw", async () => {
     const { command } = (await tree.row('ORDERS')).item();
     assert.ok(command);

@@ -145,7 +145,7 @@ class DifferenceRow extends Row {
     const { stream, consumer, state } = this;
     const item = new TreeItem(consumer ?? stream);
     item.id = `${this.context}//files/${stream}/${consumer ?? ''}`;
-    item.description = countOf(state.changes.length, 'field');
+    item.description = joinWithDots(consumer && stream, countOf(state.changes.length, 'field'));
     item.iconPath = new ThemeIcon('diff');
     item.contextValue = 'file differs';
     item.command = { command: commandId('compareWithLive'), title: t('Diff with Server'), arguments: [this] };
@@ -277,7 +277,7 @@ export class FileOnlyRow extends Row {
     const item = new TreeItem(consumer ?? stream);
     item.id = `${this.context}/${isUnderFilesRow ? '/files' : stream}/only/${stream}/${consumer ?? ''}`;
     const mark = createLossMark(this.loss) ?? onlyInFilesMark;
-    item.description = labelOfMark(mark);
+    item.description = joinWithDots(isUnderFilesRow ? consumer && stream : undefined, labelOfMark(mark));
     item.iconPath = new ThemeIcon('json');
     const saved = consumer === undefined ? 'savedStream' : 'savedConsumer';
     item.contextValue = this.loss ? 'dataLoss' : this.isSaved ? `file only ${saved}` : 'file only';
