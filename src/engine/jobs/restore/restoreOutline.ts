@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { formatConfiguration } from '../../config/text/canonicalJson';
 import type { StreamInfo, StreamListing } from '../../model';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { groupBy } from '../../util/groupBy';
 import { listClosedStreams } from '../journal/closedStreams';
 import { restoredNamesOf, withoutStreams, type RunStep } from '../journal/runSteps';
@@ -27,24 +28,23 @@ export interface RemainingSteps {
 }
 
 /** Returns undefined if the plan changes no messages, or is a repair, which records its losses instead. */
-export function outlineRestore(plan: RestorePlan): RestoreOutline | undefined {
+export async function outlineRestore(plan: RestorePlan): Promise<RestoreOutline | undefined> {
   const missing = plan.streams.filter(({ action }) => action === 'restore');
   const existing = plan.streams.filter(({ action }) => action === 'replace' || action === 'merge');
   if (plan.isRepair || missing.length + existing.length === 0) return undefined;
   const listSteps = (streams: PlannedStream[]) =>
     listRunSteps({ ...plan, streams }).map((step): RunStep => ({ ...step, kind: 'restore', existing: 'fail' }));
+  const originals = await mapYielding(existing, ({ name, merge, replaces, knownConfig: config }) => {
+    const original = merge?.live ?? (replaces && config && { ...replaces, config });
+    const request = plan.requests?.get(name);
+    if (original === undefined || request === undefined) return [];
+    return [[name, { existing: request.existing, fingerprint: computeFingerprint(original) }] as const];
+  });
   return {
     steps: listSteps(missing),
     lastSequences: Object.fromEntries(missing.map(({ name, expected }) => [name, expected.lastSeq])),
     existingSteps: listSteps(existing),
-    originals: Object.fromEntries(
-      existing.flatMap(({ name, merge, replaces, knownConfig: config }) => {
-        const original = merge?.live ?? (replaces && config && { ...replaces, config });
-        const request = plan.requests?.get(name);
-        if (original === undefined || request === undefined) return [];
-        return [[name, { existing: request.existing, fingerprint: computeFingerprint(original) }]];
-      }),
-    ),
+    originals: Object.fromEntries(originals.flat()),
   };
 }
 

@@ -42,7 +42,7 @@ export class RunningRestores {
   /** Runs the restore of a plan. `restore` must pass each stream that it has replaced or merged to its argument. */
   async track<T>(plan: RestorePlan, restore: (onReplaced: (stream: string) => void) => Promise<T>): Promise<T> {
     const { context } = plan;
-    const outline = outlineRestore(plan);
+    const outline = await outlineRestore(plan);
     if (outline === undefined) return await restore(() => undefined);
     const note = { ...outline, id: crypto.randomUUID(), context, owner: identifyProcess() };
     // A reload between two updates would lose these streams from both the earlier notes and this one.

@@ -5,11 +5,16 @@ import { RecordedOperation } from '../../../../src/engine/jobs/journal/recordedO
 import { markInEarlierRuns, RecordedRun } from '../../../../src/engine/jobs/journal/recordedRun';
 import { findUnreachedStreams } from '../../../../src/engine/jobs/recovery/interrupted/findUnreachedStreams';
 import { warnOfFinishedStreams } from '../../../../src/engine/jobs/recovery/interrupted/warnOfFinishedStreams';
-import { listFinishingSteps, listRemainingSteps } from '../../../../src/engine/jobs/restore/restoreOutline';
+import {
+  listFinishingSteps,
+  listRemainingSteps,
+  outlineRestore,
+} from '../../../../src/engine/jobs/restore/restoreOutline';
 import { listRunSteps } from '../../../../src/engine/jobs/restore/plan/listRunSteps';
-import type { PlannedStream, RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
+import type { PlannedStream, RestorePlan, RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { StreamInfo } from '../../../../src/engine/model';
 import { useTempDir } from '../../../support/disk/tempDir';
+import { assertNonBlocking } from '../../../support/vscode/threadLoad';
 
 const options = { nextSequence: 'auto' };
 const step = { kind: 'restore' as const, source: '/set', existing: 'replace' as const, options };
@@ -100,6 +105,21 @@ describe('the steps that continue a run', () => {
       { ...step, streams: ['A', 'C'], options: { nextSequence: '' } },
       { ...step, streams: ['B'], options: { replicas: '1', until: '7', nextSequence: '' } },
     ]);
+  });
+
+  it('are outlined for thousands of replaces without blocking the event loop @full', async () => {
+    const metadata = Object.fromEntries(Array.from({ length: 60 }, (_, id) => [`label${id}`, 'value']));
+    const replaces = { created: '2026-01-01T00:00:00Z', state: { lastSeq: 1n, messages: 1 } };
+    const streams = Array.from({ length: 4000 }, (_, id) => `S${id}`).map((name) => ({
+      name,
+      action: 'replace',
+      replaces,
+      knownConfig: { name, subjects: [name], metadata },
+    }));
+    const requests = new Map(streams.map(({ name }) => [name, { source: '/set', existing: 'replace', overrides: {} }]));
+    const plan = { streams, requests } as unknown as RestorePlan;
+    const outline = await assertNonBlocking('outlining', () => outlineRestore(plan));
+    assert.equal(Object.keys(outline?.originals ?? {}).length, streams.length);
   });
 
   it('choose no action for the existing streams in an outline of 0.9.0', () => {
