@@ -229,6 +229,25 @@ describe('restoring and browsing a set in object storage', () => {
     });
   }
 
+  it('stops downloading the configuration files once a comparison is canceled', async () => {
+    const names = Array.from({ length: 60 }, (_, index) => `MANY${index}`);
+    await withClient(url(), (_, jsm) => Promise.all(names.map((name) => jsm.streams.add({ name }))));
+    const request = { source: await backUp(), settings: plainSettings(url()) };
+    await withClient(url(), (_, jsm) => Promise.all(names.map((name) => jsm.streams.delete(name))));
+    const isDownload = ({ method, key }: { method: string; key: string }) =>
+      method === 'GET' && key.includes('/config/stream_MANY');
+    const abort = new AbortController();
+    proxy().inject((each) => void (isDownload(each) && abort.abort()));
+    await assert.rejects(
+      finishRun((ctx) => compareConfiguration(request, ctx), abort.signal),
+      { code: 'cancelled' },
+    );
+    // The downloads of the first comparison would be ahead of these.
+    await finishRun((ctx) => compareConfiguration(request, ctx), signal);
+    const canceled = proxy().requests.filter(isDownload).length - names.length;
+    assert.ok(canceled > 0 && canceled < names.length / 2, `${canceled} downloads`);
+  });
+
   it('compares a stream of a large set without listing the folders of the others', async () => {
     const names = Array.from({ length: 340 }, (_, index) => `MANY${index}`);
     await withClient(url(), (_, jsm) => Promise.all(names.map((name) => jsm.streams.add({ name }))));

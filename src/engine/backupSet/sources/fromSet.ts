@@ -1,6 +1,7 @@
 import { BackupError } from '../../errors';
 import { joinPath, traitsOf } from '../../storage/address';
 import { toFileProblem } from '../../storage/storedFiles';
+import { throwIfAborted } from '../../util/async/abort';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { collapseMissingFiles } from '../check/collapseMissingFiles';
 import type {
@@ -37,16 +38,17 @@ export type SetConfigurations = CollectedConfigurations & { context?: string };
  *
  * @param onlyStreamFolder Name of a folder in `data`. Limits the result to that stream.
  * @returns Undefined if the folder's `manifest.json` belongs to another program.
- * @throws BackupError `fileAccess`
+ * @throws BackupError `fileAccess`, `cancelled`
  */
 export async function readSetConfigurations(
   path: string,
   onlyStreamFolder?: string,
+  signal?: AbortSignal,
 ): Promise<SetConfigurations | undefined> {
   const manifest = await tryReadManifest(path);
   if (manifest === undefined) return undefined;
   const filteredManifest = manifest instanceof BackupError ? undefined : filterManifest(manifest, onlyStreamFolder);
-  const read = await readConfigFolder(path, onlyStreamFolder);
+  const read = await readConfigFolder(path, onlyStreamFolder, signal);
   const { found, problems } = await resolveConsumerStreams(read);
   const streamsWithFiles = new Set(found.flatMap((each) => (each.kind === 'stream' ? [each.stream] : [])));
   const streams =
@@ -106,12 +108,16 @@ function belongsToStream(part: string, path: string): boolean {
 async function readConfigFolder(
   path: string,
   onlyStreamFolder: string | undefined,
+  signal: AbortSignal | undefined,
 ): Promise<ConfigurationReadResult[]> {
   const { folders, linkedFolders } = await listFolder(path);
   if (![...folders, ...linkedFolders].includes(configFolder)) return [];
   const folder = joinPath(path, configFolder);
   const listing = await listFolder(folder);
-  const readOne = (file: string) => readIfConfiguration(file, path);
+  const readOne = (file: string) => {
+    throwIfAborted(signal, 'Reading the configuration');
+    return readIfConfiguration(file, path);
+  };
   if (onlyStreamFolder !== undefined) {
     const files = listing.files.filter((name) => belongsToStream(onlyStreamFolder, name));
     return await readConfigurationFiles({ path: folder, files }, readOne);

@@ -38,18 +38,19 @@ export async function readConfigurations(
   hints: StreamHints = {},
 ): Promise<ConfigurationSource> {
   const classified = classifySource(source, { noun: 'configuration', signal, copies });
-  const reading = classified.then((each) => readClassifiedConfigurations(each, hints));
+  const reading = classified.then((each) => readClassifiedConfigurations(each, hints, signal));
   return await awaitSource(source, reading, signal, 'configuration');
 }
 
 async function readClassifiedConfigurations(
   source: ClassifiedSource,
   hints: StreamHints,
+  signal: AbortSignal | undefined,
 ): Promise<ConfigurationSource> {
   const { path } = source;
   if (source.kind === 'packed') return await readPackedConfigurations(source.copy, hints);
   if (source.kind === 'file') return await readFileSource(path, hints);
-  const set = await readEnclosingSet(path);
+  const set = await readEnclosingSet(path, signal);
   if (set !== undefined) return set;
   if (!locationOf(path).mayBeUnfinishedSet(source.listing)) return await readFolderSource(source.listing, hints);
   const text = `${path} is not a complete backup set: it has no ${manifestName}. Choose another backup, or its ${configFolder} folder.`;
@@ -93,20 +94,23 @@ async function readFolderSource(listing: FolderListing, hints: StreamHints): Pro
 }
 
 /** Reads a backup set, given its folder, its `config` or `data` folder, or a stream folder inside `data`. */
-async function readEnclosingSet(path: string): Promise<ConfigurationSource | undefined> {
+async function readEnclosingSet(
+  path: string,
+  signal: AbortSignal | undefined,
+): Promise<ConfigurationSource | undefined> {
   const parent = parentOf(path);
   const name = basename(path);
   const setSource =
-    (await readSetSource(path)) ??
-    (name === configFolder || name === dataFolder ? await readSetSource(parent) : undefined);
+    (await readSetSource(path, signal)) ??
+    (name === configFolder || name === dataFolder ? await readSetSource(parent, signal) : undefined);
   if (setSource !== undefined) return setSource;
   if (basename(parent) !== dataFolder) return undefined;
-  const part = await tryReadSet(parentOf(parent), name);
+  const part = await tryReadSet(parentOf(parent), signal, name);
   return part === undefined ? undefined : await buildSource('streamFolder', path, part);
 }
 
-async function readSetSource(path: string): Promise<ConfigurationSource | undefined> {
-  const set = await tryReadSet(path);
+async function readSetSource(path: string, signal: AbortSignal | undefined): Promise<ConfigurationSource | undefined> {
+  const set = await tryReadSet(path, signal);
   return set === undefined ? undefined : await buildSource('set', path, set);
 }
 
@@ -114,9 +118,13 @@ async function readSetSource(path: string): Promise<ConfigurationSource | undefi
  * Reads the backup set at `path`. Returns undefined if there is none, or if the set has no configuration for the stream
  * folder `onlyStreamFolder`.
  */
-async function tryReadSet(path: string, onlyStreamFolder?: string): Promise<SetConfigurations | undefined> {
+async function tryReadSet(
+  path: string,
+  signal: AbortSignal | undefined,
+  onlyStreamFolder?: string,
+): Promise<SetConfigurations | undefined> {
   if (!(await hasSetManifest(path))) return undefined;
-  const set = await readSetConfigurations(path, onlyStreamFolder);
+  const set = await readSetConfigurations(path, onlyStreamFolder, signal);
   return set === undefined || (onlyStreamFolder !== undefined && set.found.length === 0) ? undefined : set;
 }
 
