@@ -78,6 +78,8 @@ function keepsConsumerReplicas({ rules }: JetStreamApi, { num_replicas: replicas
 class EphemeralConsumers {
   private readonly stream: string;
   private readonly replicas: number;
+  /** The names of those that were given more replicas. */
+  private readonly scaled = new Set<string>();
 
   constructor(
     private readonly api: JetStreamApi,
@@ -125,7 +127,7 @@ class EphemeralConsumers {
   async unsetReplicas(): Promise<string[]> {
     const failed: string[] = [];
     await inParallel(await this.list().catch(() => []), maxConcurrentApiRequests, (consumer) =>
-      this.update(consumer, unsetExplicitReplicas(consumer.config)).catch(() => failed.push(consumer.name)),
+      this.unset(consumer).catch(() => failed.push(consumer.name)),
     );
     if (failed.length === 0) return [];
     return [
@@ -134,21 +136,32 @@ class EphemeralConsumers {
     ];
   }
 
+  private async unset(consumer: ConsumerInfo): Promise<void> {
+    const { inactive_threshold: threshold } = consumer.config;
+    // A consumer that was due to expire during its scale-up never does, and would keep every message. A new threshold restarts its timer.
+    const mustRestart = this.scaled.has(consumer.name) && typeof threshold === 'number';
+    if (mustRestart) await this.update(consumer, { inactive_threshold: threshold - 1 });
+    await this.update(consumer, unsetExplicitReplicas(consumer.config) ?? (mustRestart ? {} : undefined));
+  }
+
   private async replicate(): Promise<void> {
     const short = (await this.list()).filter((consumer) => this.hasTooFewPeers(consumer));
+    for (const { name } of short) this.scaled.add(name);
     await inParallel(short, maxConcurrentApiRequests, (consumer) =>
       this.update(consumer, replicateEphemeral(consumer.config, this.replicas)),
     );
   }
 
-  /** Returns the consumers that have too few replicas. If there is none, waits until the replicas of the awaited ones are current. */
-  private async listShort(isAwaited: (consumer: ConsumerInfo) => boolean, deadline: number): Promise<ConsumerInfo[]> {
+  /** Returns the consumers that have too few replicas. If there is none, waits until the replicas of the known and the scaled ones are current. */
+  private async listShort(isKnown: (consumer: ConsumerInfo) => boolean, deadline: number): Promise<ConsumerInfo[]> {
     const isShort = (consumer: ConsumerInfo) => consumer.cluster?.leader !== undefined && this.hasTooFewPeers(consumer);
     const isReady = ({ cluster }: ConsumerInfo) => hasAllReplicas({ prefix: '', cluster, size: this.replicas });
     const consumers = await poll(() => this.list(), {
       delayMs: groupPollIntervalMs,
       isDone: (listed) =>
-        listed.some(isShort) || listed.filter(isAwaited).every(isReady) || performance.now() > deadline,
+        listed.some(isShort) ||
+        listed.filter((each) => isKnown(each) || this.scaled.has(each.name)).every(isReady) ||
+        performance.now() > deadline,
     });
     return consumers.filter(isShort);
   }
