@@ -94,6 +94,14 @@ export async function drainConsumer(url: string, stream: string, name: string): 
   return [...payloads.values()];
 }
 
+/** Like {@link drainConsumer}, but first waits for a number of messages. A replica whose catch-up has stalled counts none for 5 s. */
+export async function drainBacklog(url: string, stream: string, name: string, count: number): Promise<string[]> {
+  await withClient(url, (_, jsm) =>
+    eventually(async () => assert.equal((await jsm.consumers.info(stream, name)).num_pending, count, name)),
+  );
+  return await drainConsumer(url, stream, name);
+}
+
 /** Gives every stream an edit that does not concern its messages, so that a deploy sends its configuration. */
 function editDescriptions(folder: string): void {
   for (const path of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { AckPolicy, RetentionPolicy, type ConsumerConfig, type ConsumerInfo, type NatsConnection } from 'nats';
-import { drainConsumer } from '../../../support/application/checkAftermath';
+import { drainBacklog, drainConsumer } from '../../../support/application/checkAftermath';
 import { backlog, describeServers, useSwapSite } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
 import { buildDeniedUserConfig } from '../../../support/servers/limitedAccounts';
@@ -15,14 +15,6 @@ const followers = [1, 2, 3].flatMap((id) => [
   { name: `SOURCING${id}`, sources: [origin] },
   { name: `MIRROR${id}`, mirror: origin },
 ]);
-
-/** Reads a consumer once it has all its messages. A replica whose catch-up has stalled counts none for 5 s. */
-async function drainBacklog(url: string, stream: string, name: string, count: number): Promise<string[]> {
-  await withClient(url, (_, jsm) =>
-    eventually(async () => assert.equal((await jsm.consumers.info(stream, name)).num_pending, count, name)),
-  );
-  return await drainConsumer(url, stream, name);
-}
 
 for (const version of ['2.12.15', newestV1Version, newestVersion])
   for (const replicas of [1, 3])

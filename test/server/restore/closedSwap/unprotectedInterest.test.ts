@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, DeliverPolicy, RetentionPolicy } from 'nats';
-import { drainConsumer } from '../../../support/application/checkAftermath';
+import { drainBacklog, drainConsumer } from '../../../support/application/checkAftermath';
 import { describeServers, useSwapSite } from '../../../support/application/useSwapSite';
 import { numbered } from '../../../support/engine/useMergeSite';
 import { eventually } from '../../../support/eventually';
@@ -64,7 +64,7 @@ for (const [version, replicas] of [
           await moveLeader(nc, 'STREAM', 'MIRROR');
           await moveLeader(nc, 'CONSUMER', 'MIRROR.worker');
         });
-      assert.deepEqual(await drainConsumer(site.url(), 'MIRROR', 'worker'), [...backlog, ...newer]);
+      assert.deepEqual(await drainBacklog(site.url(), 'MIRROR', 'worker', 25), [...backlog, ...newer]);
     });
   });
 
