@@ -29,6 +29,13 @@ export const knownRaces: readonly KnownRace[] = [
     stream: /(interest|workqueue) sourcing stream/,
   },
   {
+    row: 'A leader change after a restore makes a filtered interest stream copy messages again.',
+    versions: ['2.14.11'],
+    kind: 'repeats',
+    title: /, new leaders$/,
+    stream: /interest sourcing stream, a filtered consumer/,
+  },
+  {
     row: 'A crash soon after a restore makes an interest follower skip its first copies.',
     versions: ['2.14.11'],
     kind: 'new',
