@@ -21,7 +21,7 @@ export function createRow(row: RowId, columns: readonly string[], send: Send): C
   const toggle = element('button', { class: 'link toggle', 'aria-controls': `details-${row}` });
   const cells = columns.slice(2).map(createCell);
   const comparison = createComparison(() => send({ kind: 'link', row, link: 'compare' }));
-  cells[0]?.root.append(comparison.root);
+  cells[0]?.root.append(' ', comparison.root);
   const notes = element('ul', { class: 'notes', hidden: '' });
   const fields = element('div', { class: 'fields', role: 'group' });
   const links = element('div', { class: 'links' });
@@ -98,7 +98,7 @@ function createCell(heading: string): Component<Cell> {
   };
 }
 
-/** Creates the line with a stream's differences. Its link keeps the focus while a comparison changes its text. */
+/** Creates the summary of a stream's differences. Its link keeps the focus while a comparison changes its text. */
 function createComparison(openDiff: () => void): Component<ComparisonView | undefined> {
   const text = element('span', { class: 'detail' });
   const link = element('button', { class: 'link' });
