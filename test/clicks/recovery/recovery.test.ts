@@ -97,6 +97,8 @@ describe('Recovery view in the workbench', () => {
     await vscode.treeRow('Recovery', /^shop3 at risk/);
     await vscode.screenshotInBothThemes('recovery-lost');
 
+    // The editor renders only its visible lines, and the restore is the third step of the runbook.
+    await vscode.page.setViewportSize({ width: 1280, height: 1100 });
     await vscode.expandTreeRow('Contexts', /^shop/);
     await vscode.clickRowButton('Contexts', /^shop.*2 streams down/, 'Open Runbook');
     const expectInRunbook = (text: RegExp) => eventually(async () => assert.match(await vscode.editorText(), text));
@@ -106,6 +108,8 @@ describe('Recovery view in the workbench', () => {
     await locatePageButton(vscode, 'Back Up ORDERS').click();
 
     await expectInRunbook(/✓ \d\. ORDERS has a verified backup/);
+    await expectInRunbook(/Make sure that the lost server is stopped/);
+    await vscode.screenshot('runbook-backed-up');
     await locatePageButton(vscode, 'Restore SAVED…').click();
     await vscode.review.waitFor(/SAVED.*No response.*This deletes SAVED on the server\. No backup will be taken/s);
     await vscode.screenshotInBothThemes('recovery-give-up');
