@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PutObjectCommand } from '@aws-sdk/client-s3';
 import { createCertificate } from '../../support/servers/network/certificates';
@@ -34,7 +34,12 @@ export function openFolder(home: string): Store {
   return {
     root: home,
     env: {},
-    overwrite: (path, content) => Promise.resolve(writeFileSync(path, content, { flag: 'r+' })),
+    async overwrite(path, content) {
+      await writeFile(path, content, { flag: 'r+' });
+      // A change within seconds of the backup is not noticed, so the result would depend on the speed of the run.
+      const later = new Date(Date.now() + 60_000);
+      await utimes(path, later, later);
+    },
     disturb: (command) => command(),
     close: () => Promise.resolve(),
   };
