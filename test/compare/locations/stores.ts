@@ -49,7 +49,7 @@ export function openFolder(home: string): Store {
 export async function openBucket(home: string, network: History['network']): Promise<Store> {
   const minio = await startMinio();
   const authority = createCertificate('authority');
-  writeFileSync(join(home, 'ca.pem'), authority.cert);
+  await writeFile(join(home, 'ca.pem'), authority.cert);
   const certificate = createCertificate('s3', { issuer: authority, names: ['127.0.0.1'] });
   const startRoute = async () => {
     const faults = await startFaultyProxy(minio.endpoint);
