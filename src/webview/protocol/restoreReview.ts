@@ -59,7 +59,7 @@ export interface RowView {
   newName: string;
   action: { label: string; value: string; options: Option[] };
   cells: Cell[];
-  /** The text after the figure in the first cell. Undefined if there is no existing stream to compare. */
+  /** The text after the message count in the first cell. Undefined if there is no existing stream to compare. */
   comparison?: ComparisonView | undefined;
   notes: Note[];
   /** Whether the previous notes stay, dimmed, so that the fields below them do not move while the user types. */

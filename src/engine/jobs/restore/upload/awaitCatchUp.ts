@@ -4,7 +4,7 @@ import { poll } from '../../../util/async/retry';
 import { withFinalPeriod } from '../../../util/text/format';
 import { diffValues } from './diffValues';
 import { groupPollIntervalMs, hasQuorum, replicaStallTimeoutMs, type Group } from './readGroups';
-import type { Shortfall } from './withShortfall';
+import { noShortfall, type Shortfall } from './withShortfall';
 
 /** Lowest average speed of a catch-up that is waited for. With publishers, a lag could otherwise rise and fall indefinitely. */
 const minBytesPerMs = 100;
@@ -25,7 +25,7 @@ export async function awaitCatchUp(
     (group) => (hasQuorum(group) ? undefined : 'have not caught up.'),
     (error: unknown) => `could not be checked. ${withFinalPeriod(messageOf(error))}`,
   );
-  if (problem === undefined || signal.aborted) return { differences: [], nextSteps: [] };
+  if (problem === undefined || signal.aborted) return noShortfall;
   return {
     differences: diffValues('configuration', 'current replicas', replicas, 'unconfirmed'),
     nextSteps: [`The replicas of stream ${name} ${problem} Check their servers before you restart its leader.`],

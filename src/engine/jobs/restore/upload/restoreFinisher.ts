@@ -24,7 +24,7 @@ import { recreateConsumers } from './recreateConsumers';
 import { estimateReplicationSeconds, rejectDisturbedUpload, replicateStream } from './replicateStream';
 import { advanceFollowerConsumers } from './resumeFollowers';
 import type { TemporaryLimits } from './temporaryLimits';
-import type { Shortfall } from './withShortfall';
+import { noShortfall, type Shortfall } from './withShortfall';
 
 /** Maximum attempts to create a consumer if it starts at an earlier sequence than expected. */
 const maxConsumerAttempts = 5;
@@ -175,7 +175,7 @@ export class RestoreFinisher {
     const { name, num_replicas: replicas = 1 } = upload.config;
     const { messages, bytes } = upload.summary;
     const needsConsumers = upload.openConfig?.retention === 'interest';
-    if (replicas <= 1 || (messages === 0 && !needsConsumers)) return { differences: [], nextSteps: [] };
+    if (replicas <= 1 || (messages === 0 && !needsConsumers)) return noShortfall;
     const wait = async () => {
       const lagging = await awaitCatchUp({ name, replicas, bytes }, readInfo, this.ctx.signal);
       return needsConsumers && lagging.differences.length === 0
