@@ -286,6 +286,11 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
       ).ended;
       assert.equal(code, 3, out);
       assert.match(out, /First stop the applications that declare consumers of ORDERS/);
+      const plan = await site.tool.start('restore', '--resolve', 'finish', ...site.target(), '--yes').ended;
+      assert.match(
+        plan.out + plan.log,
+        /deletes up to 10 messages[^]*stop the applications that declare these consumers: (named and new|new and named)\.[^]*--confirm ORDERS/,
+      );
       assert.equal((await site.readInfo()).config.retention, RetentionPolicy.Limits);
       await site.run(0, 'restore', '--resolve', 'finish');
       await assertKeepBacklog('named', 'new');

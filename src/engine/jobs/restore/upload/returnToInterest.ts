@@ -5,6 +5,7 @@ import type { ConsumerConfig, ConsumerInfo, StreamConfig } from '../../../model'
 import { serverCodes } from '../../../nats/api/apiRequest';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
+import { neverAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
 import { poll } from '../../../util/async/retry';
 import { joinFirstNames } from '../../../util/text/format';
@@ -68,6 +69,16 @@ export async function resumeReturnToInterest(
     return { differences: [], nextSteps: await new EphemeralConsumers(api, config, signal).unsetReplicas() };
   await update('limits');
   return await returnToInterest(api, config, update, signal);
+}
+
+/** Returns the warning for the plan of a resolution, which proceeds even if it cannot hold the messages. */
+export async function warnOfDeclarations(api: JetStreamApi, config: StreamConfig): Promise<string[]> {
+  if (keepsConsumerReplicas(api, config)) return [];
+  const names = (await new EphemeralConsumers(api, config, neverAborted).list()).map(({ name }) => name);
+  if (names.length === 0) return [];
+  return [
+    `First stop the applications that declare these consumers: ${joinFirstNames(names, 10)}. If no temporary consumer can be created, a declaration during this change can delete their backlog.`,
+  ];
 }
 
 function keepsConsumerReplicas({ rules }: JetStreamApi, { num_replicas: replicas = 1 }: StreamConfig): boolean {
