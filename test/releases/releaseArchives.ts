@@ -22,6 +22,7 @@ export const releaseCommits: readonly string[] = [
   '306c0ab',
   'd0f7e96',
   '21d618f',
+  'f40548a',
 ];
 
 export function archivePathOf(commit: string): string {

@@ -173,3 +173,8 @@ describe('the command line of release 306c0ab', () => {
     'messages source stream': `${storage} ${encryption} --verbose -v -q --output= --subject=+ --until= --identity=+ --as-of=`,
   });
 });
+
+// This release added no exit code.
+describe('the command line of release f40548a', () => {
+  itKeepsFlags({ 'copy source target': '--exclude=+' });
+});
