@@ -56,6 +56,37 @@ describe('the concurrent transfers of a backup', () => {
     });
   });
 
+  it('count the connection of the medium snapshots toward parallel @quick', async () => {
+    await withServer(async (url) => {
+      await createBigStream(url, { name: 'LARGE', megabytes: 4.1 });
+      await createMediumStreams(url, 3);
+      await withRelay(url, {}, async (relay) => {
+        assertComplete(await backUp(relay.url), 4);
+        assert.equal(relay.connections, 2);
+      });
+    });
+  });
+
+  it('count the connection of the medium increments toward parallel @quick', async () => {
+    await withServer(async (url) => {
+      await createMediumStreams(url, 1, 1);
+      await backUp(url, { incremental: true });
+      await publish(url, 'S0', 10);
+      await createBigStream(url, { name: 'NEW', megabytes: 2 });
+      await withRelay(url, { latencyMs: 5 }, async (relay) => {
+        const { streams } = await backUp(relay.url, { incremental: true });
+        assert.deepEqual(
+          streams.map(({ outcome, increment }) => [outcome, increment?.messages]),
+          [
+            ['backedUp', undefined],
+            ['backedUp', 10],
+          ],
+        );
+        assert.equal(relay.connections, 2);
+      });
+    });
+  });
+
   it('request the next large snapshot without a reply on the control connection @quick', async () => {
     await withServer(async (url) => {
       for (const name of ['A', 'B']) await createBigStream(url, { name, megabytes: 4.1 });

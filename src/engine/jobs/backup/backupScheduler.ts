@@ -26,6 +26,8 @@ import { classifyBytes, classifySnapshot, maxMediumBytesInFlight, type SizeClass
 import { diagnoseSnapshotError, mayRejectSnapshot } from './snapshot/snapshotErrors';
 import { SnapshotTaker, type SnapshotTurn } from './snapshot/snapshotTaker';
 
+type TransferKind = 'snapshot' | 'increment';
+
 /**
  * Schedules the data transfers of a backup. Streams run concurrently, largest first except as ordered by
  * {@link runInReplicationOrder}. Each is compared with the live server when it finishes.
@@ -33,7 +35,13 @@ import { SnapshotTaker, type SnapshotTurn } from './snapshot/snapshotTaker';
 export class BackupScheduler {
   /** Whether snapshot data from the exporting account is blocked. Once detected for one stream, this applies to all. */
   private lacksExports = false;
-  private readonly largeStreamSemaphore: Semaphore;
+  /**
+   * Limit of `parallel` on the connections of large and medium streams. Each can fill a slow network, and a server drops a
+   * connection that gets too small a share of it.
+   */
+  private readonly connectionSemaphore: Semaphore;
+  /** Functions that acquire the connection that the medium streams of one kind share. */
+  private readonly joinMediumConnection: Record<TransferKind, () => Promise<() => void>>;
   /**
    * Concurrency limit for small streams. It is twice the transfer limit, so that some streams are compared with the
    * server while others are received.
@@ -58,7 +66,11 @@ export class BackupScheduler {
     this.retries = new OutageRetries(run);
     this.snapshots = new SnapshotTaker(run, this.retries);
     this.increments = new IncrementTaker(run);
-    this.largeStreamSemaphore = new Semaphore(run.request.parallel);
+    this.connectionSemaphore = new Semaphore(run.request.parallel);
+    this.joinMediumConnection = {
+      snapshot: this.connectionSemaphore.createGroup(),
+      increment: this.connectionSemaphore.createGroup(),
+    };
   }
 
   /**
@@ -121,7 +133,7 @@ export class BackupScheduler {
     const increment = typeof plan === 'object' ? await this.takeIncrement(plan) : plan;
     if (typeof increment === 'object') return increment;
     const sizeClass = classifySnapshot(backup.info, api.rules);
-    const full = await this.transfer<never>(backup, sizeClass, backup.info.state.bytes, (isRetry, turn) =>
+    const full = await this.transfer<never>(backup, 'snapshot', sizeClass, backup.info.state.bytes, (isRetry, turn) =>
       this.takeFullBackup(backup, isRetry || typeof plan === 'object', turn),
     );
     if (increment === undefined || full.result.outcome !== 'backedUp') return full;
@@ -136,7 +148,7 @@ export class BackupScheduler {
 
   private takeIncrement(plan: PlannedIncrement): Promise<StreamBackup | string> {
     const bytes = estimateNewBytes(plan);
-    return this.transfer(plan.backup, classifyBytes(bytes), bytes, (isRetry, { sizeClass }) =>
+    return this.transfer(plan.backup, 'increment', classifyBytes(bytes), bytes, (isRetry, { sizeClass }) =>
       this.increments.take(plan, sizeClass, isRetry),
     );
   }
@@ -158,6 +170,7 @@ export class BackupScheduler {
   /** Runs `take` in a concurrency slot, and uploads its files. An error becomes the stream's result. */
   private async transfer<Declined extends string>(
     backup: ListedStream,
+    kind: TransferKind,
     classBySize: SizeClass,
     bytes: number,
     take: (isRetry: boolean, turn: SnapshotTurn) => Promise<StreamBackup | Declined>,
@@ -165,7 +178,7 @@ export class BackupScheduler {
     const name = backup.info.config.name;
     const mayOverlap = classBySize === 'small' || (await this.mayOverlap(backup));
     const sizeClass = mayOverlap ? classBySize : 'large';
-    const slot = this.createSlot(sizeClass, bytes);
+    const slot = this.createSlot(kind, sizeClass, bytes);
     // The stream keeps its concurrency slot until it is uploaded, which limits the temporary disk space.
     const mayReleaseSlot = mayOverlap && sizeClass === 'large' && this.run.set.uploadStream === undefined;
     const turn = { sizeClass, slot: mayReleaseSlot ? slot : undefined };
@@ -199,10 +212,17 @@ export class BackupScheduler {
     return request.safety === undefined && !mayRejectSnapshot(api, info) && !(await mayCrossLeafNode(api, info));
   }
 
-  private createSlot(sizeClass: SizeClass, bytes: number): TransferSlot {
+  private createSlot(kind: TransferKind, sizeClass: SizeClass, bytes: number): TransferSlot {
     if (sizeClass === 'medium')
-      return new TransferSlot((isUrgent) => this.mediumStreamSemaphore.acquire(bytes, isUrgent));
-    const semaphore = sizeClass === 'small' ? this.smallStreamSemaphore : this.largeStreamSemaphore;
+      return new TransferSlot(async () => {
+        const leaveConnection = await this.joinMediumConnection[kind]();
+        const releaseBytes = await this.mediumStreamSemaphore.acquire(bytes);
+        return () => {
+          releaseBytes();
+          leaveConnection();
+        };
+      });
+    const semaphore = sizeClass === 'small' ? this.smallStreamSemaphore : this.connectionSemaphore;
     return new TransferSlot((isUrgent) => semaphore.acquire(1, isUrgent));
   }
 

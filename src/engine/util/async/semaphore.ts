@@ -45,6 +45,22 @@ export class Semaphore {
     };
   }
 
+  /** Returns a function like {@link acquire}, whose callers use one unit of capacity together until the last releases it. */
+  createGroup(): () => Promise<() => void> {
+    const members = new Set<symbol>();
+    let acquiring: Promise<() => void> | undefined;
+    return async () => {
+      const member = Symbol();
+      members.add(member);
+      const release = await (acquiring ??= this.acquire());
+      return () => {
+        if (!members.delete(member) || members.size > 0) return;
+        acquiring = undefined;
+        release();
+      };
+    };
+  }
+
   /** Changes the capacity without affecting work in progress. */
   resize(capacity: number): void {
     this.freeCapacity += capacity - this.capacity;
