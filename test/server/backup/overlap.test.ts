@@ -56,6 +56,27 @@ describe('the concurrent transfers of a backup', () => {
     });
   });
 
+  it('do not count the overwritten messages of an increment as throughput @quick', async () => {
+    await withServer(async (url) => {
+      const names = await createMediumStreams(url, 2, 1);
+      const overwrite = (count: number) =>
+        withClient(url, async (nc) => {
+          for (let id = 0; id < count; id += 1) await nc.jetstream().publish('hot.key', 'value');
+        });
+      await withClient(url, async (nc, jsm) => {
+        await jsm.streams.add({ name: 'HOT', subjects: ['hot.*'], max_msgs_per_subject: 1 });
+        for (let id = 0; id < 100; id += 1) await nc.jetstream().publish(`hot.${id}`, randomBytes(32 * 1024));
+      });
+      await backUp(url, { incremental: true });
+      await overwrite(100);
+      for (const name of names) await publish(url, name, 10);
+      await withRelay(url, { latencyMs: 10 }, async (relay) => {
+        const subjects = await recordRequests(url, async () => void (await backUp(relay.url, { incremental: true })));
+        assert.equal(countMostOpen(subjects, 'CONSUMER.CREATE.', 'CONSUMER.DELETE.'), 1, subjects.join());
+      });
+    });
+  });
+
   it('count the connection of the medium snapshots toward parallel @quick', async () => {
     await withServer(async (url) => {
       await createBigStream(url, { name: 'LARGE', megabytes: 4.1 });

@@ -63,7 +63,10 @@ export class IncrementTaker {
     const bytes = estimateNewBytes(read);
     const share = Math.max(maxSmallStreamBytes, Math.ceil(bytes / requestsPerMediumRead));
     const transfer = () => backUpThroughConsumer(read, this.run, 'medium', !isRetry);
-    return await this.mediumReads.run(share, transfer, (outcome) => (typeof outcome === 'string' ? 0 : bytes));
+    // The estimate includes messages that were overwritten, and would make a slow network seem fast.
+    return await this.mediumReads.run(share, transfer, (outcome) =>
+      typeof outcome === 'string' ? 0 : outcome.saved.result.uncompressedBytes,
+    );
   }
 }
 
