@@ -115,6 +115,21 @@ eachServerTiered('a commit that adds a subject to a stream and its consumer @ver
     assert.equal(await apply({ ...queue, subjects: ['jobs.old', 'jobs.later'] }, widerWorker, moved), '');
   });
 
+  it('switches to interest retention as planned if the consumer gains a subject that a transform stores @quick', async () => {
+    const transforming = { name: 'JOBS', subjects: ['in.*'], subject_transform: { src: 'in.>', dest: 'jobs.>' } };
+    await create(transforming, worker, { ...worker, durable_name: 'other', filter_subject: 'jobs.new' });
+    for (const subject of ['in.new', 'in.old']) await nc.jetstream().publish(subject, '');
+    await (await nc.jetstream().consumers.get('JOBS', 'worker')).next();
+    assert.equal(await apply({ ...transforming, retention: 'interest' }, widerWorker), '');
+    assert.equal((await jsm.streams.info('JOBS')).state.messages, 2);
+  });
+
+  it('keeps the first messages of a stream that also switches to interest retention', async () => {
+    await create({ ...queue, retention: 'limits' }, worker);
+    assert.equal(await apply({ ...widerQueue, retention: 'interest' }, widerWorker), '');
+    await assertEveryJobIsPending();
+  });
+
   it('does not let the consumer inherit a limit that the same commit removes @quick', async () => {
     await create(queue, worker);
     await requestApi(nc, 'STREAM.UPDATE.JOBS', { ...queue, consumer_limits: { inactive_threshold: 3600e9 } });

@@ -1,4 +1,5 @@
 import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
+import { mirrorAndSourcesOf } from '../../../config/names/origins';
 import { effectiveSubjects, intersectFilters } from '../../../config/names/subjects';
 import { findUncoveredSubjects } from '../../../config/verdict/server/subjectChecks';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
@@ -13,11 +14,7 @@ import { findPrerequisites } from './sendingOrder';
  * @param items The items to send, in their order.
  */
 export async function listEarlyConsumers(items: readonly PlannedConfiguration[]): Promise<PlannedConfiguration[]> {
-  // A consumer that is sent first would inherit the previous `consumer_limits`.
-  const streams = items.filter(
-    ({ change }) =>
-      change.kind === 'stream' && !change.changes.some(({ field }) => field.startsWith('consumer_limits')),
-  );
+  const streams = items.filter((item) => item.change.kind === 'stream' && !mustPrecedeConsumers(item));
   const names = new Set(streams.map(({ change }) => change.stream));
   const consumers = items.filter(({ change }) => change.kind === 'consumer' && names.has(change.stream));
   // In a work queue, another consumer may have to release the filter first.
@@ -26,6 +23,14 @@ export async function listEarlyConsumers(items: readonly PlannedConfiguration[])
     prerequisites[index]?.length === 0 && gainsOnlyNewSubjects(item) ? [item] : [],
   );
   return early.flat();
+}
+
+function mustPrecedeConsumers({ change: { changes }, live = {} }: PlannedConfiguration): boolean {
+  // A consumer that is sent first would inherit the previous `consumer_limits`.
+  if (changes.some(({ field }) => field.startsWith('consumer_limits'))) return true;
+  // Such a stream can already store the gained subjects. The check of its new retention would then differ from the plan's.
+  const storesOtherSubjects = mirrorAndSourcesOf(live).length > 0 || live['subject_transform'] !== undefined;
+  return storesOtherSubjects && changes.some(({ field }) => field === 'retention');
 }
 
 function gainsOnlyNewSubjects({ change, live, liveStream, wanted, server }: PlannedConfiguration): boolean {
