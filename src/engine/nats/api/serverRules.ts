@@ -113,10 +113,11 @@ export interface ServerRules {
    */
   backlogsShowShortLeader: boolean;
   /**
-   * Whether an interest stream that is empty when it is scaled up loses its new messages in a crash (2.12 to 2.14). Until the next snapshot
-   * of the cluster's metadata, a restarted server deletes its new replica, repeats the scale-up, and applies those messages before it has the consumers.
+   * Whether a stream can lose messages in a crash soon after its scale-up (2.12 to 2.14). Until the next snapshot of the cluster's metadata, a
+   * restarted server deletes its new replica, and the first server briefly acknowledges messages alone, before they repeat the scale-up.
+   * An interest stream that was empty also applies its new messages before it has the consumers.
    */
-  crashUndoesInterestScaleUp: boolean;
+  crashUndoesScaleUp: boolean;
   /** Whether a consumer request can specify create or update (2.10+). Older servers do whichever applies. */
   supportsConsumerActions: boolean;
   /** Whether a consumer can be moved to a sequence without changing its configuration (2.14+). */
@@ -257,7 +258,7 @@ function buildRules(version: string): ServerRules {
     scaleUpKeepsPositions: isVersionAtLeast(11),
     newReplicasDropInterestMessages: isVersionAtLeast(15),
     backlogsShowShortLeader: isVersionAtLeast(14),
-    crashUndoesInterestScaleUp: isVersionAtLeast(12) && !isVersionAtLeast(15),
+    crashUndoesScaleUp: isVersionAtLeast(12) && !isVersionAtLeast(15),
     supportsClosedUpload: isVersionAtLeast(10),
     supportsConsumerActions: isVersionAtLeast(10),
     supportsConsumerReset: isVersionAtLeast(14),

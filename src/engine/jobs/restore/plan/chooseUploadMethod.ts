@@ -54,7 +54,7 @@ export function chooseUploadMethod(upload: PlannedUpload, conditions: UploadCond
     isGuarded: needsGuard || isClosed,
     isClosed,
     hasOneReplicaFirst,
-    isDeclaredAgain: hasOneReplicaFirst && isInterest && rules.crashUndoesInterestScaleUp,
+    isDeclaredAgain: hasOneReplicaFirst && rules.crashUndoesScaleUp,
     temporaryRetention: reason ? { field: 'retention', relaxed: 'limits', planned: 'interest', reason } : undefined,
     ephemeralReplicas: reason && needsExplicitReplicas ? config.num_replicas : undefined,
     risks: {

@@ -86,7 +86,7 @@ export async function uploadClosed(upload: ClosedUpload, ctx: OperationContext):
 
 /** The declaration that protects a scaled stream has not always sufficed after a deletion of the same name (seen on 2.14.11). */
 function mayLoseNewMessagesInCrash({ request, planned: { upload } }: ClosedUpload): boolean {
-  if (!request.followsDeletion || !upload?.method?.conditions.rules.crashUndoesInterestScaleUp) return false;
+  if (!request.followsDeletion || !upload?.method?.conditions.rules.crashUndoesScaleUp) return false;
   const { retention, num_replicas: replicas = 1 } = upload.config;
   // Without a consumer, an interest stream keeps no message anyway.
   return (
