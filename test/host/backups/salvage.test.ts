@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { CancellationTokenSource, workspace } from 'vscode';
+import { isSetFolderName } from '../../../src/engine/backupSet/layout/layout';
 import type { SalvageResult, VerifyResult } from '../../../src/extension/api';
 import { useTempDir } from '../../support/disk/tempDir';
 import { eventually } from '../../support/eventually';
@@ -22,7 +23,7 @@ describe('a salvage in VS Code', () => {
   const prompts = useScriptedPrompts();
   const salvage = (options: object) =>
     runCommand<SalvageResult>('salvageStore', { source: folder('volume'), ...options });
-  const listSets = (name: string) => readdirSync(folder('backups', name)).filter((each) => each.endsWith('Z'));
+  const listSets = (name: string) => readdirSync(folder('backups', name)).filter(isSetFolderName);
   let store: string;
   let encrypted: string;
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { isSetFolderName } from '../../../src/engine/backupSet/layout/layout';
 import { commandTable, type CommandName } from '../../../src/cli/commandTable';
 import { useContainerUser } from '../../support/cli/useContainerUser';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -49,7 +50,7 @@ describe('the tool under an arbitrary user ID without HOME', () => {
   it('runs every command, with the private key on standard input', async () => {
     const original = await readStream(server.url, 'ORDERS');
     await run(0, 'backup', '--name=prod', '--recipient', testKey.recipient);
-    const set = readdirSync(folder('jetstream-backups', 'prod')).find((name) => name.endsWith('Z')) ?? '';
+    const set = readdirSync(folder('jetstream-backups', 'prod')).find(isSetFolderName) ?? '';
     const store = await writeStore(createSampleStreams);
     execFileSync('tar', ['-cf', folder('store.tar'), '-C', store, '.']);
     const argumentsOf: Record<CommandName, string[]> = {

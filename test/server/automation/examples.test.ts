@@ -5,6 +5,7 @@ import { closeSync, constants, mkdirSync, openSync, readdirSync, rmSync, symlink
 import { delimiter, dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { credsAuthenticator, StorageType } from 'nats';
+import { isSetFolderName } from '../../../src/engine/backupSet/layout/layout';
 import { swapSteps } from '../../support/application/useSwapSite';
 import {
   readExample,
@@ -82,7 +83,7 @@ describe('the deployment examples', () => {
     return output;
   }
 
-  const listSets = () => readdirSync(folder('storage', 'prod')).filter((name) => name.endsWith('Z'));
+  const listSets = () => readdirSync(folder('storage', 'prod')).filter(isSetFolderName);
 
   const backUpByHand = (job: ExampleJob, url: string) =>
     runJob(0, { ...job, command: ['jetstream-backup', 'backup', `--directory=${job.storage}`, '--name=prod'] }, url);

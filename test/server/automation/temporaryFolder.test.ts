@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { isSetFolderName } from '../../../src/engine/backupSet/layout/layout';
 import type { BackupResult } from '../../../src/engine/results/runResults';
 import { asRootSync } from '../../support/disk/asRoot';
 import { canMount, withFullDisk } from '../../support/disk/fullDisk';
@@ -37,7 +38,7 @@ describe('an unusable temporary folder', () => {
 
   /** Runs each kind of work that needs the temporary folder. None may take the failure for damage. */
   async function assertEachFailureNamesVariable(temporaryFolder: string): Promise<void> {
-    const [set = ''] = readdirSync(folder('local', 'prod')).filter((name) => name.endsWith('Z'));
+    const [set = ''] = readdirSync(folder('local', 'prod')).filter(isSetFolderName);
     const remoteSet = (await runWithJson<BackupResult>(0, 'backup', ...remote)).result.directory ?? '';
     await publish(1);
     const newest = (await runWithJson<BackupResult>(0, 'backup', ...local, '--incremental')).result.directory ?? '';
