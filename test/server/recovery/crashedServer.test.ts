@@ -158,6 +158,20 @@ for (const version of natsServerVersions.slice(-2)) {
       assert.equal(await accounts.readMessageCount('SINGLE'), count);
     });
 
+    it('repair a stream that is still electing its leader after the removal of its server', async () => {
+      const site = await start();
+      const { accounts } = site.cluster;
+      await accounts.createStream('SINGLE', ['n3']);
+      await run(0, 'backup', ...prod);
+      await site.addServer();
+      await site.cluster.server('n3').stop();
+
+      for (const line of findStep(await site.readSteps(), /Remove n3 from the cluster/).commands)
+        await site.paste(line);
+      await run(0, 'repair', '--stream', 'SINGLE', ...prod, '--yes', '--confirm', 'SINGLE');
+      assert.equal(await accounts.readMessageCount('SINGLE'), messagesPerStream);
+    });
+
     it('remove the server if a leaf cluster shares the system account', async () => {
       const leafPort = pickStablePort();
       const config = (server: string) => (server === 'n1' ? `leafnodes { listen: "127.0.0.1:${leafPort}" }` : '');

@@ -4,8 +4,11 @@ import type { LiveAccount } from '../../catalog/liveState';
 import { describeIgnoredSets } from '../../catalog/queries/explainRestorePoints';
 import type { ContextBackups } from '../../catalog/readLocation';
 import type { ConnectionSettings } from '../../model';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { orDenial } from '../../nats/api/orDenial';
 import type { Advice } from '../../nextStep';
 import type { RepairResult } from '../../results/repairResults';
+import { inParallel } from '../../util/async/inParallel';
 import { isStreamSelected } from '../../util/streamSelection';
 import { findOperationWarnings } from '../journal/operationWarnings';
 import type { RepairOptions } from '../repairPlan/decideRepair';
@@ -14,6 +17,7 @@ import type { OperationContext } from '../run/operationContext';
 import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import { readLiveAccount } from '../server/knownServer';
 import { addMessageTimes } from '../server/readMessageTimes';
+import { awaitStreamLeader, electionTimeoutMs } from '../server/streamAvailability';
 import { withApi } from '../server/withApi';
 import { countAbsentMessages, listLostSettings, MissingConsumers } from './absences';
 
@@ -45,7 +49,7 @@ export async function compareWithBackups(request: ComparisonRequest, ctx: Operat
   const { streams, exclude = [], obstacles = new Map<string, Advice>(), safetyFolder, settings } = request;
   return await withApi(request, ctx.signal, async (api) => {
     // Read the backups after the server, so that they have the record of every change that the server shows.
-    const listed = await readLiveAccount(api);
+    const listed = await readAfterElections(api, request.isFollowUp ? [] : (streams ?? []), ctx.signal);
     const backups = await request.readBackups();
     const { catalog, doubts = [] } = backups;
     const live = await addMessageTimes(api, catalog, listed, ctx.signal);
@@ -98,4 +102,20 @@ function describeUnsaved(catalog: Catalog, live: LiveAccount, request: RepairOpt
     ...neverSaved.map((name) => `Stream ${name} no longer exists, and every backup of it failed.`),
     ...unmatched.map((pattern) => `No backup has a stream that matches ${pattern}.`),
   ];
+}
+
+/** Lists the streams once the named ones have had time to elect a leader, as they must after the removal of their server. */
+async function readAfterElections(
+  api: JetStreamApi,
+  named: readonly string[],
+  signal: AbortSignal,
+): Promise<LiveAccount> {
+  const listed = await readLiveAccount(api);
+  const silent = named.filter((name) => listed.streams.has(name) && listed.streams.get(name) === undefined);
+  if (silent.length === 0) return listed;
+  const deadline = performance.now() + electionTimeoutMs;
+  await inParallel(silent, maxConcurrentApiRequests, (name) =>
+    orDenial(awaitStreamLeader(api, name, signal, deadline)),
+  );
+  return await readLiveAccount(api);
 }
