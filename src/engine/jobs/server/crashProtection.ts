@@ -42,7 +42,7 @@ export async function protectRestoredStream(
 /**
  * Declares a closed stream again that has gained replicas since its upload. The replay then starts from this declaration
  * instead of the upload with one replica (`addStream` of `recoveryUpdates`). One request is enough, because the opening follows it.
- * On 2.12.3 and 2.14.0, but not on 2.12.15 and 2.14.11, the declaration also gives the stream a later creation time.
+ * Without `declarationKeepsCreationTime`, the stream gets a later creation time at the next restart.
  *
  * @throws BackupError as {@link sendLiveConfig}
  */

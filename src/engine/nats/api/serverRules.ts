@@ -1,5 +1,5 @@
 import type { ArchiveFormat } from '../../model';
-import { isServerVersionAtLeast, minorVersionOf } from '../../util/serverVersion';
+import { isServerPatchAtLeast, isServerVersionAtLeast, minorVersionOf } from '../../util/serverVersion';
 
 /**
  * Version-dependent server behavior that affects transfers. All of it is derived from the server version, and only in
@@ -118,6 +118,11 @@ export interface ServerRules {
    * An interest stream that was empty also applies its new messages before it has the consumers.
    */
   crashUndoesScaleUp: boolean;
+  /**
+   * Whether a cluster keeps the creation time of a stream that is declared again (2.12.15 and 2.14.5, nats-server#8449).
+   * Older servers report the time of the declaration after their next restart.
+   */
+  declarationKeepsCreationTime: boolean;
   /** Whether a consumer request can specify create or update (2.10+). Older servers do whichever applies. */
   supportsConsumerActions: boolean;
   /** Whether a consumer can be moved to a sequence without changing its configuration (2.14+). */
@@ -259,6 +264,7 @@ function buildRules(version: string): ServerRules {
     newReplicasDropInterestMessages: isVersionAtLeast(15),
     backlogsShowShortLeader: isVersionAtLeast(14),
     crashUndoesScaleUp: isVersionAtLeast(12) && !isVersionAtLeast(15),
+    declarationKeepsCreationTime: isServerPatchAtLeast(version, [12, 15], [14, 5]),
     supportsClosedUpload: isVersionAtLeast(10),
     supportsConsumerActions: isVersionAtLeast(10),
     supportsConsumerReset: isVersionAtLeast(14),

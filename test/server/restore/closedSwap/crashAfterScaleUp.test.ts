@@ -39,3 +39,26 @@ for (const version of ['2.12.15', newestV1Version])
       });
     });
   });
+
+describe(`a work queue that was uploaded with one replica on ${describeServers('2.12.3', 3)} @versions`, () => {
+  let restarted: NatsServer[] = [];
+  afterEach(() => Promise.all(restarted.splice(0).map((server) => server.stop())));
+  const site = useSwapSite('2.12.3', 3);
+
+  it('keeps its creation time in a restart, because that identifies the stream and its cluster', async () => {
+    await site.createBacklog({ retention: RetentionPolicy.Workqueue });
+    await site.tool.run(0, 'backup', ...site.target());
+    await site.run(0, 'restore', '--existing', 'replace');
+    const before = await site.readInfo();
+
+    await Promise.all(site.servers().map((server) => server.end()));
+    restarted = await Promise.all(site.servers().map((server) => server.restart()));
+
+    const after = await eventually(async () => {
+      const info = await site.readInfo();
+      assert.ok(info.cluster?.leader, 'the stream has no leader');
+      return info;
+    });
+    assert.equal(after.created, before.created);
+  });
+});

@@ -40,6 +40,10 @@ describe('serverRules', () => {
       ['2.12.4', '2.12.5', '2.14.9', '2.15.0'].map((version) => serverRules(version).bareErrorEndsSnapshot),
       [false, true, true, false],
     );
+    assert.deepEqual(
+      ['2.12.14', '2.12.15', '2.14.4', '2.14.5'].map((version) => serverRules(version).declarationKeepsCreationTime),
+      [false, true, false, true],
+    );
   });
 
   it('parses pre-release versions and uses conservative rules for an unknown version', () => {

@@ -54,7 +54,9 @@ export function chooseUploadMethod(upload: PlannedUpload, conditions: UploadCond
     isGuarded: needsGuard || isClosed,
     isClosed,
     hasOneReplicaFirst,
-    isDeclaredAgain: hasOneReplicaFirst && rules.crashUndoesScaleUp,
+    // Creation times identify a stream and its cluster. Only the greater risk of an interest stream justifies changing one.
+    isDeclaredAgain:
+      hasOneReplicaFirst && rules.crashUndoesScaleUp && (isInterest || rules.declarationKeepsCreationTime),
     temporaryRetention: reason ? { field: 'retention', relaxed: 'limits', planned: 'interest', reason } : undefined,
     ephemeralReplicas: reason && needsExplicitReplicas ? config.num_replicas : undefined,
     risks: {
