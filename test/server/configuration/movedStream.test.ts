@@ -79,7 +79,8 @@ for (const version of natsServerVersions.slice(-2)) {
       for (let isMoving = true; isMoving;) {
         const { out } = await tool.start('apply', 'nats', '--update-streams', '--yes', '--json', ...confirmAll()).ended;
         const { failed } = (JSON.parse(out) as { result: RestoreConfigurationResult }).result;
-        for (const { error } of failed) assert.match(error.message, /move already in progress/);
+        // A group can lack a leader during its move, and the server then omits it from its listing.
+        for (const { error } of failed) assert.match(error.message, /move already in progress|no server replied/);
         isMoving = failed.length > 0;
       }
       assert.deepEqual(await countLostAfterMove(), {});
