@@ -199,7 +199,11 @@ for (const version of natsServerVersions.slice(-2)) {
         await leaf.stop();
         const scoped = await readRemoval('scoped');
         assert.match(scoped.text, /without a JetStream domain[^]*--context '<SYSTEM-CONTEXT WITHOUT A DOMAIN>'/);
-        assert.match((await site.runInShell(plain.replace('system', 'scoped'))).output, /requires NATS Server 2.15/);
+        // With a domain, the NATS CLI reads only one reply if the first is from a follower, which lists no peers before 2.15.
+        assert.match(
+          (await site.runInShell(plain.replace('system', 'scoped'))).output,
+          /requires NATS Server 2.15|did not receive a response from the meta leader/,
+        );
       }
       for (const line of commands) await site.paste(line);
       await eventually(() => run(0, 'assess', ...prod, ...withSystemContext));
