@@ -8,6 +8,8 @@ import { eventually } from '../../support/eventually';
 import { natsServerVersions } from '../../support/servers/tools';
 
 const streamCount = 8;
+/** Number of tries to provoke the server's loss. It is a race between a new replica and its consumers, which a move can escape. */
+const maxMoves = 3;
 /** Each server has its name as a tag, so this leaves n3, n4 and n5. */
 const placement = { tags: ['!n1', '!n2'] };
 
@@ -15,13 +17,14 @@ for (const version of natsServerVersions.slice(-2)) {
   describe(`interest streams that move under publishers on nats-server ${version} @versions`, () => {
     const tool = useConfigurationTool();
     let cluster: InterestCluster;
-    beforeEach(async () => {
+    async function start(): Promise<void> {
       cluster = await InterestCluster.start(version, 5);
       tool.select(cluster.url);
       await cluster.createStreams(streamCount);
       await cluster.startPublishers();
       await tool.run(0, 'export', 'nats');
-    });
+    }
+    beforeEach(start);
     afterEach(() => cluster.stop());
 
     const confirmAll = () => cluster.streams.flatMap((name) => ['--confirm', name]);
@@ -52,10 +55,14 @@ for (const version of natsServerVersions.slice(-2)) {
     }
 
     it('lose messages in a confirmed move, as the plan warns', async () => {
-      edit({ placement });
-      await tool.apply(2);
-      await tool.apply(0, ...confirmAll());
-      assert.notDeepEqual(await countLostAfterMove(), {});
+      for (let attempt = 1; attempt <= maxMoves; attempt += 1) {
+        if (attempt > 1) await cluster.stop().then(start);
+        edit({ placement });
+        await tool.apply(2);
+        await tool.apply(0, ...confirmAll());
+        if (Object.keys(await countLostAfterMove()).length > 0) return;
+      }
+      assert.fail('no move has lost a message');
     });
 
     it('keep their messages through the three applies of the manual', async () => {
