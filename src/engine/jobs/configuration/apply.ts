@@ -17,12 +17,12 @@ import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { StreamCountMeter } from '../run/runMeter';
-import { createSafetyBackup } from '../safety/createSafetyBackup';
 import { assertSameServer } from '../server/knownServer';
 import { ServerLock } from '../server/serverLock';
 import { ServerWatch } from '../server/serverWatch';
 import { applyRecreations, type RunRecreation } from './applyRecreations';
 import { toDryRunResult } from './assessConfiguration';
+import { backUpLosingStreams } from './backUpLosingStreams';
 import { buildUndoFields } from './describeUndo';
 import { assertStillAsPlanned, findStaleItems, formatItemLabel } from './plan/assertStillAsPlanned';
 import { describeReplicaChange } from './plan/consequences';
@@ -30,8 +30,6 @@ import { listEarlyConsumers } from './plan/listEarlyConsumers';
 import { withNeededStarts } from './plan/obsoleteStarts';
 import {
   isSent,
-  listLosingStreams,
-  listUnsavableStreams,
   mayLoseMessages,
   toOutgoingConfiguration,
   type ApplyRequest,
@@ -160,30 +158,6 @@ function toStaleResult(
       .map((item) => toFailedChange(item, rejectionError(item))),
   ];
   return { ...toDryRunResult(plan), failed };
-}
-
-/** Takes the requested safety backups, and returns their folders by stream. */
-async function backUpLosingStreams(
-  { settings, confirmed, safety, backUpFirst }: ApplyRequest,
-  plan: ConfigurationPlan,
-  ctx: OperationContext,
-): Promise<Map<string, string>> {
-  const backups = new Map<string, string>();
-  if (!backUpFirst || safety === undefined) return backups;
-  const [unsavable] = listUnsavableStreams(plan);
-  if (unsavable !== undefined) {
-    const text = `The plan was not applied, because memory stream ${unsavable} cannot be backed up before nats-server 2.15. Apply it separately, without a backup.`;
-    throw new BackupError('notSupported', text);
-  }
-  for (const stream of listLosingStreams(plan).filter((name) => confirmed.includes(name))) {
-    try {
-      backups.set(stream, await createSafetyBackup({ ...safety, settings }, stream, 'update', ctx));
-    } catch (thrown) {
-      const error = toPlainError(thrown);
-      throw new BackupError(error.code, `The plan was not applied. ${error.message}`, { ...error, cause: thrown });
-    }
-  }
-  return backups;
 }
 
 /** Returns each moved subject to its previous stream if the receiving stream has failed, even after a cancellation. */
