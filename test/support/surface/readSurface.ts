@@ -2,6 +2,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
+import { commandTable, listAcceptedFlags, type CommandName } from '../../../src/cli/commandTable';
+import { flags, type Flag } from '../../../src/cli/flags';
+import { exitCodes } from '../../../src/engine';
+import { repositoryRoot } from '../servers/tools';
 import type { Definitions, Schema } from './schema';
 import { SchemaBuilder } from './schemaBuilder';
 import type { Surface } from './surface';
@@ -14,19 +18,40 @@ interface Contributions {
   languageModelTools: { name: string; toolReferenceName: string; inputSchema: Schema }[];
 }
 
-/**
- * Reads the public interface (commands, settings, API types and CLI output) of a checkout from its `package.json` and
- * TypeScript source.
- */
-export function readSurface(root: string): Surface {
-  const contributed = readContributions(root);
-  const typed = readTypes(root);
+/** Reads the public interface of this checkout from its `package.json`, its types and the tool's command table. */
+export function readSurface(): Surface {
+  const contributed = readContributions(repositoryRoot);
+  const typed = readTypes(repositoryRoot);
+  const exits = Object.entries(exitCodes).map(([status, code]) => `exit code ${code} for ${status}`);
   return {
-    names: [...contributed.names, ...typed.names].sort(),
-    inputs: { ...contributed.inputs, ...typed.inputs },
+    names: [...contributed.names, ...typed.names, ...exits].sort(),
+    inputs: { ...contributed.inputs, ...typed.inputs, ...readCommandLines() },
     outputs: typed.outputs,
     definitions: typed.definitions,
   };
+}
+
+/** Describes each command of the tool as an object whose properties are its arguments and flags. */
+function readCommandLines(): Record<string, Schema> {
+  const inputs: Record<string, Schema> = {};
+  for (const command of Object.keys(commandTable) as CommandName[]) {
+    const properties: Record<string, Schema> = {};
+    const required: string[] = [];
+    const positionals: readonly string[] = commandTable[command].arguments;
+    for (const argument of positionals) {
+      const name = argument.slice(1, -1);
+      properties[name] = { type: 'string' };
+      if (argument.startsWith('<')) required.push(name);
+    }
+    for (const name of listAcceptedFlags(command)) {
+      const { type, multiple, short, choices }: Flag = flags[name];
+      const value: Schema = { type, ...(choices && { enum: [...choices] }) };
+      properties[`--${name}`] = multiple ? { anyOf: [value, { type: 'array', items: value }] } : value;
+      if (short !== undefined) properties[`-${short}`] = value;
+    }
+    inputs[`CLI ${command}`] = { type: 'object', properties, required };
+  }
+  return inputs;
 }
 
 function readContributions(root: string): Pick<Surface, 'names' | 'inputs'> {

@@ -1,18 +1,13 @@
-// npm run surface -- <release>: records the public surface of this checkout. An existing record is never overwritten.
+// npm run surface: replaces the recorded public surface with that of this checkout.
 import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { repositoryRoot } from '../servers/tools';
 import { readSurface } from './readSurface';
-import { surfaceFolder } from './surface';
+import { surfaceFile } from './surface';
 
-const [release] = process.argv.slice(2);
-if (release === undefined) throw new Error('Name the release: npm run surface -- <commit>');
-const file = join(surfaceFolder, `${release}.json`);
-const sections = Object.entries(readSurface(repositoryRoot)).map(
+const sections = Object.entries(readSurface()).map(
   ([name, section]: [string, object]) => `"${name}": ${formatOneEntryPerLine(section)}`,
 );
-writeFileSync(file, `{\n${sections.join(',\n')}\n}\n`, { flag: 'wx' });
-console.log(`Recorded ${file}`);
+writeFileSync(surfaceFile, `{\n${sections.join(',\n')}\n}\n`);
+console.log(`Recorded ${surfaceFile}`);
 
 function formatOneEntryPerLine(section: object): string {
   if (Array.isArray(section)) return JSON.stringify(section, null, 2);

@@ -41,6 +41,14 @@ describe('readArguments', () => {
     });
   }
 
+  it('has the defaults that the manual states', () => {
+    const { directory, parallel, data, consumers, allowPrograms } = readArguments(['backup']);
+    assert.deepEqual(
+      { directory, parallel, data, consumers, allowPrograms },
+      { directory: resolve('jetstream-backups'), parallel: 2, data: true, consumers: true, allowPrograms: false },
+    );
+  });
+
   it('expands ~ in the directory and the source', () => {
     const { directory, source } = readArguments(['verify', '--directory=~/x', '~/y']);
     assert.deepEqual([directory, source], [join(homedir(), 'x'), join(homedir(), 'y')]);

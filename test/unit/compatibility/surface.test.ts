@@ -1,26 +1,29 @@
 import assert from 'node:assert/strict';
-import { repositoryRoot } from '../../support/servers/tools';
 import { findBreakingChanges } from '../../support/surface/findBreakingChanges';
 import { readSurface } from '../../support/surface/readSurface';
 import type { Schema } from '../../support/surface/schema';
-import { readRecordedSurfaces, type Surface } from '../../support/surface/surface';
+import { readAnnouncedNames, readRecordedSurface, type Surface } from '../../support/surface/surface';
 
 describe('the public surface', () => {
   let current: Surface;
   before(() => {
-    current = readSurface(repositoryRoot);
+    current = readSurface();
   });
 
-  for (const [release, surface] of readRecordedSurfaces()) {
-    it(`keeps everything that release ${release} offered`, () => {
-      assert.deepEqual(findBreakingChanges(surface, current), []);
-    });
+  function findUnannounced(released: Surface, changed: Surface, announced: ReadonlySet<string>): string[] {
+    return findBreakingChanges(released, changed)
+      .filter(({ name }) => !announced.has(name))
+      .map(({ text }) => text);
   }
 
-  function findBreaksAfter(change: (surface: Surface) => unknown): string[] {
+  it('breaks nothing of the latest release that no step under "Unreleased", "What to do" names in backticks', () => {
+    assert.deepEqual(findUnannounced(readRecordedSurface(), current, readAnnouncedNames()), []);
+  });
+
+  function findBreaksAfter(change: (surface: Surface) => unknown, changelog = ''): string[] {
     const changed = structuredClone(current);
     change(changed);
-    return findBreakingChanges(current, changed);
+    return findUnannounced(current, changed, readAnnouncedNames(changelog));
   }
   const optionsSchemaOf = (surface: Surface) => surface.definitions['RestoreStreamOptions']!;
   const resultSchemaOf = (surface: Surface) => surface.definitions['TestContextResult']!;
@@ -31,6 +34,8 @@ describe('the public surface', () => {
   const breakingChanges: Record<string, (surface: Surface) => unknown> = {
     'command jetstream.cancel was removed': (s) => s.names.splice(s.names.indexOf('command jetstream.cancel'), 1),
     'chat tool jetstream_plan was removed': (s) => delete s.inputs['chat tool jetstream_plan'],
+    'CLI backup.--no-data was removed': (s) => delete s.inputs['CLI backup']!.properties!['--no-data'],
+    'exit code 4 for damaged was removed': (s) => s.names.splice(s.names.indexOf('exit code 4 for damaged'), 1),
     'options restoreStream.cluster was removed': (s) => delete optionsSchemaOf(s).properties!['cluster'],
     'options restoreStream.cluster is now required': (s) => optionsSchemaOf(s).required!.push('cluster'),
     'options restoreStream.tags is no longer array': (s) =>
@@ -53,6 +58,30 @@ describe('the public surface', () => {
   for (const [expected, change] of Object.entries(breakingChanges)) {
     it(`detects that ${expected} @full`, () => assert.deepEqual(findBreaksAfter(change), [expected]));
   }
+
+  describe('with a removed flag, a lost value and another default', () => {
+    const change = (surface: Surface): void => {
+      delete surface.inputs['CLI backup']!.properties!['--no-data'];
+      taskSchemaOf(surface).properties!['action']!.enum!.shift();
+      settingSchemaOf(surface).default = 3;
+    };
+    const step = '- Replace `backup --no-data`, and set `jetstream.maxParallelTransfers` to 2.';
+
+    it('passes if the upgrade steps of the next release name them', () => {
+      assert.deepEqual(findBreaksAfter(change, `## Unreleased\n\n### What to do\n\n${step}\n`), []);
+    });
+
+    const otherChangelogs: Record<string, string> = {
+      'an earlier release': `## Unreleased\n\n### What to do\n\n## 1.0.0\n\n### What to do\n\n${step}`,
+      'another section': `## Unreleased\n\n### What to do\n\n### Changed behavior\n\n${step}`,
+      'plain text': `## Unreleased\n\n### What to do\n\n${step.replaceAll('`', '')}`,
+      'a longer name':
+        '## Unreleased\n\n### What to do\n\n- Use `--no-data-at-all`, `backups` and `maxParallelTransfers2`.',
+    };
+    for (const [place, changelog] of Object.entries(otherChangelogs)) {
+      it(`fails if they appear only in ${place}`, () => assert.equal(findBreaksAfter(change, changelog).length, 3));
+    }
+  });
 
   it('does not report added commands, options, result fields or values as breaking changes', () => {
     const breaks = findBreaksAfter((surface) => {
