@@ -74,7 +74,7 @@ export async function recordAcceptances(context: string, resets: readonly Reset[
   }
 }
 
-/** Returns the record that accepts a reset. Release 0.2.0 reads it too, and ignores `seenAt`. */
+/** Returns the record that accepts a reset. */
 export function toAcceptance({ stream, earlierPoints, lastSeen, seenAt }: Reset): ResetAcceptance {
   return {
     stream,

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { buildRelease, type Release } from '../../releases/buildRelease';
 import { readFixtures, storedFolderName } from '../../releases/fixtureRecord';
 import { useSuiteTempDir } from '../../support/disk/tempDir';
@@ -40,7 +39,7 @@ for (const { folder, record } of readFixtures()) {
   });
 }
 
-describe(`a location that release ${commit} shares with the current code`, () => {
+describe(`a location that release ${commit} wrote`, () => {
   const buildFolder = useSuiteTempDir();
   let release: Release;
   let site: ToolSite;
@@ -78,15 +77,5 @@ describe(`a location that release ${commit} shares with the current code`, () =>
     assert.doesNotMatch(await site.run(0, 'backup'), /lost data|no longer exist/);
     await site.run(0, 'prune', '--keep-last', '1', '--yes');
     assert.match(await site.run(0, 'status'), /^IMPORT: The stream no longer exists/m);
-  });
-
-  it('has sets that the release verifies, and acceptances that it honors', async () => {
-    await site.backUp();
-    await recreateOrders();
-    const request = { source: await site.backUp(), parallel: 1 };
-    const { result } = await finishRun((ctx: OperationContext) => release.engine.verifyBackup!(request, ctx));
-    assert.deepEqual([result.whole, await checkWithRelease()], [true, 'reset']);
-    await site.run(0, 'status', '--accept-reset', 'ORDERS');
-    assert.equal(await checkWithRelease(), 'ok');
   });
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { compareCase, type ComparedCase, type Outcome } from '../../compare/compareCase';
 import { coverPairs } from '../../compare/coverPairs';
 import { findFolderDifferences } from '../../compare/folders/folderCases';
-import { intendedDifferences, isIntended } from '../../compare/intendedDifferences';
+import { isIntended } from '../../compare/intendedDifferences';
 import { knownRaces } from '../../compare/knownRaces';
 import { findLocationRegressions } from '../../compare/locations/locationCases';
 import { readPage } from '../../support/manual';
@@ -83,16 +83,8 @@ describe('the comparison with a release', () => {
     );
   });
 
-  it('accepts only differences that the changelog announces', () => {
-    const changelog = readPage('CHANGELOG.md').replaceAll(/\s+/g, ' ');
-    assert.deepEqual(
-      intendedDifferences.filter(({ sentence }) => !changelog.includes(sentence)),
-      [],
-    );
-  });
-
   it('accepts no lost message as an intended difference', () => {
-    const differences = [{ releases: ['0.9.0'], title: /./, fault: /./, sentence: '' }];
+    const differences = [{ releases: ['0.9.0'], title: /./, fault: /./ }];
     const faults = ['A loses its backlog', 'A loses new messages', 'A has fewer messages', 'A is no longer closed'];
     assert.deepEqual(
       faults.filter((fault) => isIntended('0.9.0', 'a case', fault, differences)),

@@ -80,25 +80,6 @@ describe('the documentation', () => {
     assert.deepEqual(brokenLinks, []);
   });
 
-  it('keeps the task pages that release 0.2.0 links to from its Marketplace page and changelog', () => {
-    const names = [
-      'automation',
-      'backups',
-      'configuration',
-      'encryption',
-      'performance',
-      'restore',
-      'runbook',
-      'troubleshooting',
-    ];
-    assert.deepEqual(
-      names.filter((name) => !pages.includes(`docs/${name}.md`)),
-      [],
-    );
-    assert.ok(existsSync(join(repositoryRoot, 'docs', 'pictures', 'restore.png')));
-    for (const anchor of ['limits', 'documentation']) assert.ok(listAnchors('README.md').includes(anchor), anchor);
-  });
-
   it('lists every reference page in its index', () => {
     const listedPages = links.filter(({ page }) => page === 'docs/README.md').map(({ target }) => target);
     assert.deepEqual(

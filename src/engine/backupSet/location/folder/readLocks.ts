@@ -69,23 +69,17 @@ async function createReadLock(source: string): Promise<(() => Promise<void>) | u
   return await createLockFolder(set).catch((error: unknown) => (isDiskFull(error) ? holdReadMark(set) : undefined));
 }
 
-/** Marks a set as being read. Adds a lock folder as soon as there is room, because release 0.2.0 does not know marks. */
+/** Marks a set as being read, and returns the function that removes the mark. */
 async function holdReadMark(set: string): Promise<() => Promise<void>> {
   const mark = new ReadMark(set);
-  let releaseFolder: (() => Promise<void>) | undefined;
   let pendingBeat: Promise<void> | undefined;
-  const beat = async () => {
-    await mark.refresh();
-    releaseFolder ??= await createLockFolder(set).catch(() => undefined);
-  };
   await mark.refresh();
   const timer = setInterval(() => {
-    pendingBeat ??= beat().finally(() => (pendingBeat = undefined));
+    pendingBeat ??= mark.refresh().finally(() => (pendingBeat = undefined));
   }, heartbeatIntervalMs).unref();
   return async () => {
     clearInterval(timer);
     await pendingBeat;
-    await releaseFolder?.();
     await mark.remove();
   };
 }

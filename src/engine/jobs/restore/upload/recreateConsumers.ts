@@ -31,7 +31,7 @@ export async function recreateConsumers(
   if (missing.length === 0) return [];
   const notes: Advice[] = [];
   const consumersToReset: ConsumerSnapshot[] = [];
-  // The permissions that earlier releases documented for a restore do not include resuming a consumer.
+  // A restricted user may not be allowed to resume a consumer, which would then remain paused.
   const canHold = api.rules.supportsConsumerReset && (await canReleaseConsumers(api, stream.name));
   const readState = async () => (await api.streamInfo(stream.name)).state;
   const target = { rules: api.rules, stream, state: await readState(), canHold };
