@@ -35,7 +35,7 @@ async function readKeys({ flags }: Invocation, signal: AbortSignal): Promise<Key
     const keys: string[][] = [];
     // One at a time, so that a pipe that is still open cannot keep the process alive after another file has failed.
     for (const path of flags[flag] ?? [])
-      keys.push(await read(resolveLocalPath(path, 'read', `--${flag}`), { allowPipes: true, signal }));
+      keys.push(await read(resolveLocalPath(path, `--${flag}`), { allowPipes: true, signal }));
     return keys.flat();
   };
   return {

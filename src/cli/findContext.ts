@@ -61,7 +61,7 @@ export function parseContextReference(value: string, option: string): ContextRef
   const name = basename(value).replace(/(?<=.)\.json$/, '');
   const problem = findContextNameProblem(name);
   if (problem !== undefined) throw usageError(`The name of the file of ${option} ${problem}. Rename the file.`);
-  return { name, path: resolveLocalPath(value, 'read', option) };
+  return { name, path: resolveLocalPath(value, option) };
 }
 
 /** @throws BackupError `contextNotFound`, `invalidContext`, `invalidOption`, `fileAccess` */

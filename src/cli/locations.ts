@@ -60,7 +60,7 @@ export function createKnownBackups(invocation: Invocation): KnownBackups {
 /** Returns the location for safety backups, operation records and previous configurations. They need a local folder. */
 export function findSafetyLocation(invocation: Invocation, source?: IdentifiedSource): string {
   const specified = invocation.flags['safety-directory'];
-  if (specified !== undefined) return resolveLocalPath(specified, 'write', '--safety-directory');
+  if (specified !== undefined) return resolveLocalPath(specified, '--safety-directory');
   const location = findBackupLocation(invocation, source);
   return traitsOf(location).isOnDisk ? location : resolve(defaultDirectory);
 }

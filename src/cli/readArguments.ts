@@ -1,21 +1,11 @@
 import { isAbsolute, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { BackupError, findContextNameProblem, messageOf, parseDuration, type ExtraSet } from '../engine';
-import {
-  checkStreamNames,
-  findPatternProblem,
-  findUnexpandedPath,
-  joinNames,
-  parseAddress,
-  resolveUserPath,
-  type PathBase,
-} from '../engine/helpers';
+import { checkStreamNames, findPatternProblem, joinNames, parseAddress, resolveUserPath } from '../engine/helpers';
 import { commandTable, isCommand, listAcceptedFlags, type CommandName, type CommandSpec } from './commandTable';
 import { flags, type Flag, type FlagValues } from './flags';
 
 export const defaultDirectory = 'jetstream-backups';
-
-const commandsThatWriteTheLocation: readonly CommandName[] = ['backup', 'export', 'salvage'];
 
 /** A parsed command line. Paths are absolute, or addresses in object storage. */
 export interface Invocation {
@@ -35,8 +25,6 @@ export interface Invocation {
   streams: string[] | undefined;
   exclude: string[] | undefined;
   directory: string;
-  /** Warning about backups that an earlier release wrote to a folder literally named `~`. */
-  directoryWarning?: string;
   data: boolean;
   consumers: boolean;
   parallel: number;
@@ -73,16 +61,11 @@ export function readArguments(args: string[]): Invocation {
     flags: values,
     context: values.context,
     positionals: paths,
-    source:
-      source &&
-      (command === 'export' ? resolveLocalPath(source, 'write', 'source') : resolveLocation(source, 'read', 'source')),
-    target: command === 'copy' ? target && resolveLocation(target, 'write', 'target') : undefined,
+    source: source && (command === 'export' ? resolveLocalPath(source, 'source') : resolveLocation(source, 'source')),
+    target: command === 'copy' ? target && resolveLocation(target, 'target') : undefined,
     streams: values.stream,
     exclude: values.exclude,
-    ...readDirectory(
-      values.directory ?? defaultDirectory,
-      commandsThatWriteTheLocation.includes(command) ? 'write' : 'read',
-    ),
+    directory: resolveLocation(values.directory ?? defaultDirectory, '--directory'),
     data: !values['no-data'],
     consumers: !values['no-consumers'],
     parallel: readInteger('parallel', values.parallel ?? '2', 1, 8),
@@ -127,26 +110,15 @@ function checkPaths(command: CommandName, paths: readonly string[]): void {
 }
 
 /** Expands `~`, which a shell leaves alone in `--directory=~/backups` and in quotes. */
-export function resolveLocalPath(path: string, use: 'read' | 'write', option: string): string {
-  return resolve(resolveUserPath(path, pathBaseOf(path), use, option) ?? path);
+export function resolveLocalPath(path: string, option: string): string {
+  // An absolute path must work even if the working directory was deleted.
+  const folder = isAbsolute(path) ? undefined : process.cwd();
+  return resolve(resolveUserPath(path, { folder, isWorkspace: false }, option) ?? path);
 }
 
 /** Resolves the path of a backup or a location, which may be in object storage. */
-function resolveLocation(path: string, use: 'read' | 'write', option: string): string {
-  return parseAddress(path) ?? resolveLocalPath(path, use, option);
-}
-
-function pathBaseOf(path: string): PathBase {
-  // An absolute path must work even if the working directory was deleted.
-  return { folder: isAbsolute(path) ? undefined : process.cwd(), isWorkspace: false };
-}
-
-function readDirectory(path: string, use: 'read' | 'write'): Pick<Invocation, 'directory' | 'directoryWarning'> {
-  const directory = resolveLocation(path, use, '--directory');
-  const literal = findUnexpandedPath(path, pathBaseOf(path));
-  if (literal === undefined || resolve(literal) === directory) return { directory };
-  const directoryWarning = `Using ${directory}, but earlier backups are in ${literal}. Move them, or pass --directory=./${path} to use that folder.`;
-  return { directory, directoryWarning };
+function resolveLocation(path: string, option: string): string {
+  return parseAddress(path) ?? resolveLocalPath(path, option);
 }
 
 function parseCommandLine(args: string[]) {

@@ -22,7 +22,7 @@ export async function readOverrides({
 
 /** @param value A JSON object, or the path of a file with one. */
 async function readConfig(value: string): Promise<JsonObject> {
-  const path = /^\{.*:/s.test(value) ? undefined : resolveLocalPath(value, 'read', '--config');
+  const path = /^\{.*:/s.test(value) ? undefined : resolveLocalPath(value, '--config');
   const read = async () =>
     path === undefined ? (parseJsonc(value) as JsonObject) : await readJsonObject(path, maxConfigBytes);
   const fields = await read().catch((error: unknown) => {

@@ -6,13 +6,7 @@ export { descriptorOf } from './disk/readFileOrPipe';
 export { readJsonObject } from './disk/readJson';
 export { replaceFile } from './disk/replaceFile';
 export { resolveLinks } from './disk/resolveLinks';
-export {
-  expandUserPath,
-  findUnexpandedPath,
-  findUnsupportedVariable,
-  resolveUserPath,
-  type PathBase,
-} from './disk/userPath';
+export { expandUserPath, findUnsupportedVariable, resolveUserPath, type PathBase } from './disk/userPath';
 export { redact, redactName, rememberSecrets } from './redact';
 export {
   asOfTimeOf,

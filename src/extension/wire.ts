@@ -19,7 +19,6 @@ import { registerQuantityHelp } from './editors/configuration/quantityHelp';
 import { registerSchemaHelp } from './editors/configuration/schemaHelp';
 import { registerPages } from './editors/registerPages';
 import { protectBackupFiles } from './editors/protectBackupFiles';
-import { showUnexpandedFolders } from './services/backups/unexpandedFolders';
 import { watchStoreFolders } from './services/backups/watchStoreFolders';
 import { trackMappedPaths } from './services/configuration/trackMappedPaths';
 import { warnOfUnusableFolders } from './services/configuration/warnOfUnusableFolders';
@@ -61,7 +60,6 @@ export function wire(context: ExtensionContext): RunningExtension {
     contextsView,
     createBackupsView(services.backupSets, services.entryLists, services.contexts),
     createBucketView(services.bucketView),
-    showUnexpandedFolders(services.settings, services.backupSets, services.notifier),
     createRecoveryView(services),
 
     registerConfigurationDocuments(services.liveDocuments, services.backupDocuments),

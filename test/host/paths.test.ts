@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { commands, ConfigurationTarget, workspace } from 'vscode';
@@ -10,13 +10,11 @@ import { startNatsServer, type NatsServer } from '../support/servers/natsServer'
 import { natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
-import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
 const context = 'paths';
 
 describe('paths with ~ or variables', () => {
   const temp = useTempDir();
-  const prompts = useScriptedPrompts();
   const root = workspace.workspaceFolders?.[0]?.uri.fsPath ?? '';
   /** Returns the test's folder as a path that starts with `~`, so that nothing is written to the home folder. */
   const tildePath = () => `~/${relative(homedir(), temp())}`;
@@ -35,7 +33,7 @@ describe('paths with ~ or variables', () => {
   });
   afterEach(async () => {
     await setBackupFolder(undefined);
-    for (const name of ['expanded', '${workspaceFolder}']) rmSync(join(root, name), { recursive: true, force: true });
+    rmSync(join(root, 'expanded'), { recursive: true, force: true });
   });
   after(() => server.stop());
 
@@ -70,14 +68,5 @@ describe('paths with ~ or variables', () => {
     await setBackupFolder('${env:BACKUPS}/nats');
     await assert.rejects(backUp(), /Cannot expand \$\{env:BACKUPS\} in the path .* of "jetstream.backupFolder"/);
     assert.ok(!existsSync(join(root, '${env:BACKUPS}')));
-  });
-
-  it('leave the backups of an earlier release in the Backups view, with a warning', async () => {
-    const literal = join(root, '${workspaceFolder}', 'expanded');
-    mkdirSync(literal, { recursive: true });
-    await backUp({ directory: literal });
-    await setBackupFolder('${workspaceFolder}/expanded');
-    await prompts.notification(/New backups are saved in .*expanded, but earlier ones are in .*workspaceFolder/);
-    await prompts.run('closeBackupFolder', { source: literal, path: literal });
   });
 });

@@ -30,7 +30,7 @@ export async function runBackup(invocation: Invocation, ctx: OperationContext): 
   };
   const request = {
     ...(windowSize !== undefined && { windowSize: readWindowSize(windowSize) }),
-    metricsFile: metricsFile && resolveLocalPath(metricsFile, 'write', '--metrics-file'),
+    metricsFile: metricsFile && resolveLocalPath(metricsFile, '--metrics-file'),
     context: await resolveBackupName(invocation),
     backupFolder: directory,
     streams,

@@ -14,14 +14,14 @@ import { resolveBackupName } from '../resolveConnection';
 
 export async function runDrill(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { flags, directory, streams, exclude, parallel } = invocation;
-  const reportFile = flags.report && resolveLocalPath(flags.report, 'write', '--report');
+  const reportFile = flags.report && resolveLocalPath(flags.report, '--report');
   const request: DrillRequest = {
     streams,
     exclude,
     parallel,
     source: invocation.source ?? { location: directory, context: await resolveBackupName(invocation) },
     serverVersion: flags['server-version'],
-    serverBinary: flags['server-binary'] && resolveLocalPath(flags['server-binary'], 'read', '--server-binary'),
+    serverBinary: flags['server-binary'] && resolveLocalPath(flags['server-binary'], '--server-binary'),
     releasesUrl: process.env['JETSTREAM_BACKUP_RELEASES_URL'] || undefined,
     approveDownload: (release) => approveDownload(invocation, release, ctx),
   };

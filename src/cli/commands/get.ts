@@ -45,7 +45,7 @@ export async function runGet(invocation: Invocation, ctx: OperationContext): Pro
 
 /** Returns the absolute path of `--output`, or undefined for standard output. */
 export function readOutputPath(output: string | undefined): string | undefined {
-  return output === undefined || output === '-' ? undefined : resolveLocalPath(output, 'write', '--output');
+  return output === undefined || output === '-' ? undefined : resolveLocalPath(output, '--output');
 }
 
 /** Parses the value of `--revision`. */

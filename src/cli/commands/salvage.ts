@@ -15,8 +15,7 @@ export async function runSalvage(invocation: Invocation, ctx: OperationContext):
     const text = `Cannot salvage ${source}, because it is in object storage. Download it, and specify the local folder or tar file.`;
     throw new BackupError('invalidOption', text, { option: 'source' });
   }
-  const readPath = (flag: 'store-key-file' | 'config') =>
-    flags[flag] && resolveLocalPath(flags[flag], 'read', `--${flag}`);
+  const readPath = (flag: 'store-key-file' | 'config') => flags[flag] && resolveLocalPath(flags[flag], `--${flag}`);
   const dryRun = flags['dry-run'] === true;
   const request = {
     source,

@@ -15,7 +15,7 @@ export async function runStatus(invocation: Invocation, ctx: OperationContext): 
     exclude,
     acceptResets,
     maxAgeMs: maxAge === undefined ? undefined : readDuration('max-age', maxAge),
-    metricsFile: metricsFile && resolveLocalPath(metricsFile, 'write', '--metrics-file'),
+    metricsFile: metricsFile && resolveLocalPath(metricsFile, '--metrics-file'),
     context: await resolveBackupName(invocation),
   };
   const checked = await checkStatus(request, ctx.signal);

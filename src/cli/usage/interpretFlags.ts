@@ -22,7 +22,6 @@ const commandsThatCreateLocations: readonly string[] = ['backup', 'export', 'sal
  * @throws BackupError `invalidOption`
  */
 export function interpretFlags(invocation: Invocation): Invocation {
-  if (invocation.directoryWarning !== undefined) warnOfResult(invocation, invocation.directoryWarning);
   checkLocations(invocation);
   warnOfLists(invocation);
   explainDurations(invocation);

@@ -40,20 +40,7 @@ function expandPrefix(path: string, { folder, isWorkspace }: PathBase): string {
   return resolve(value + path.slice(prefix.length));
 }
 
-/**
- * Returns the existing folder or file that a path refers to if its prefix is not expanded. Earlier releases created
- * folders that are literally named `~` or `${workspaceFolder}`.
- */
-export function findUnexpandedPath(path: string, base: PathBase): string | undefined {
-  if (base.folder === undefined || expandPrefix(path, base) === path) return undefined;
-  const literal = join(base.folder, path);
-  return existsSync(literal) ? literal : undefined;
-}
-
-/**
- * Returns a variable in the path that cannot be expanded, unless a folder with that literal name exists. Such a folder
- * holds the backups of an earlier release, and stays in use.
- */
+/** Returns a variable in the path that cannot be expanded, unless a folder with that literal name exists. */
 export function findUnsupportedVariable(path: string, base: PathBase): string | undefined {
   const expanded = expandPrefix(path, base);
   const prefixLength = expanded === path ? 0 : (prefixPattern.exec(path)?.[0].length ?? 0);
@@ -68,17 +55,11 @@ export function findUnsupportedVariable(path: string, base: PathBase): string | 
  * Converts a local path that a user wrote to an absolute path. A caller that also accepts object storage must call
  * `parseAddress` first.
  *
- * @param use For `read`, a path that exists only in its unexpanded form refers to that form, as in earlier releases.
  * @param option Name of the option, flag or setting, for the error.
  * @returns Undefined if the path needs a base folder and there is none.
  * @throws BackupError `invalidOption` if the path is a URL or has a variable that cannot be expanded.
  */
-export function resolveUserPath(
-  path: string,
-  base: PathBase,
-  use: 'read' | 'write',
-  option: string,
-): string | undefined {
+export function resolveUserPath(path: string, base: PathBase, option: string): string | undefined {
   assertNotUrl(path, option);
   const expanded = expandUserPath(path, base);
   const prefix = prefixPattern.exec(expanded)?.[0];
@@ -94,8 +75,7 @@ export function resolveUserPath(
     const message = `Cannot expand ${variable} in the path "${path}" of "${option}". Start the path with ${prefixes}, or write it without variables.`;
     throw new BackupError('invalidOption', message, { option });
   }
-  const unexpanded = use === 'read' ? findUnexpandedPath(path, base) : undefined;
-  return unexpanded === undefined || existsSync(absolute) ? absolute : unexpanded;
+  return absolute;
 }
 
 /** Rejects a URL, which would otherwise become a local folder that the user believes to be on another machine. */

@@ -1,15 +1,13 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { basename, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { formatOverview } from '../../../src/cli/usage/help';
 import { readArguments } from '../../../src/cli/readArguments';
 import { exitCodes } from '../../../src/engine';
-import { useTempDir } from '../../support/disk/tempDir';
 import { repositoryRoot } from '../../support/servers/tools';
 
 describe('readArguments', () => {
-  const temp = useTempDir();
   const invalidCases: [string[], RegExp][] = [
     [[], /must be one of: backup, restore/],
     [['constructor'], /Unknown command 'constructor'. The command must be one of/],
@@ -54,19 +52,8 @@ describe('readArguments', () => {
     assert.deepEqual([directory, source], [join(homedir(), 'x'), join(homedir(), 'y')]);
   });
 
-  it('warns about backups in a folder that is literally named ~', () => {
-    const name = basename(temp());
-    const workingFolder = process.cwd();
-    mkdirSync(temp('~', name), { recursive: true });
-    process.chdir(temp());
-    try {
-      const { directory, directoryWarning = '' } = readArguments(['backup', `--directory=~/${name}`]);
-      assert.equal(directory, join(homedir(), name));
-      assert.ok(directoryWarning.includes(`pass --directory=./~/${name} to use`), directoryWarning);
-      assert.equal(readArguments(['backup', `--directory=./~/${name}`]).directory, resolve('~', name));
-    } finally {
-      process.chdir(workingFolder);
-    }
+  it('does not expand ~ after ./', () => {
+    assert.equal(readArguments(['verify', './~/x']).source, resolve('~', 'x'));
   });
 
   it('has every exit code listed in the help text and the documentation', () => {

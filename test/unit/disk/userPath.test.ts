@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { resolveUserPath } from '../../../src/engine/disk/userPath';
 import { useTempDir } from '../../support/disk/tempDir';
 
@@ -11,8 +11,8 @@ describe('resolveUserPath', () => {
   const toFsPath = (path: string) => path.replace(/^[A-Z]:/, (drive) => drive.toLowerCase());
   const temp = (...names: string[]) => toFsPath(tempPath(...names));
   const home = toFsPath(homedir());
-  const resolveInWorkspace = (path: string, use: 'read' | 'write' = 'write') =>
-    resolveUserPath(path, { folder: temp(), isWorkspace: true }, use, 'directory');
+  const resolveInWorkspace = (path: string) =>
+    resolveUserPath(path, { folder: temp(), isWorkspace: true }, 'directory');
 
   it('expands a leading ~, ${userHome} or ${workspaceFolder}', () => {
     assert.equal(resolveInWorkspace('~'), home);
@@ -29,12 +29,12 @@ describe('resolveUserPath', () => {
 
   it('does not take the name of the workspace folder for a variable', () => {
     const base = { folder: temp('${odd}'), isWorkspace: true };
-    assert.equal(resolveUserPath('${workspaceFolder}/b', base, 'write', 'directory'), temp('${odd}', 'b'));
+    assert.equal(resolveUserPath('${workspaceFolder}/b', base, 'directory'), temp('${odd}', 'b'));
   });
 
   it('returns undefined for a path that needs a folder if none is open', () => {
     for (const path of ['b', '${workspaceFolder}/b'])
-      assert.equal(resolveUserPath(path, { folder: undefined, isWorkspace: true }, 'write', 'directory'), undefined);
+      assert.equal(resolveUserPath(path, { folder: undefined, isWorkspace: true }, 'directory'), undefined);
   });
 
   it('rejects any other variable, and names it', () => {
@@ -55,13 +55,5 @@ describe('resolveUserPath', () => {
   it('keeps using an existing folder that is named after an unsupported variable', () => {
     mkdirSync(temp('${old}'));
     assert.equal(resolveInWorkspace('${old}/new'), temp('${old}', 'new'));
-  });
-
-  it('reads from a literal folder of an earlier release, but writes to the expanded path', () => {
-    const name = basename(temp());
-    mkdirSync(temp('~', name), { recursive: true });
-    assert.equal(resolveInWorkspace(`~/${name}`, 'read'), temp('~', name));
-    assert.equal(resolveInWorkspace(`~/${name}`, 'write'), join(home, name));
-    assert.equal(resolveInWorkspace('~', 'read'), home);
   });
 });

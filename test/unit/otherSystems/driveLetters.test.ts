@@ -51,7 +51,7 @@ describe('paths that differ in case', () => {
     withRules('win32', () => {
       for (const written of ['D:\\Backups', 'D:/Backups', 'd:\\Backups']) {
         assert.equal(expandUserPath(written, workspace), 'd:\\Backups');
-        assert.equal(resolveUserPath(written, workspace, 'read', 'source'), 'd:\\Backups');
+        assert.equal(resolveUserPath(written, workspace, 'source'), 'd:\\Backups');
       }
     }),
   );

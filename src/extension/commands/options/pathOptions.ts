@@ -6,9 +6,6 @@ import { resolveRemotePath } from '../../services/storage/locationSetting';
 import { t } from '../../ui/l10n';
 import { invalidOptionError } from './readOptions';
 
-/** Options that name a folder or file to create. The other path options name one that exists. */
-const outputOptions: readonly string[] = ['directory', 'target'];
-
 /**
  * Expands the path of a local file or folder and resolves it against a workspace folder.
  *
@@ -20,7 +17,7 @@ export function resolveWorkspacePath(
   option = 'source',
   folder: WorkspaceFolder | undefined = workspace.workspaceFolders?.[0],
 ): string {
-  const resolved = resolveUserPath(path, pathBaseOf(folder), outputOptions.includes(option) ? 'write' : 'read', option);
+  const resolved = resolveUserPath(path, pathBaseOf(folder), option);
   if (resolved !== undefined) return resolved;
   throw invalidOptionError(
     option,

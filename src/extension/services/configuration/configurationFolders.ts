@@ -288,7 +288,7 @@ function readSetting(root: WorkspaceFolder | undefined): SettingEntry[] {
     if (typeof written !== 'string' || written.trim() === '')
       return createUnusableEntry(context, t('its value is not a path. Correct or remove it.'));
     try {
-      const path = resolveUserPath(written.trim(), pathBaseOf(root), 'write', folderSettingKey);
+      const path = resolveUserPath(written.trim(), pathBaseOf(root), folderSettingKey);
       return path === undefined ? [] : { name: context, context, path: resolve(path), root };
     } catch (error) {
       return { context, problem: toBackupError(error) };

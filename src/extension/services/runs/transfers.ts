@@ -221,7 +221,7 @@ export class Transfers {
     const option = directory === undefined ? 'jetstream.backupFolder' : 'directory';
     if (!traitsOf(path).isOnDisk && directory === undefined) throw createRemoteFolderError();
     if (!traitsOf(path).isOnDisk) return resolveRemotePath(path, option);
-    const resolved = resolveUserPath(path, pathBaseOf(folder), 'write', option);
+    const resolved = resolveUserPath(path, pathBaseOf(folder), option);
     if (resolved !== undefined) return resolved;
     throw new BackupError(
       'invalidOption',
