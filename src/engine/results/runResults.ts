@@ -356,12 +356,12 @@ export interface StreamRestoreResult {
   /**
    * Warnings from the restore plan for a stream that was restored, for example that a copy still has active push
    * consumers, `republish` or message schedules. For a skipped stream, a warning if it is empty although its backup has
-   * messages, if it has only a part of them, or if it lacks consumers that a restore creates last. Absent if there are none.
+   * messages. Absent if there are none.
    */
   warnings?: string[];
   /** Actions that the user must still take, such as restarting the server for an MQTT stream. Absent if there are none. */
   nextSteps?: string[];
-  /** Caveats of the result, such as the settings that a repair chose, with any steps that change it. */
+  /** Caveats of the result, such as the settings that a repair chose or what a skipped stream lacks, with any steps that change it. */
   advice?: RestoreAdvice[];
   /** The actions among `nextSteps` that a command performs. */
   steps?: NextStep[];

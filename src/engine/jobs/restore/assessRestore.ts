@@ -270,8 +270,7 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
     ...differences.flatMap((each) => toFindings('error', [`${describeDifference(stream, each)}.`])),
     ...findExpectedDifferences(result),
     ...toFindings('note', describeExpiredMessages(result)),
-    // The advice about a skipped stream has the text of its warning.
-    ...toFindings('note', outcome === 'skipped' && !result.advice ? result.warnings : [], { isPlanned: true }),
+    ...toFindings('note', outcome === 'skipped' ? result.warnings : [], { isPlanned: true }),
     ...findMergeEffects(result),
     ...(result.advice ?? []).map((each): Finding => ({
       ...each,

@@ -16,8 +16,8 @@ export interface RestoreOutline {
   lastSequences: Record<string, string>;
   /** The steps for the existing streams. They choose no action, because these streams can change at any time. */
   existingSteps: RunStep[];
-  /** The action for each existing stream, and the state for which the user has confirmed it. An outline of 0.9.0 has none. */
-  originals?: Record<string, { existing: RestoreRequest['existing']; fingerprint: string }>;
+  /** The action for each existing stream, and the state for which the user has confirmed it. */
+  originals: Record<string, { existing: RestoreRequest['existing']; fingerprint: string }>;
 }
 
 /** The steps that finish an interrupted run. */
@@ -56,7 +56,7 @@ export function omitFromOutline(outline: RestoreOutline, names: ReadonlySet<stri
     steps: withoutStreams(outline.steps, names),
     lastSequences: omit(outline.lastSequences),
     existingSteps: withoutStreams(outline.existingSteps, names),
-    originals: omit(outline.originals ?? {}),
+    originals: omit(outline.originals),
   };
 }
 
@@ -72,7 +72,7 @@ export function listRemainingSteps(
   listing: StreamListing | undefined,
   mayChoose: boolean,
 ): RemainingSteps {
-  const { existingSteps, originals = {} } = outline;
+  const { existingSteps, originals } = outline;
   const finishing = listing === undefined ? outline.steps : listFinishingSteps(outline, listing);
   const withheld = mayChoose ? [] : finishing.filter(({ existing }) => existing === 'merge');
   const live = new Map(listing?.streams.map((info) => [info.config.name, info]));

@@ -99,7 +99,10 @@ export class RunningRestores {
   }
 
   private read(): RestoreNote[] {
-    return this.storage.get<RestoreNote[]>(storageKey, []);
+    // A note that 0.9.0 stored has no originals.
+    return this.storage
+      .get<RestoreNote[]>(storageKey, [])
+      .map((note) => ({ ...note, originals: { ...note.originals } }));
   }
 
   /** Never throws, because a restore must not depend on its note. */

@@ -231,7 +231,7 @@ for (const version of natsServerVersions.slice(-2))
         assert.match(output.out, new RegExp(`BIG: The skipped stream lacks ${lacking} of the 512 messages`));
         const { out } = await tool.run(exitCode, ...restore, '--existing', 'skip', '--json');
         const { result } = JSON.parse(out) as { result: RestoreResult };
-        assert.match(String(result.streams.find(({ name }) => name === 'BIG')?.warnings), /lacks/);
+        assert.match(result.streams.find(({ name }) => name === 'BIG')?.advice?.[0]?.text ?? '', /lacks/);
         await followAdvice(output);
         assert.deepEqual(await countMessages(), complete.with(0, 512 + newer));
         assert.doesNotMatch((await tool.run(0, ...restore, '--existing', 'skip')).out, /lacks/);

@@ -122,15 +122,6 @@ describe('the steps that continue a run', () => {
     assert.equal(Object.keys(outline?.originals ?? {}).length, streams.length);
   });
 
-  it('choose no action for the existing streams in an outline of 0.9.0', () => {
-    const existingSteps = [{ ...step, existing: 'fail' as const, streams: ['ORDERS', 'DELETED'] }];
-    const streams = [{ config: { name: 'ORDERS' }, state: {} } as StreamInfo];
-    assert.deepEqual(
-      listRemainingSteps({ steps: [], lastSequences: {}, existingSteps }, { streams, missing: [], offline: [] }, true),
-      { steps: existingSteps, unverified: ['ORDERS'] },
-    );
-  });
-
   it('leave out the complete streams of a plain restore, and merge a partial one', () => {
     const plain = { ...step, existing: 'fail' as const };
     const toInfo = (name: string, lastSeq: bigint) => ({ config: { name }, state: { lastSeq } }) as StreamInfo;

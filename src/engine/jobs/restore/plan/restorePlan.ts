@@ -517,8 +517,7 @@ export function createNotRestoredResult(planned: PlannedStream): StreamRestoreRe
     differences: [],
     explained: [],
     leftBehind: 'nothing',
-    ...(planned.skipWarning !== undefined && { warnings: [planned.skipWarning] }),
-    ...planned.shortfall,
+    ...(planned.shortfall ?? (planned.skipWarning !== undefined && { warnings: [planned.skipWarning] })),
     ...(planned.error === undefined ? {} : { error: planned.error }),
   };
 }
