@@ -72,7 +72,6 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
     dryRun: flags['dry-run'],
     readBackups: () => readBackups(invocation, { signal: ctx.signal }, reader),
     existing,
-    canConfirm: (stream) => !flags.yes || confirm.includes('*') || confirm.includes(stream),
     approve,
     formatPreview: screen && ((plan, omissions) => screen.formatPlan(plan, omissions, [])),
   };

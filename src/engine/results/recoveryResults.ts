@@ -244,8 +244,6 @@ export type RepairReason =
   | 'expectedReset'
   /** The stream was created again, possibly by a restore. */
   | 'possibleLoss'
-  /** A recreated stream needs a merge that the caller has not confirmed. */
-  | 'unconfirmed'
   /** The server's MQTT streams have been used since their loss. */
   | 'mqtt'
   | 'missing'
@@ -330,7 +328,7 @@ export interface LossFigures extends Pick<OpenLoss, 'reason' | 'count'> {
 
 /** A fact that the user should know before a repair. Several streams can have the same text. */
 export interface RepairCaution {
-  kind: 'copyStore' | 'otherServer' | 'olderBackup' | 'noConsumers' | 'inPlace' | 'mayBeRepaired';
+  kind: 'copyStore' | 'otherServer' | 'olderBackup' | 'noConsumers' | 'mayBeRepaired';
   text: string;
 }
 

@@ -54,7 +54,6 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
     ...(restored?.findings ?? []),
     ...unfinished.map((advice): Finding => ({ severity: 'urgent', ...advice })),
     ...others.flatMap(findOffers).filter(({ severity }) => severity !== 'error'),
-    ...others.flatMap(findMergeInPlace),
     ...absences.map((absence): Finding => ({ severity: 'warning', ...absence })),
     ...toFindings(
       'note',
@@ -180,11 +179,6 @@ function withRepairSteps(result: StreamRestoreResult, plan: readonly StreamRepai
       : step,
   );
   return { ...result, error: { ...error, steps } };
-}
-
-function findMergeInPlace({ name: stream, action, cautions }: StreamRepair): Finding[] {
-  const caution = action === 'none' ? undefined : cautions.find(({ kind }) => kind === 'inPlace');
-  return toFindings('warning', [caution && `${stream}: ${caution.text}`], { stream, isPlanned: true });
 }
 
 /** Reports the buckets to which nothing returned, because every lost entry has a newer value or a marker. */

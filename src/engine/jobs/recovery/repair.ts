@@ -246,7 +246,7 @@ function selectRemaining(
   return plan.filter(
     ({ name, loss, reason, action }) =>
       loss !== undefined ||
-      ['unresponsive', 'unconfirmed', 'mqtt', 'mismatch'].includes(reason) ||
+      ['unresponsive', 'mqtt', 'mismatch'].includes(reason) ||
       (reason !== 'intact' && (action !== 'none' || named.includes(name)) && !repaired.has(name)),
   );
 }

@@ -32,11 +32,6 @@ type Restraint = Omit<Remedy, 'action'>;
 export interface RepairOptions extends StreamSelection {
   /** The action for a lost stream that has been used since. Default: `merge`. */
   existing?: 'merge' | 'replace' | undefined;
-  /**
-   * Returns false if the user has not confirmed the merge of a stream, and cannot be prompted. The plan then adds no merge
-   * that release 0.4.0 did not need, so that the scripts for that release keep running. Default: true for every stream.
-   */
-  canConfirm?: ((stream: string) => boolean) | undefined;
 }
 
 /** The facts from which the repairs of an account are decided. */
@@ -98,7 +93,7 @@ function explainForOtherStream({ action, why }: Remedy, isBucket: boolean): stri
 }
 
 function decideByLoss(name: string, history: StreamHistory, input: RepairInput): Decision {
-  const { catalog, live, latestLoss, existing, canConfirm } = input;
+  const { catalog, live, latestLoss, existing } = input;
   const presence = live === undefined ? findRecordedPresence(history) : findLivePresence(name, live);
   const isAvailable = presence.kind === 'used' || presence.kind === 'unused';
   const stream = { name, history, presence };
@@ -117,11 +112,6 @@ function decideByLoss(name: string, history: StreamHistory, input: RepairInput):
   if (isAvailable && history.resets.length === 0 && !hasRemedy) return { ...stream, choice, remedy: intact };
   const loss = findOpenLoss(history, presence, { now: catalog.input.now, latestLoss, live: live?.time });
   const sample = live && liveSampleOf(live, name);
-  const isUnconfirmed =
-    presence.kind === 'used' &&
-    existing !== 'replace' &&
-    info?.config['allow_msg_schedules'] === true &&
-    canConfirm?.(name) === false;
   const isExpected = loss && sample && choice.base && expectsResets(name, history) && hasSurvived(choice.base, sample);
   // A missing stream that had no messages stays lost without a record.
   const needsRecord = loss?.isUnrecorded && !isExpected && (isAvailable || choice.point?.sample.messages !== 0);
@@ -132,24 +122,18 @@ function decideByLoss(name: string, history: StreamHistory, input: RepairInput):
     unrecordedLoss: needsRecord ? { seenAt: Date.parse(loss.seenAt), reason: loss.reason } : undefined,
     remedy: chooseRemedy(presence, choice.point !== undefined, existing),
     evidence: loss && `The stream lost data: ${loss.reason}${loss.isUnrecorded ? '' : ` (as of ${loss.seenAt})`}.`,
-    restraint: isExpected
-      ? expectedPurge
-      : (findRestraint(history, presence, loss) ?? (isUnconfirmed ? unconfirmedMerge : undefined)),
+    restraint: isExpected ? expectedPurge : findRestraint(history, presence, loss),
     isFresh: Boolean(loss && sample && choice.base && hasStartedEmpty(choice.base.sample, sample)),
   };
 }
 
-const unconfirmedMerge: Restraint = {
-  reason: 'unconfirmed',
-  why: 'The stream lost data, and its merge was not confirmed.',
-};
 const expectedPurge: Restraint = { reason: 'expectedReset', why: 'It was purged, which its backups expect.' };
 
 /** Returns the repair of a fresh stream that raises no alarm, if it has lost a backlog or durable consumers. */
 function decideFreshStart(
   stream: Pick<Decision, 'name' | 'history' | 'presence'>,
   { point, isCertain, seenAt }: FreshStart,
-  { lostConsumers, existing, canConfirm }: RepairInput,
+  { lostConsumers, existing }: RepairInput,
 ): Decision | undefined {
   const { name, history, presence } = stream;
   const consumers = lostConsumers?.get(name) ?? [];
@@ -163,13 +147,10 @@ function decideFreshStart(
     const why = `It was created again. Unless that was a restore or was intended, it has lost ${lost}.${backlog > 0 ? ' After a restore, a repair would repeat finished jobs.' : ''}`;
     return { ...decision, restraint: { reason: 'possibleLoss', why } };
   }
-  const evidence = `It was created again, and has lost ${lost}.`;
-  const isUnconfirmed = remedy.action === 'merge' && canConfirm?.(name) === false;
   return {
     ...decision,
-    evidence,
+    evidence: `It was created again, and has lost ${lost}.`,
     unrecordedLoss: backlog > 0 ? { seenAt, reason: `it was created again without ${lost}` } : undefined,
-    restraint: isUnconfirmed ? { reason: 'unconfirmed', why: evidence } : undefined,
   };
 }
 

@@ -15,7 +15,6 @@ import { mirrorAndSourcesOf, originStreamNamesOf } from '../../config/names/orig
 import { compareNames } from '../../nats/api/jetstreamApi';
 import type { RepairAction, RepairCaution, StreamRepair } from '../../results/recoveryResults';
 import { mapYielding } from '../../util/async/eventLoopYielder';
-import { bucketOf } from '../../util/bucketNames';
 import { isStreamSelected } from '../../util/streamSelection';
 import { decideMqttRepair, isMqttStream } from './decideMqttRepair';
 import { decideRepair, type Decision, type Remedy, type RepairInput, type RepairOptions } from './decideRepair';
@@ -113,7 +112,7 @@ function toRecords(decisions: readonly Decision[], { streams, time }: LiveAccoun
 function toStreamRepair(
   decision: Decision,
   isNamed: boolean,
-  { catalog, live, canConfirm, mismatches }: RepairInput,
+  { catalog, live, mismatches }: RepairInput,
 ): StreamRepair {
   const { name, history, presence, choice, remedy, restraint, loss, isFresh, overlap } = decision;
   const info = live?.streams.get(name);
@@ -121,9 +120,7 @@ function toStreamRepair(
   const foreignSet = mismatch?.isOtherDomain ? undefined : describeForeignSet(choice.base?.set, live?.deployment);
   const isHeldBack = restraint !== undefined && !isNamed;
   const advice = isHeldBack && remedy.action !== 'none' ? 'It is repaired only if you select it by name.' : remedy.why;
-  const isConfirmable = canConfirm?.(name) ?? true;
-  const isInPlace = isFresh && remedy.action === 'merge' && bucketOf(name)?.kind === 'kv' && !isConfirmable;
-  const isMerging = remedy.action !== 'none' && isConfirmable;
+  const isMerging = remedy.action !== 'none';
   const kept =
     remedy.action !== 'replace' && !isMqttStream(name)
       ? listKeptPoints(catalog, history, choice, live?.deployment)
@@ -167,16 +164,9 @@ function toStreamRepair(
     ...(overlap && { overlap }),
     ...(isFresh && { isRecreated: true }),
     ...(isMerging && kept.length > 0 && { keptBackups: kept.map(toVerifiedBackup) }),
-    cautions: isInPlace
-      ? [...cautions, { kind: 'inPlace', text: describeMergeInPlace('its merge was not confirmed') }]
-      : cautions,
+    cautions,
     offers: isMerging ? offers : [...kept.map(toKeptOffer), ...offers],
   };
-}
-
-/** Returns the warning for a fresh KV bucket that is not merged like a stream. `reason` continues "because". */
-export function describeMergeInPlace(reason: string): string {
-  return `The recreated bucket gets its keys back without their history, and with lower revisions, because ${reason}.`;
 }
 
 const filledFirst: Remedy & Pick<StreamRepair, 'actionIfNamed'> = {

@@ -72,7 +72,6 @@ export function createRepairCommand(
         overrides: readOverrides(raw),
         readBackups: () => backupSets.readForRestore(context),
         existing,
-        canConfirm: (stream) => readBooleanOption(raw, 'dryRun', false) || isMergeConfirmed(stream),
         approve: ({ toConfirm, merged }) =>
           requireConfirmation(
             toConfirm.filter((name) => !(merged.includes(name) ? isMergeConfirmed(name) : confirmed.includes(name))),

@@ -5,11 +5,7 @@ import { RecordedOperation } from '../../../../src/engine/jobs/journal/recordedO
 import { markInEarlierRuns, RecordedRun } from '../../../../src/engine/jobs/journal/recordedRun';
 import { findUnreachedStreams } from '../../../../src/engine/jobs/recovery/interrupted/findUnreachedStreams';
 import { warnOfFinishedStreams } from '../../../../src/engine/jobs/recovery/interrupted/warnOfFinishedStreams';
-import {
-  listFinishingSteps,
-  listRemainingSteps,
-  outlineRestore,
-} from '../../../../src/engine/jobs/restore/restoreOutline';
+import { listFinishingSteps, outlineRestore } from '../../../../src/engine/jobs/restore/restoreOutline';
 import { listRunSteps } from '../../../../src/engine/jobs/restore/plan/listRunSteps';
 import type { PlannedStream, RestorePlan, RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { StreamInfo } from '../../../../src/engine/model';

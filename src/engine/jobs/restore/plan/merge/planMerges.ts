@@ -8,7 +8,6 @@ import type { ArchiveSummary, Bucket, ConsumerSnapshot, StreamConfig, StreamInfo
 import { stepsFieldOf } from '../../../../nextStep';
 import { joinFirstNames } from '../../../../util/text/format';
 import { findMergeObstacle } from '../../../repairPlan/findMergeObstacle';
-import { describeMergeInPlace } from '../../../repairPlan/planRepair';
 import type { OperationContext } from '../../../run/operationContext';
 import { canStopIntake } from '../../../safety/intakeWarnings';
 import { statisticsOfState } from '../../../sets/verify/archiveStatistics';
@@ -91,13 +90,12 @@ async function planMerge(
   const { repairs, liveBackup } = planning.request;
   const bucket = findBucket(live.config);
   if (bucket === undefined || liveBackup !== undefined) return await planStream(source, live, planning, ctx);
-  const { isRecreated, cautions = [] } = repairs?.get(source.name) ?? {};
-  if (bucket.kind !== 'kv' || !isRecreated || cautions.some(({ kind }) => kind === 'inPlace'))
+  if (bucket.kind !== 'kv' || !repairs?.get(source.name)?.isRecreated)
     return await planBucket(source, live, bucket, planning, ctx);
   return await planStream(source, live, planning, ctx).catch(async (thrown: unknown) => {
     const { code, message } = toBackupError(thrown);
     if (code !== 'notSupported' && code !== 'limitExceeded') throw thrown;
-    const text = `${describeMergeInPlace('it cannot be merged like a stream')} ${message}`;
+    const text = `The recreated bucket gets its keys back without their history, and with lower revisions, because it cannot be merged like a stream. ${message}`;
     return withAdvice(await planBucket(source, live, bucket, planning, ctx), { text });
   });
 }
