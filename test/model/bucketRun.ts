@@ -2,10 +2,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { headers } from 'nats';
 import { inParallel } from '../../src/engine/util/async/inParallel';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../support/engine/engineRun';
+import { SeededRandom } from '../support/mutation/seededRandom';
 import type { NatsServer } from '../support/servers/natsServer';
 import type { ModelReport } from './modelRun';
 import { PlainClient } from './plainClient';
-import { Random } from './random';
 import { readObservedStream } from './observedStream';
 
 export interface BusyBucketOptions {
@@ -21,15 +21,15 @@ export interface BusyBucketOptions {
  * revisions that were written, and be at least as new as when the backup started.
  */
 export async function runBusyBucket({ seed, origin, target, folder }: BusyBucketOptions): Promise<ModelReport> {
-  const random = new Random(seed);
+  const random = new SeededRandom(seed);
   const stream = `KV_B${seed}`;
   const prefix = `$KV.B${seed}`;
   const workload = {
     keys: random.between(3000, 12_000),
-    hotKeys: random.pick(1, 10, 50),
-    history: random.pick(1, 1, 1, 2, 5),
-    rollupPercent: random.pick(0, 0, 50),
-    writeIntervalMs: random.pick(0, 1, 5),
+    hotKeys: random.pick([1, 10, 50]),
+    history: random.pick([1, 1, 1, 2, 5]),
+    rollupChance: random.pick([0, 0, 0.5]),
+    writeIntervalMs: random.pick([0, 1, 5]),
   };
   const client = await PlainClient.connect(origin.url);
   const targetClient = await PlainClient.connect(target.url);
@@ -59,7 +59,7 @@ export async function runBusyBucket({ seed, origin, target, folder }: BusyBucket
     let isRunning = true;
     const rewriteHotKeys = async () => {
       while (isRunning) {
-        await put(random.between(0, workload.hotKeys - 1), random.chancePercent(workload.rollupPercent));
+        await put(random.between(0, workload.hotKeys - 1), random.chance(workload.rollupChance));
         if (workload.writeIntervalMs > 0) await delay(workload.writeIntervalMs);
       }
     };

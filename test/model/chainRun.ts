@@ -5,6 +5,7 @@ import { removeIdleArchives } from '../../src/engine/jobs/source/fetchArchives';
 import { minorVersionOf } from '../../src/engine/util/serverVersion';
 import { deletedSetDirectories, runPrune } from '../support/engine/catalogRun';
 import { plainSettings, restoreRequest, runRestore } from '../support/engine/engineRun';
+import { SeededRandom } from '../support/mutation/seededRandom';
 import type { NatsServer } from '../support/servers/natsServer';
 import { deleteStream } from '../support/streams/sampleStreams';
 import { createLedger } from './ledger';
@@ -18,7 +19,6 @@ import {
   type ModelStream,
 } from './modelRun';
 import { PlainClient } from './plainClient';
-import { Random } from './random';
 import { randomFilter } from './randomFilter';
 import type { StreamBackupStates } from './streamBackupStates';
 
@@ -30,7 +30,7 @@ type Sets = Map<string, Map<string, StreamBackupStates>>;
  * restore point, and compares it with the stream at the time of its backup.
  */
 export async function runChainModel({ seed, origin, targets, quiet }: ModelRunOptions): Promise<ModelReport> {
-  const random = new Random(seed);
+  const random = new SeededRandom(seed);
   const folder = mkdtempSync(join(tmpdir(), 'jetstream-model-'));
   const client = await PlainClient.connect(origin.url);
   const report = { steps: 0, backups: 0, increments: 0, live: 0, restores: 0, refused: 0, accepted: [], faults: [] };
@@ -47,25 +47,25 @@ export async function runChainModel({ seed, origin, targets, quiet }: ModelRunOp
     });
     for (const stream of streams) await applyRandomOperations(stream, random.between(5, 15), report);
     for (let round = random.between(4, 8); round > 0; round -= 1) {
-      const inUse = !quiet && random.chancePercent(30);
+      const inUse = !quiet && random.chance(0.3);
       const { backedUp, directory } = await backUp(origin, streams, folder, inUse, report, chainOptions);
       if (directory !== undefined) sets.set(directory, backedUp);
       for (const stream of streams) {
         const { increment, fullBecause } = backedUp.get(stream.stream)?.result ?? {};
         stream.history.push(`saved in ${directory}: ${increment ? `${increment.messages} new` : fullBecause}`);
         if (increment !== undefined) report.increments += 1;
-        if (random.chancePercent(4)) await recreate(stream, origin);
-        else if (random.chancePercent(12)) await rewind(stream, origin, sets, random.pickFrom([...sets.keys()]));
-        await applyRandomOperations(stream, random.pick(0, 1, 2, 4, 8), report);
+        if (random.chance(0.04)) await recreate(stream, origin);
+        else if (random.chance(0.12)) await rewind(stream, origin, sets, random.pickFrom([...sets.keys()]));
+        await applyRandomOperations(stream, random.pick([0, 1, 2, 4, 8]), report);
       }
-      if (!random.chancePercent(25)) continue;
+      if (!random.chance(0.25)) continue;
       const pruned = await runPrune(folder, { keepLast: random.between(1, 3) });
       for (const set of deletedSetDirectories(pruned)) sets.delete(set);
     }
     for (const [directory, backedUp] of sets) {
       const [sameVersion = origin, other = sameVersion] = targets;
-      const target = random.chancePercent(25) ? other : sameVersion;
-      const filter = random.chancePercent(15) ? randomFilter(random, [...backedUp.values()]) : undefined;
+      const target = random.chance(0.25) ? other : sameVersion;
+      const filter = random.chance(0.15) ? randomFilter(random, [...backedUp.values()]) : undefined;
       await restoreAndCompare({ target, origin, directory, filter }, backedUp, streams, report);
     }
     for (const { stream } of streams) await client.sendRequest(`STREAM.DELETE.${stream}`);

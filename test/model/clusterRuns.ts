@@ -16,12 +16,12 @@ import {
   runRestore,
 } from '../support/engine/engineRun';
 import { eventually } from '../support/eventually';
+import { SeededRandom } from '../support/mutation/seededRandom';
 import type { NatsServer } from '../support/servers/natsServer';
 import { createLedger } from './ledger';
 import type { ModelReport } from './modelRun';
 import { applyRandomMessageChange, type OperationTarget } from './operations';
 import { PlainClient } from './plainClient';
-import { Random } from './random';
 import { randomLimits } from './randomConfigs';
 import { readObservedStream, type ObservedStream } from './observedStream';
 
@@ -48,8 +48,8 @@ export async function runBackupWithOfflineConsumer(run: ClusterRunOptions): Prom
   return await withClusterStream(run, async ({ stream, place: deployment, client, random, history }) => {
     const server = await addR1Consumer(deployment.url, stream);
     const before = await readObservedStream(client, stream);
-    const isGraceful = random.chancePercent(50);
-    const data = random.chancePercent(70);
+    const isGraceful = random.chance(0.5);
+    const data = random.chance(0.7);
     history.push(`${isGraceful ? 'stop' : 'kill'} the server of ${r1ConsumerName}`, `back up with data: ${data}`);
     await deployment.takeDown(server, isGraceful);
     await findLeader(deployment.url, stream);
@@ -115,7 +115,7 @@ async function withClusterStream(
   { seed, target: { version } }: ClusterRunOptions,
   check: (stream: ClusterStream) => Promise<string[]>,
 ): Promise<ModelReport> {
-  const random = new Random(seed);
+  const random = new SeededRandom(seed);
   const stream = `C${seed}`;
   const deployment = await Deployment.start({ version, clustered: true });
   let client: PlainClient | undefined;

@@ -5,6 +5,7 @@ import { inspect } from 'node:util';
 import { textOfWarning } from '../../src/engine/jobs/run/planNotes';
 import type { BackupRequest } from '../../src/engine';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../support/engine/engineRun';
+import { SeededRandom } from '../support/mutation/seededRandom';
 import type { NatsServer } from '../support/servers/natsServer';
 import { hasArchiveV2 } from '../support/servers/tools';
 import { findRestoreDifferences, checkModelBackup, checkModelRestore } from './checkResults';
@@ -13,7 +14,6 @@ import { createLedger } from './ledger';
 import type { DifferenceContext } from './matchDifferences';
 import { applyRandomOperation, type OperationTarget } from './operations';
 import { PlainClient } from './plainClient';
-import { Random } from './random';
 import { randomStreamConfig } from './randomConfigs';
 import { applyModelFilter, randomFilter, type ModelFilter } from './randomFilter';
 import { readObservedStream, type ObservedStream } from './observedStream';
@@ -63,14 +63,14 @@ export interface ModelStream extends OperationTarget {
  * compares them, once completely and once with a random filter.
  */
 export async function runModel({ seed, origin, targets, quiet }: ModelRunOptions): Promise<ModelReport> {
-  const random = new Random(seed);
+  const random = new SeededRandom(seed);
   const folder = mkdtempSync(join(tmpdir(), 'jetstream-model-'));
   const client = await PlainClient.connect(origin.url);
   const report: ModelReport = { steps: 0, backups: 0, live: 0, restores: 0, refused: 0, accepted: [], faults: [] };
   try {
     const streams = await createStreams(client, random, `M${seed}`, minorVersionOf(origin.version));
     for (const stream of streams) await applyRandomOperations(stream, random.between(5, 40), report);
-    const { backedUp, directory } = await backUp(origin, streams, folder, !quiet && random.chancePercent(40), report);
+    const { backedUp, directory } = await backUp(origin, streams, folder, !quiet && random.chance(0.4), report);
     for (const target of targets) {
       for (const filter of [undefined, randomFilter(random, [...backedUp.values()])])
         await restoreAndCompare({ target, origin, directory, filter }, backedUp, streams, report);
@@ -85,7 +85,7 @@ export async function runModel({ seed, origin, targets, quiet }: ModelRunOptions
 
 export async function createStreams(
   client: PlainClient,
-  random: Random,
+  random: SeededRandom,
   prefix: string,
   minor: number,
   overrides: object = {},
@@ -97,7 +97,7 @@ export async function createStreams(
     const { error } = await client.sendRequest(`STREAM.CREATE.${stream}`, config);
     if (error !== undefined) continue;
     // Give each stream its own generator, so that concurrent changes are reproducible from the seed.
-    const streamRandom = new Random(random.between(1, 2 ** 31));
+    const streamRandom = new SeededRandom(random.between(1, 2 ** 31));
     const ttl = 'allow_msg_ttl' in config;
     const history = [`make ${JSON.stringify(config)}`];
     streams.push({

@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { SeededRandom } from '../support/mutation/seededRandom';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { intermediateServerVersions, natsServerVersions } from '../support/servers/tools';
 import type { HazardKind } from '../soak/scenario';
@@ -9,7 +10,6 @@ import { runChainModel } from './chainRun';
 import { runReplaceDuringElection, runBackupWithOfflineConsumer } from './clusterRuns';
 import { LimitationTally } from './limitationTally';
 import { runModel, type ModelFailure, type ModelReport } from './modelRun';
-import { Random } from './random';
 
 export interface ModelSuiteOptions {
   /** Seed of the first run. It is incremented for each further run. */
@@ -113,7 +113,7 @@ async function runHazard(servers: ServerPool, version: string, seed: number, haz
  * every pair of versions.
  */
 function pickTargetVersions(seed: number, version: string): string[] {
-  const other = new Random(seed).pickFrom(allVersions.filter((each) => each !== version));
+  const other = new SeededRandom(seed).pickFrom(allVersions.filter((each) => each !== version));
   return [version, ...(other === undefined ? [] : [other])];
 }
 

@@ -1,15 +1,15 @@
 import { headers, type MsgHdrs } from 'nats';
+import type { SeededRandom } from '../support/mutation/seededRandom';
 import { recordDelivery, type Ledger } from './ledger';
 import { withoutServerMetadata } from './observedStream';
 import type { PlainClient } from './plainClient';
-import type { Random } from './random';
 import { randomConsumerConfig, randomLimits, subjectSuffixes } from './randomConfigs';
 
 /** A stream to which random operations are applied. */
 export interface OperationTarget {
   readonly stream: string;
   readonly client: PlainClient;
-  readonly random: Random;
+  readonly random: SeededRandom;
   /** Minor version of the server, as in 2.minor. */
   readonly minor: number;
   /** Whether the stream allows per-message TTLs. */
@@ -24,28 +24,28 @@ type Operation = (subject: OperationTarget) => Promise<string>;
 
 /** Applies a random operation to a stream, and returns a description for debugging a failed run. */
 export async function applyRandomOperation(subject: OperationTarget): Promise<string> {
-  const operation = subject.random.pick<Operation>(
+  const operation = subject.random.pick<Operation>([
     ...[publish, publish, publish, publish, publish, publish],
     ...[consumeMessages, consumeMessages, consumeMessages, consumeMessages],
     ...[createConsumer, createConsumer, deleteMessage, deleteMessage],
     ...[purge, changeLimits, deleteConsumer],
-  );
+  ]);
   return await operation(subject);
 }
 
 /** Publishes, deletes or purges messages at random, and returns a description of the change. */
 export async function applyRandomMessageChange(subject: OperationTarget): Promise<string> {
-  return await subject.random.pick<Operation>(publish, publish, publish, publish, deleteMessage, purge)(subject);
+  return await subject.random.pick<Operation>([publish, publish, publish, publish, deleteMessage, purge])(subject);
 }
 
 const publish: Operation = async ({ client, random, stream, ttl, ledger }) => {
-  const count = random.pick(1, 3, 10, 30);
-  const allowsLargeBodies = random.chancePercent(5);
+  const count = random.pick([1, 3, 10, 30]);
+  const allowsLargeBodies = random.chance(0.05);
   const messages = Array.from({ length: count }, async () => {
     const subject = `${stream}.${random.pickFrom(subjectSuffixes)}`;
-    const size = random.pick(0, 5, random.between(1, 300), allowsLargeBodies ? 100_000 : 20);
+    const size = random.pick([0, 5, random.between(1, 300), allowsLargeBodies ? 100_000 : 20]);
     // Use either compressible text or incompressible random bytes as the body.
-    const body = random.chancePercent(50) ? Buffer.alloc(size, 'text') : random.bytes(Math.min(size, 2_000));
+    const body = random.chance(0.5) ? Buffer.alloc(size, 'text') : random.bytes(Math.min(size, 2_000));
     const response = await client.publish(subject, body, randomHeaders(random, ttl));
     if (response.seq && !response.duplicate) ledger.published.set(response.seq, Buffer.from(body).toString('base64'));
     return response;
@@ -56,14 +56,14 @@ const publish: Operation = async ({ client, random, stream, ttl, ledger }) => {
   return `publish ${count} up to sequence ${last}${describeRejection(firstRejection)}`;
 };
 
-function randomHeaders(random: Random, ttl: boolean): MsgHdrs | undefined {
-  if (random.chancePercent(40)) return undefined;
+function randomHeaders(random: SeededRandom, ttl: boolean): MsgHdrs | undefined {
+  if (random.chance(0.4)) return undefined;
   const result = headers();
-  if (random.chancePercent(50)) result.append('Kind', random.pick('one', '', 'ünï'));
-  if (random.chancePercent(30)) result.append('Kind', 'two');
-  if (random.chancePercent(30)) result.set('Nats-Msg-Id', `id-${random.between(1, 200)}`);
-  if (ttl && random.chancePercent(20)) result.set('Nats-TTL', random.pick('1h', '1h', '2s', 'never'));
-  if (random.chancePercent(3)) result.set('Nats-Rollup', 'sub');
+  if (random.chance(0.5)) result.append('Kind', random.pick(['one', '', 'ünï']));
+  if (random.chance(0.3)) result.append('Kind', 'two');
+  if (random.chance(0.3)) result.set('Nats-Msg-Id', `id-${random.between(1, 200)}`);
+  if (ttl && random.chance(0.2)) result.set('Nats-TTL', random.pick(['1h', '1h', '2s', 'never']));
+  if (random.chance(0.03)) result.set('Nats-Rollup', 'sub');
   return result;
 }
 
@@ -71,8 +71,8 @@ const deleteMessage: Operation = async ({ client, random, stream, ledger }) => {
   const { state } = await client.requestOrThrow<{ state: { first_seq: number; last_seq: number } }>(
     `STREAM.INFO.${stream}`,
   );
-  const seq = random.pick(state.first_seq, state.last_seq, random.between(state.first_seq, state.last_seq));
-  const no_erase = random.chancePercent(50);
+  const seq = random.pick([state.first_seq, state.last_seq, random.between(state.first_seq, state.last_seq)]);
+  const no_erase = random.chance(0.5);
   const { error } = await client.sendRequest(`STREAM.MSG.DELETE.${stream}`, { seq, no_erase });
   if (error === undefined) ledger.deleted.add(seq);
   return `${no_erase ? 'delete' : 'erase'} message ${seq}${describeRejection(error)}`;
@@ -85,7 +85,7 @@ const purge: Operation = async ({ client, random, stream, consumers, ledger }) =
   const filter = { filter: `${stream}.${random.pickFrom(subjectSuffixes)}` };
   const keep = { keep: random.between(1, 10) };
   const seq = { seq: random.between(state.first_seq, state.last_seq + 1) };
-  const request = random.pick<object>({}, filter, keep, seq, { ...filter, ...keep }, { ...filter, ...seq });
+  const request = random.pick<object>([{}, filter, keep, seq, { ...filter, ...keep }, { ...filter, ...seq }]);
   const { error } = await client.sendRequest(`STREAM.PURGE.${stream}`, request);
   if (error === undefined && 'filter' in request) for (const name of consumers) ledger.purgedBySubject.add(name);
   return `purge ${JSON.stringify(request)}${describeRejection(error)}`;
@@ -142,7 +142,7 @@ const consumeMessages: Operation = async ({ client, random, stream, consumers, l
     const answer =
       found.config['ack_policy'] === 'none'
         ? ''
-        : random.pick('+ACK', '+ACK', '+ACK', '-NAK', '-NAK {"delay":3600000000000}', '+TERM', '+WPI', '');
+        : random.pick(['+ACK', '+ACK', '+ACK', '-NAK', '-NAK {"delay":3600000000000}', '+TERM', '+WPI', '']);
     // The reply subject ends with the stream sequence, the consumer sequence, the time and the pending count.
     const streamSequence = Number(message.reply?.split('.').at(-4));
     recordDelivery(ledger, found, streamSequence, answer);

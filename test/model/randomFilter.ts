@@ -1,7 +1,7 @@
 import type { MessageFilter } from '../../src/engine/model';
 import { parseTimeToNanoseconds } from '../../src/engine/util/serverTime';
+import type { SeededRandom } from '../support/mutation/seededRandom';
 import type { ObservedMessage, ObservedStream } from './observedStream';
-import type { Random } from './random';
 import type { StreamBackupStates } from './streamBackupStates';
 
 /** A restore filter, with an independent implementation of the same condition. */
@@ -20,13 +20,13 @@ const subjectConditions: readonly [subjects: string[], pattern: RegExp][] = [
 ];
 
 /** Returns a filter by subject, by the sequence or time of one of the backed-up messages, or by both. */
-export function randomFilter(random: Random, backups: readonly StreamBackupStates[]): ModelFilter {
+export function randomFilter(random: SeededRandom, backups: readonly StreamBackupStates[]): ModelFilter {
   const last = random.pickFrom(backups.flatMap(({ before }) => [...before.messages.values()]));
-  const kind = last === undefined ? 'none' : random.pick('none', 'seq', 'time');
+  const kind = last === undefined ? 'none' : random.pick(['none', 'seq', 'time']);
   const { seq = 0, time = '' } = last ?? {};
   const until = { none: undefined, seq: { seq: BigInt(seq) }, time: { time } }[kind];
   const [subjects, pattern] =
-    (kind === 'none' || random.chancePercent(40) ? random.pickFrom(subjectConditions) : undefined) ?? [];
+    (kind === 'none' || random.chance(0.4) ? random.pickFrom(subjectConditions) : undefined) ?? [];
   const isEarlyEnough = (message: ObservedMessage) =>
     kind === 'time'
       ? parseTimeToNanoseconds(message.time) <= parseTimeToNanoseconds(time)

@@ -1,6 +1,6 @@
+import { SeededRandom } from '../support/mutation/seededRandom';
 import { buildLimitedAccountConfig, createReservedAccount } from '../support/servers/limitedAccounts';
 import { natsServerVersions } from '../support/servers/tools';
-import { Random } from './random';
 import {
   generatePlainScenario,
   serverKinds,
@@ -26,7 +26,7 @@ export function parseServerKinds(value: string | undefined): readonly ServerKind
 
 /** Generates a restore, replace or merge of one stream on a production server. */
 export function generateProductionScenario(seed: number, kinds: readonly ServerKind[]): Scenario {
-  const random = new Random(seed);
+  const random = new SeededRandom(seed);
   const server = kinds[seed % kinds.length]!;
   const plain = generatePlainScenario(seed, random);
   const clustered = server.endsWith('-cluster') || plain.clustered;

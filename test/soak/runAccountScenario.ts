@@ -13,6 +13,7 @@ import { assertReceived } from '../support/application/ledger';
 import { readPayloads } from '../support/engine/replaceRun';
 import { buildToolEnv, startTool } from '../support/engine/useTool';
 import { eventually } from '../support/eventually';
+import { SeededRandom } from '../support/mutation/seededRandom';
 import { startRelay, type Relay } from '../support/servers/network/relay';
 import { natsServerVersions } from '../support/servers/tools';
 import { deleteStream, withClient } from '../support/streams/sampleStreams';
@@ -20,14 +21,13 @@ import { Aftermath } from './aftermath';
 import { Deployment } from './deployment';
 import { workerConfig } from './fill';
 import type { Finding } from './finding';
-import { Random } from './random';
 import { context } from './run';
 import type { ScenarioOutcome } from './runScenario';
 import { generatePlainScenario, totalPayloadBytes, type PlannedStream, type Scenario } from './scenario';
 
 /** Generates a repair or a replace of several streams above 256 KiB, which is usually killed or canceled. */
 export function generateAccountScenario(seed: number): Scenario {
-  const random = new Random(seed);
+  const random = new SeededRandom(seed);
   const plain = generatePlainScenario(seed, random);
   const clustered = random.chance(0.6);
   const streams = Array.from({ length: random.between(3, 5) }, (_, index): PlannedStream => ({
@@ -82,7 +82,7 @@ class AccountRunner {
   };
   private readonly apps = new Map<string, DeclaringApplication>();
   private readonly backedUp = new Map<string, string[]>();
-  private readonly random: Random;
+  private readonly random: SeededRandom;
   private readonly isRepair: boolean;
 
   constructor(
@@ -90,7 +90,7 @@ class AccountRunner {
     private readonly url: string,
     private readonly relay: Relay,
   ) {
-    this.random = new Random(~scenario.seed);
+    this.random = new SeededRandom(~scenario.seed);
     this.isRepair = scenario.operation === 'account repair';
   }
 

@@ -1,7 +1,7 @@
 import { serverRules } from '../../src/engine/nats/api/serverRules';
 import { habits, type Habit } from '../support/application/declaringApplication';
+import { SeededRandom } from '../support/mutation/seededRandom';
 import { natsServerVersions } from '../support/servers/tools';
-import { Random } from './random';
 
 /** Fault kinds that can be injected into any soak scenario, including `nothing` for a run without a fault. */
 const commonFaults = [
@@ -135,7 +135,7 @@ export function generateScenario(
   forcesIncrements = false,
   forcedOperation?: 'merge' | 'followed merge' | 'consumer restore',
 ): Scenario {
-  const random = new Random(seed);
+  const random = new SeededRandom(seed);
   const scenario = {
     ...generateWithHazard(seed, random, forcedHazard),
     incremental: random.chance(0.3) || forcesIncrements,
@@ -147,7 +147,7 @@ export function generateScenario(
   return random.chance(0.17) && scenario.hazard === undefined ? withMerge(scenario, random) : scenario;
 }
 
-export function withMerge(scenario: Scenario, random: Random, forcesFollowers = false): Scenario {
+export function withMerge(scenario: Scenario, random: SeededRandom, forcesFollowers = false): Scenario {
   const { clustered, incremental } = scenario;
   const loss = random.pick(['purge', 'wipe'] as const);
   const stream: PlannedStream = {
@@ -187,7 +187,7 @@ export function withMerge(scenario: Scenario, random: Random, forcesFollowers = 
   };
 }
 
-function withConsumerRestore(scenario: Scenario, random: Random): Scenario {
+function withConsumerRestore(scenario: Scenario, random: SeededRandom): Scenario {
   const clustered = random.chance(0.5);
   const kinds = [...singleRunFaults, ...(clustered ? clusterFaults : [])];
   const faults = scenario.faults.map((fault): PlannedFault => {
@@ -211,7 +211,7 @@ function withConsumerRestore(scenario: Scenario, random: Random): Scenario {
   };
 }
 
-function generateWithHazard(seed: number, random: Random, forcedHazard: HazardKind | undefined): Scenario {
+function generateWithHazard(seed: number, random: SeededRandom, forcedHazard: HazardKind | undefined): Scenario {
   const scenario = generatePlainScenario(seed, random);
   const hasHazard = random.chance(0.3);
   const randomHazard = random.pick(hazardKinds);
@@ -226,7 +226,7 @@ function generateWithHazard(seed: number, random: Random, forcedHazard: HazardKi
   };
 }
 
-function withBusyBucket(scenario: Scenario, random: Random): Scenario {
+function withBusyBucket(scenario: Scenario, random: SeededRandom): Scenario {
   const bucket: PlannedStream = {
     name: 'S0',
     kind: 'busy bucket',
@@ -248,7 +248,7 @@ function withBusyBucket(scenario: Scenario, random: Random): Scenario {
   };
 }
 
-function withOutage(scenario: Scenario, kind: HazardKind, random: Random): Scenario {
+function withOutage(scenario: Scenario, kind: HazardKind, random: SeededRandom): Scenario {
   const streams = scenario.streams
     .slice(0, 2)
     .map((stream): PlannedStream => ({ ...stream, kind: 'plain', replicas: 3 }));
@@ -269,7 +269,7 @@ function withOutage(scenario: Scenario, kind: HazardKind, random: Random): Scena
   };
 }
 
-export function generatePlainScenario(seed: number, random: Random): Scenario {
+export function generatePlainScenario(seed: number, random: SeededRandom): Scenario {
   const clustered = random.chance(0.25);
   const verb = random.pick(['backup', 'restore'] as const);
   const faultKinds = [
@@ -301,7 +301,7 @@ export function generatePlainScenario(seed: number, random: Random): Scenario {
   };
 }
 
-function generateStream(random: Random, index: number, clustered: boolean): PlannedStream {
+function generateStream(random: SeededRandom, index: number, clustered: boolean): PlannedStream {
   const large = random.chance(0.2);
   return {
     name: `S${index}`,

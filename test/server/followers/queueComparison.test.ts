@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, RetentionPolicy, type NatsConnection } from 'nats';
-import { Random } from '../../soak/random';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
+import { SeededRandom } from '../../support/mutation/seededRandom';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { startRelay } from '../../support/servers/network/relay';
 import { connectTestClient } from '../../support/servers/testClient';
@@ -13,7 +13,7 @@ const subjects = ['a.x', 'a.y', 'b.x', 'b.y', 'c.z'];
 /** A queue with random messages and filters, and a model of the messages that its consumers have yet to receive. */
 class RandomQueue {
   readonly name: string;
-  readonly random: Random;
+  readonly random: SeededRandom;
   private filters: string[] = [];
   private readonly undelivered = new Map<string, Set<number>>();
 
@@ -22,7 +22,7 @@ class RandomQueue {
     seed: number,
   ) {
     this.name = `Q${seed}`;
-    this.random = new Random(seed);
+    this.random = new SeededRandom(seed);
   }
 
   async create() {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamBackupResult } from '../../../src/engine';
-import { Random } from '../../soak/random';
 import { useChain } from '../../support/engine/useChain';
+import { SeededRandom } from '../../support/mutation/seededRandom';
 import { eachCluster } from '../../support/servers/cluster';
 import { eachServer } from '../../support/servers/eachServer';
 
@@ -97,7 +97,7 @@ eachServer('eight incremental backups', (server) => {
     'the newest third': () => range(510, 1020),
     'the oldest third': (run) => range(510, 510 * (run % 3)),
     'a random third': (run) => {
-      const random = new Random(run + 1);
+      const random = new SeededRandom(run + 1);
       const keys = new Set<number>();
       while (keys.size < 510) keys.add(random.between(0, 1529));
       return [...keys];

@@ -17,7 +17,7 @@ import { assessSalvage, verifyBackup, type SalvageResult } from '../../../src/en
 import { encodeConsumerState } from '../../../src/engine/archive/v1/consumerStateFile';
 import { runDrill } from '../../support/engine/drillRun';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
-import { SeededRandom } from '../../support/mutation/seededRandom';
+import { SeededRandom, testSeed } from '../../support/mutation/seededRandom';
 import { useStoreSite } from '../../support/salvage/storeSite';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { firstBlockOf, streamFolderOf } from '../../support/servers/streamFolderOf';
@@ -68,7 +68,7 @@ for (const version of natsServerVersions) {
 
     for (const hasIndex of [true, false]) {
       it(`keeps every untouched message and names the others ${hasIndex ? 'with' : 'without'} an index`, async () => {
-        const random = new SeededRandom(Number(process.env['JETSTREAM_TEST_SEED'] ?? 1));
+        const random = new SeededRandom(testSeed);
         const touched = new Set<number>();
         assert.ok(listBlocks().length > 2);
         for (const [index, name] of listBlocks().slice(0, -1).entries()) {

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { assessSalvage } from '../../../src/engine';
 import { eventually } from '../../support/eventually';
-import { SeededRandom } from '../../support/mutation/seededRandom';
+import { SeededRandom, testSeed } from '../../support/mutation/seededRandom';
 import { readStreams, useStoreSite } from '../../support/salvage/storeSite';
 import { runWorkload, workloadStreams } from '../../support/salvage/workload';
 import { startCluster } from '../../support/servers/cluster';
@@ -15,7 +15,6 @@ import { readStream, withClient, type RestorableStreamState } from '../../suppor
 for (const version of natsServerVersions) {
   describe(`salvaging a store of nats-server ${version}`, () => {
     const { newFolder, writeStore, salvage, restoreAll } = useStoreSite(version);
-    const seed = Number(process.env['JETSTREAM_TEST_SEED'] ?? 1);
     const compression = version.startsWith('2.9.') ? {} : { compression: 's2' };
     // Server 2.9.10 miscounts pending messages after deletes: it reports 22 for an unused consumer of 40 messages.
     const comparable = (streams: Record<string, RestorableStreamState>) =>
@@ -34,7 +33,7 @@ for (const version of natsServerVersions) {
         let original: Record<string, RestorableStreamState> = {};
         const encryption = cipher === undefined ? undefined : { key: 's3cr3t store key', cipher };
         const fill = async (url: string) => {
-          await runWorkload(url, new SeededRandom(seed), extra);
+          await runWorkload(url, new SeededRandom(testSeed), extra);
           original = await readStreams(url, workloadStreams);
         };
         const store = await writeStore(fill, { encryption });
@@ -82,7 +81,7 @@ for (const version of natsServerVersions) {
     it('has the messages of the restarted server after a kill, and reports the doubt', async () => {
       let original: Record<string, RestorableStreamState> = {};
       const fill = async (url: string) => {
-        await runWorkload(url, new SeededRandom(seed));
+        await runWorkload(url, new SeededRandom(testSeed));
         original = await readStreams(url, workloadStreams);
       };
       const storeDirectory = await writeStore(fill, { isKilled: true });

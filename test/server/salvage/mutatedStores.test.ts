@@ -5,14 +5,13 @@ import { AckPolicy } from 'nats';
 import { assessSalvage } from '../../../src/engine';
 import { plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { mutateBytes } from '../../support/mutation/mutateBytes';
-import { SeededRandom } from '../../support/mutation/seededRandom';
+import { SeededRandom, testSeed } from '../../support/mutation/seededRandom';
 import { useStoreSite } from '../../support/salvage/storeSite';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { streamFolderOf } from '../../support/servers/streamFolderOf';
 import { natsServerVersions } from '../../support/servers/tools';
 import { readStream, withClient, type RestorableStreamState } from '../../support/streams/sampleStreams';
 
-const firstSeed = Number(process.env['JETSTREAM_TEST_SEED'] ?? 1);
 const seedCount = Number(process.env['JETSTREAM_TEST_MUTATED_STORES'] ?? 20);
 const hostileBytes = 2 * 1024 * 1024;
 
@@ -66,7 +65,7 @@ for (const version of natsServerVersions) {
         original = await readStream(url, 'S');
       });
       await withNatsServer({ version }, async ({ url }) => {
-        for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
+        for (let seed = testSeed; seed < testSeed + seedCount; seed++) {
           const store = newFolder();
           cpSync(template, store, { recursive: true });
           const label = `seed ${seed}: ${mutateFiles(streamFolderOf(store, 'S'), new SeededRandom(seed)).join(', ')}`;

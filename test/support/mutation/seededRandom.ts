@@ -1,27 +1,62 @@
-/** Seeded pseudorandom generator. The same seed produces the same choices. */
+import * as fc from 'fast-check';
+
+/** Seed of the tests that accept another one. Default: 1. */
+export const testSeed = Number(process.env['JETSTREAM_TEST_SEED'] ?? 1);
+
+const drawCount = 2 ** 32;
+
+/**
+ * Random choices for a scenario whose next step depends on the previous ones. The same seed produces the same choices.
+ * If the whole input can be chosen in advance, use `assertProperty`, which shrinks it after a failure.
+ */
 export class SeededRandom {
-  private state: number;
+  private readonly draws: Iterator<number, number>;
 
   constructor(seed: number) {
-    this.state = seed >>> 0;
+    const draws = fc.infiniteStream(fc.integer({ min: 0, max: drawCount - 1 }), { noHistory: true });
+    this.draws = fc.sample(draws, { seed, numRuns: 1, unbiased: true })[0]!;
+  }
+
+  /** Returns a number in [0, 1). */
+  fraction(): number {
+    return this.draws.next().value / drawCount;
   }
 
   /** Returns an integer from 0 to `bound` - 1. */
   intBelow(bound: number): number {
-    // This is the Mulberry32 algorithm.
-    this.state = (this.state + 0x6d2b79f5) >>> 0;
-    let mixed = Math.imul(this.state ^ (this.state >>> 15), this.state | 1);
-    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);
-    return ((mixed ^ (mixed >>> 14)) >>> 0) % Math.max(1, bound);
+    return Math.floor(this.fraction() * bound);
   }
 
-  pick<T>(values: readonly T[]): T {
-    const value = values[this.intBelow(values.length)];
-    if (value === undefined) throw new Error('there is nothing to pick from');
-    return value;
+  /** Returns an integer in the inclusive range. */
+  between(min: number, max: number): number {
+    return min + this.intBelow(max - min + 1);
+  }
+
+  chance(likelihood: number): boolean {
+    return this.fraction() < likelihood;
   }
 
   oneIn(count: number): boolean {
     return this.intBelow(count) === 0;
+  }
+
+  /** Returns an element of a nonempty list. */
+  pick<T>(values: readonly T[]): T {
+    if (values.length === 0) throw new Error('there is nothing to pick from');
+    return this.pickFrom(values) as T;
+  }
+
+  /** Returns an element, or undefined if the list is empty. */
+  pickFrom<T>(values: readonly T[]): T | undefined {
+    return values[this.intBelow(values.length)];
+  }
+
+  /** Returns the fields with the given likelihood, otherwise an empty object. */
+  maybeFields(likelihood: number, fields: () => object): object {
+    return this.chance(likelihood) ? fields() : {};
+  }
+
+  bytes(length: number): Buffer {
+    return Buffer.from(Array.from({ length }, () => this.intBelow(256)));
   }
 }

@@ -5,13 +5,12 @@ import type { JsonObject } from '../../../src/engine/model';
 import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { checkAftermath, drainConsumer, type UsedStream } from '../application/checkAftermath';
 import { describeServers } from '../application/useSwapSite';
-import { SeededRandom } from '../mutation/seededRandom';
+import { SeededRandom, testSeed } from '../mutation/seededRandom';
 import { natsServerVersions } from '../servers/tools';
 import { readStream, withClient } from '../streams/sampleStreams';
 import { assertQuiet, SweepSite, sweepFaults, type SweepFault, type SweepServers, type ToolRun } from './sweepSite';
 import { createAccount, crowdStreams, sweptJobs, sweptStreams, workedStreams, type SweptJob } from './sweptJobs';
 
-const seed = Number(process.env['JETSTREAM_TEST_SEED'] ?? 1);
 /** The numbers of the requests to use instead of a sample. */
 const chosenPositions = process.env['JETSTREAM_TEST_SWEEP_REQUESTS']?.split(',').map(Number);
 /** Number of sites that run together. Each waits for its link during about half of its time. */
@@ -57,7 +56,7 @@ export function describeSweep(
   if (!usesCluster) return;
   describe(`the sweep of the job "${name}" on ${describeServers(version, 3)}`, () => {
     const sweep = useSweep({ version, replicas: 3 }, job);
-    const fault = job.isUnattended ? 'a lost reply' : new SeededRandom(seed + name.length).pick(sweepFaults);
+    const fault = job.isUnattended ? 'a lost reply' : new SeededRandom(testSeed + name.length).pick(sweepFaults);
     it(`ends like an undisturbed run after ${fault} in a sample of requests`, () =>
       sweep(fault, (count) => chosenPositions ?? samplePositions(count, 2, fault)));
   });
@@ -65,7 +64,7 @@ export function describeSweep(
 
 /** Returns one position in each of `length` equal parts of a run. */
 function samplePositions(requestCount: number, length: number, fault: SweepFault): number[] {
-  const random = new SeededRandom(seed * sweepFaults.length + sweepFaults.indexOf(fault));
+  const random = new SeededRandom(testSeed * sweepFaults.length + sweepFaults.indexOf(fault));
   return Array.from(
     { length },
     (_, part) => 1 + Math.floor((part * requestCount + random.intBelow(requestCount)) / length),

@@ -4,63 +4,62 @@ import type { JetStreamManager, NatsConnection } from 'nats';
 import { applyConfiguration } from '../../../../src/engine/jobs/configuration/apply';
 import { listLosingStreams } from '../../../../src/engine/jobs/configuration/plan/plan';
 import { planConfiguration } from '../../../../src/engine/jobs/configuration/plan/planSource';
-import { Random } from '../../../model/random';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';
+import { SeededRandom, testSeed } from '../../../support/mutation/seededRandom';
 import { eachRuleGeneration } from '../../../support/servers/eachRuleGeneration';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-const firstSeed = Number(process.env['JETSTREAM_TEST_SEED'] ?? 1);
 const streamCount = 300;
 /** Seeds of rare cases: an unused consumer of the last message, leaving interest retention, and `ack_policy: all`. */
 const rareSeeds = [1205, 1253, 2106, 2239];
-const seeds = new Set([...Array.from({ length: streamCount }, (_, index) => firstSeed + index), ...rareSeeds]);
+const seeds = new Set([...Array.from({ length: streamCount }, (_, index) => testSeed + index), ...rareSeeds]);
 
-function randomFilter(random: Random, stream: string): { filter_subject: string | undefined } {
+function randomFilter(random: SeededRandom, stream: string): { filter_subject: string | undefined } {
   return {
-    filter_subject: random.pick(undefined, undefined, `${stream}.*`, `${stream}.a`, `${stream}.b`, `${stream}.idle`),
+    filter_subject: random.pick([undefined, undefined, `${stream}.*`, `${stream}.a`, `${stream}.b`, `${stream}.idle`]),
   };
 }
 
-function randomConsumer(random: Random, stream: string, name: string): object {
+function randomConsumer(random: SeededRandom, stream: string, name: string): object {
   const start = { deliver_policy: 'by_start_sequence', opt_start_seq: random.between(1, 30) };
   const filter = randomFilter(random, stream);
   const last = { deliver_policy: filter.filter_subject === undefined ? 'last' : 'last_per_subject' };
   return {
     durable_name: name,
-    ack_policy: random.pick('explicit', 'explicit', 'all', 'none'),
+    ack_policy: random.pick(['explicit', 'explicit', 'all', 'none']),
     ...filter,
-    ...random.maybeFields(35, () => random.pick<object>(start, last, { deliver_policy: 'new' })),
+    ...random.maybeFields(0.35, () => random.pick<object>([start, last, { deliver_policy: 'new' }])),
   };
 }
 
-function randomStreamEdit(random: Random): object {
+function randomStreamEdit(random: SeededRandom): object {
   return {
-    ...random.maybeFields(50, () => ({ retention: random.pick('interest', 'interest', 'interest', 'limits') })),
-    ...random.maybeFields(15, () => ({ max_msgs: random.between(1, 40) })),
-    ...random.maybeFields(15, () => ({ max_bytes: random.between(100, 8000) })),
-    ...random.maybeFields(15, () => ({ max_msgs_per_subject: random.between(1, 12) })),
-    ...random.maybeFields(10, () => ({ max_age: 3600e9 })),
-    ...random.maybeFields(10, () => ({ discard: random.pick('old', 'new') })),
+    ...random.maybeFields(0.5, () => ({ retention: random.pick(['interest', 'interest', 'interest', 'limits']) })),
+    ...random.maybeFields(0.15, () => ({ max_msgs: random.between(1, 40) })),
+    ...random.maybeFields(0.15, () => ({ max_bytes: random.between(100, 8000) })),
+    ...random.maybeFields(0.15, () => ({ max_msgs_per_subject: random.between(1, 12) })),
+    ...random.maybeFields(0.1, () => ({ max_age: 3600e9 })),
+    ...random.maybeFields(0.1, () => ({ discard: random.pick(['old', 'new']) })),
   };
 }
 
 /** Creates a stream with partly processed messages, and returns its edited files by name. */
 async function createCase(nc: NatsConnection, jsm: JetStreamManager, seed: number): Promise<Map<string, object>> {
-  const random = new Random(seed);
+  const random = new SeededRandom(seed);
   const name = `S${seed}`;
   const stream: object = {
     name,
     subjects: [`${name}.*`],
-    retention: random.pick('limits', 'limits', 'interest'),
-    discard: random.pick('old', 'old', 'new'),
+    retention: random.pick(['limits', 'limits', 'interest']),
+    discard: random.pick(['old', 'old', 'new']),
   };
   const publish = async () => {
-    const size = random.pick(0, 10, 500);
+    const size = random.pick([0, 10, 500]);
     for (let count = random.between(3, 12); count > 0; count -= 1)
-      await nc.jetstream().publish(`${name}.${random.pick('a', 'a', 'b', 'c')}`, 'x'.repeat(size));
+      await nc.jetstream().publish(`${name}.${random.pick(['a', 'a', 'b', 'c'])}`, 'x'.repeat(size));
   };
   await jsm.streams.add(stream);
   await publish();
@@ -72,24 +71,24 @@ async function createCase(nc: NatsConnection, jsm: JetStreamManager, seed: numbe
     await publish();
     files.set(`stream_${name}_consumer_${consumer}`, {
       ...config,
-      ...random.maybeFields(30, () => randomFilter(random, name)),
+      ...random.maybeFields(0.3, () => randomFilter(random, name)),
     });
   }
   for (const consumerName of consumers) {
     const consumer = await nc.jetstream().consumers.get(name, consumerName);
     const { num_pending: pending, config } = await consumer.info();
-    const count = random.pick(0, pending, random.between(0, pending));
-    const ackChance = String(config.ack_policy) === 'none' ? 0 : random.pick(0, 70, 100);
+    const count = random.pick([0, pending, random.between(0, pending)]);
+    const ackChance = String(config.ack_policy) === 'none' ? 0 : random.pick([0, 0.7, 1]);
     if (count === 0) continue;
     for await (const message of await consumer.fetch({ max_messages: count, expires: 1000 }))
-      if (random.chancePercent(ackChance)) await message.ackAck();
+      if (random.chance(ackChance)) await message.ackAck();
   }
-  if (random.chancePercent(15)) files.set(`stream_${name}_consumer_NEW`, randomConsumer(random, name, 'NEW'));
+  if (random.chance(0.15)) files.set(`stream_${name}_consumer_NEW`, randomConsumer(random, name, 'NEW'));
   if (rareSeeds.includes(seed)) return files;
   // A filter that was widened earlier matches messages that the consumer has already passed.
-  if (consumers.includes('A') && random.chancePercent(25))
+  if (consumers.includes('A') && random.chance(0.25))
     await jsm.consumers.update(name, 'A', { filter_subject: `${name}.*` });
-  if (random.chancePercent(10)) files.set(`stream_${name}`, { ...files.get(`stream_${name}`), max_age: 100e6 });
+  if (random.chance(0.1)) files.set(`stream_${name}`, { ...files.get(`stream_${name}`), max_age: 100e6 });
   return files;
 }
 

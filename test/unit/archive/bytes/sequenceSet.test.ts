@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { SequenceSet } from '../../../../src/engine/archive/bytes/sequenceSet';
+import { SeededRandom, testSeed } from '../../../support/mutation/seededRandom';
 
 /** Pairs the set under test with a built-in Set as the reference. */
 class CheckedSequenceSet {
@@ -23,15 +24,6 @@ class CheckedSequenceSet {
 const high = (seq: bigint) => Number(seq >> 32n);
 const low = (seq: bigint) => Number(seq & 0xffffffffn);
 
-/** Yields deterministic pseudorandom numbers below `bound`. */
-function* generateRandomNumbers(count: number, bound: number): Generator<bigint> {
-  let state = 12345;
-  for (let i = 0; i < count; i++) {
-    state = (Math.imul(state, 1103515245) + 12345) >>> 0;
-    yield BigInt(state % bound);
-  }
-}
-
 describe('sequenceSet', () => {
   it('behaves like a built-in Set for sparse and dense members in random order', () => {
     for (const [count, bound, base] of [
@@ -40,10 +32,10 @@ describe('sequenceSet', () => {
       [200, 4_000_000_000, (1n << 61n) + 7n],
     ] as const) {
       const pair = new CheckedSequenceSet();
-      for (const offset of generateRandomNumbers(count, bound)) pair.add(base + offset);
-      pair.check(
-        [...generateRandomNumbers(count + 500, bound)].flatMap((offset) => [base + offset, base + offset + 1n]),
-      );
+      const random = new SeededRandom(testSeed);
+      const sequences = Array.from({ length: count + 500 }, () => base + BigInt(random.intBelow(bound)));
+      for (const seq of sequences.slice(0, count)) pair.add(seq);
+      pair.check(sequences.flatMap((seq) => [seq, seq + 1n]));
     }
   });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { S2Decoder } from '../../../../src/engine/archive/s2/s2Stream';
 import { encodeSmallestS2Chunk, s2Header } from '../../../../src/engine/archive/s2/writeS2';
-import { Random } from '../../../model/random';
+import { SeededRandom } from '../../../support/mutation/seededRandom';
 
 /** Compresses bytes, asserts that they decode unchanged, and returns the size of the chunk. */
 function assertRoundTrip(plain: Buffer, label: string): number {
@@ -13,13 +13,13 @@ function assertRoundTrip(plain: Buffer, label: string): number {
   return chunk.length;
 }
 
-function createNoise(random: Random, size: number): Buffer {
+function createNoise(random: SeededRandom, size: number): Buffer {
   return Buffer.from(Uint8Array.from({ length: size }, () => random.between(0, 255)));
 }
 
 describe('encodeSmallestS2Chunk', () => {
   it('preserves literals and matches at every boundary between their encodings', () => {
-    const random = new Random(1);
+    const random = new SeededRandom(1);
     const noise = createNoise(random, 70_000);
     const around = (...sizes: number[]) => sizes.flatMap((size) => [size - 1, size, size + 1]);
     for (const offset of around(2, 60, 256, 2048, 65_536)) {
@@ -32,7 +32,7 @@ describe('encodeSmallestS2Chunk', () => {
 
   it('preserves random mixtures of new and repeated bytes', () => {
     for (let seed = 1; seed <= 200; seed += 1) {
-      const random = new Random(seed);
+      const random = new SeededRandom(seed);
       const plain = createNoise(random, random.between(0, seed * seed));
       for (let at = random.between(1, 50); at < plain.length; at += random.between(0, seed)) {
         const from = random.between(0, at - 1);
