@@ -34,16 +34,23 @@ describe('compareStart for a recreated consumer with a filter and start sequence
 });
 
 describe('compareConsumers for a consumer that was saved with an unset ack floor', () => {
-  const consumerWith = (ackFloor: bigint, ackPending: number) =>
+  const consumerWith = (ackFloor: bigint, ackPending: number, count = 0n) =>
     ({
       name: 'C',
       config: { durable_name: 'C', deliver_policy: 'new' },
-      position: { delivered: { consumer: 0n, stream: 13n }, ackFloor: { consumer: 0n, stream: ackFloor }, ackPending },
+      position: {
+        delivered: { consumer: count, stream: 13n },
+        ackFloor: { consumer: 0n, stream: ackFloor },
+        ackPending,
+      },
     }) as unknown as ConsumerInfo;
-  const countDifferences = (saved: ConsumerInfo, live: ConsumerInfo) =>
+  const countDifferences = (saved: ConsumerInfo, live: ConsumerInfo, archive = {}) =>
     compareConsumers(
       { messages: 13, bytes: 0, firstSeq: '1', lastSeq: '13', consumers: 1 },
-      { source: { missingConsumers: [] }, summary: { consumers: [saved], lastSeq: 13n } } as unknown as PlannedUpload,
+      {
+        source: { missingConsumers: [] },
+        summary: { consumers: [saved], lastSeq: 13n, ...archive },
+      } as unknown as PlannedUpload,
       { state: { firstSeq: 1n }, config: {} } as StreamInfo,
       [live],
       0,
@@ -55,6 +62,12 @@ describe('compareConsumers for a consumer that was saved with an unset ack floor
 
   it('reports an ack floor that has passed a pending message', () => {
     assert.equal(countDifferences(consumerWith(0n, 1), consumerWith(13n, 1)), 1);
+  });
+
+  it('accepts a lower delivery count only if a V2 archive starts after that floor', () => {
+    const countFor = (format: string, firstSeq: bigint) =>
+      countDifferences(consumerWith(0n, 1, 6n), consumerWith(0n, 1, 3n), { format, firstSeq });
+    assert.deepEqual([countFor('v2', 2n), countFor('v2', 1n), countFor('v1', 2n)], [0, 1, 1]);
   });
 });
 

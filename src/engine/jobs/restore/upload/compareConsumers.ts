@@ -60,7 +60,7 @@ export function compareConsumers(
     .filter((saved) => !isRemoved(saved))
     .map((saved) => {
       const found = live.get(saved.name);
-      const change = found && explainPositionChange(saved, found, state.firstSeq, summary.lastSeq);
+      const change = found && explainPositionChange(saved, found, state.firstSeq, summary);
       const because = change ?? (waiting.has(saved.name) ? consumerActivity.used : undefined);
       return { saved, because, differences: compareConsumerPosition(saved, found, state.firstSeq) };
     });
@@ -258,7 +258,7 @@ function explainPositionChange(
   { config, position: saved }: ConsumerSnapshot,
   { config: liveConfig, position: live }: ConsumerSnapshot,
   firstSeq: bigint,
-  lastSeq: bigint,
+  archive: ArchiveSummary,
 ): string | undefined {
   // A standalone server resets a sourcing consumer to its ack floor when it loads the consumer (2.14+).
   if (isSourcingConsumer(config) && live.delivered.consumer === 0n && live.delivered.stream <= saved.delivered.stream)
@@ -267,12 +267,16 @@ function explainPositionChange(
   const isFollowed = isSourcingConsumer(config)
     ? !isAwaitingFollower(liveConfig)
     : mayBeResetByFollower(config, saved, live.delivered);
-  if (isFollowed || live.delivered.consumer > saved.delivered.consumer) return consumerActivity.used;
+  // So does a V2 restore if the ack floor is before the first message, because the server discards that state as outdated.
+  const keepsCount = archive.format !== 'v2' || saved.ackFloor.stream >= archive.firstSeq - 1n;
+  if (isFollowed || live.delivered.consumer > (keepsCount ? saved.delivered.consumer : 0n))
+    return consumerActivity.used;
   // A V2 archive records a position beyond the end of the stream as its last sequence. The server then starts an unused
   // consumer from its configuration again (measured on 2.15.2).
   const isUnused = saved.delivered.consumer === 0n && live.delivered.consumer === 0n;
   const isAtStart = live.delivered.stream === configuredStartSequence(config) - 1n;
-  if (isUnused && isAtStart && live.delivered.stream > lastSeq) return 'its configured start is after the last message';
+  if (isUnused && isAtStart && live.delivered.stream > archive.lastSeq)
+    return 'its configured start is after the last message';
   // Server 2.9.10 positions a consumer at the end of the stream if the configured start is beyond it.
   if (isUnused && isAtStart && live.delivered.stream > saved.delivered.stream)
     return 'it was unused, so the server moved it forward to its configured start';
