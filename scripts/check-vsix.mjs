@@ -3,8 +3,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { unzipSync } from 'fflate';
 import { messageOf } from './tools/say.mjs';
-import { namesInZip } from './tools/sources/unzip.mjs';
 
 const maxVsixBytes = 1_500_000;
 
@@ -34,11 +34,11 @@ function listPackagedFiles(name) {
 
 /**
  * @param {Buffer} vsix
+ * @param {Set<string>} actualFiles
  * @returns {string[]} A description of each problem.
  */
-function findVsixProblems(vsix) {
+function findVsixProblems(vsix, actualFiles) {
   const expected = new Set([...expectedFiles, ...listPackagedFiles('dist'), ...listPackagedFiles('media')]);
-  const actualFiles = new Set(namesInZip(vsix));
   const problems = [];
   if (vsix.length >= maxVsixBytes)
     problems.push(`the size is ${vsix.length} bytes, but must be less than ${maxVsixBytes}`);
@@ -51,9 +51,10 @@ const path = process.argv[2];
 try {
   if (path === undefined) throw new Error('usage: node scripts/check-vsix.mjs FILE');
   const vsix = readFileSync(path);
-  const problems = findVsixProblems(vsix);
+  const files = new Set(Object.keys(unzipSync(vsix)).filter((name) => !name.endsWith('/')));
+  const problems = findVsixProblems(vsix, files);
   for (const problem of problems) console.error(`${path}: ${problem}`);
-  console.log(`${path}: ${(vsix.length / 1000).toFixed(1)} kB, ${namesInZip(vsix).length} files`);
+  console.log(`${path}: ${(vsix.length / 1000).toFixed(1)} kB, ${files.size} files`);
   process.exitCode = problems.length === 0 ? 0 : 1;
 } catch (error) {
   console.error(messageOf(error));

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
+import { unzipSync } from 'fflate';
 import { readFileFromTar } from './untar.mjs';
-import { fileInZip } from './unzip.mjs';
 
 /**
  * @typedef {object} Release
@@ -54,8 +54,18 @@ export async function downloadProgram({ url, sums }, fileName) {
  * @returns {Promise<Buffer>}
  */
 export async function readProgramFromArchive(url, archive, fileName) {
-  const readFile = url.endsWith('.zip') ? fileInZip : readFileFromTar;
+  const readFile = url.endsWith('.zip') ? readFileFromZip : readFileFromTar;
   return await readFile(archive, (name) => posix.basename(name) === fileName);
+}
+
+/**
+ * @param {Buffer} zip
+ * @param {(name: string) => boolean} matchesName
+ */
+function readFileFromZip(zip, matchesName) {
+  const [content] = Object.values(unzipSync(zip, { filter: ({ name }) => matchesName(name) }));
+  if (content === undefined) throw new Error('the file is not in the zip archive');
+  return Buffer.from(content);
 }
 
 /**

@@ -3,11 +3,11 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { crc32, deflateRawSync, gzipSync } from 'node:zlib';
+import { gzipSync } from 'node:zlib';
+import { zipSync } from 'fflate';
 import { Header } from 'tar';
 import type * as Download from '../../../scripts/tools/sources/download.mjs';
 import type * as Releases from '../../../scripts/tools/natsReleases.mjs';
-import type * as Unzip from '../../../scripts/tools/sources/unzip.mjs';
 import { scriptModule } from '../../support/scriptModule';
 import { skipUnderWine } from '../../support/skipUnderWine';
 
@@ -49,14 +49,14 @@ describe('downloadProgram', () => {
     files = {};
     for (const [folder, name, fileName] of archives) {
       const directory = name.replace(/\.(zip|tar\.gz)$/, '');
-      const archive = (name.endsWith('.zip') ? buildZip : buildTarGz)({
+      const archive = (name.endsWith('.zip') ? zipSync : buildTarGz)({
         [`${directory}/LICENSE`]: Buffer.from('license'),
         [`${directory}/${fileName}`]: expectedProgramFor(name),
         [`${directory}/README.md`]: Buffer.from('read me'),
       });
       const sum = createHash('sha256').update(archive).digest('hex');
       const sums = `${folder}/SHA256SUMS`;
-      files[`${folder}/${name}`] = archive;
+      files[`${folder}/${name}`] = Buffer.from(archive);
       files[sums] = Buffer.from(`${files[sums]?.toString() ?? ''}${sum}  ${name}\n`);
     }
   });
@@ -99,48 +99,6 @@ describe('downloadProgram', () => {
     await assert.rejects(download(), /could not download .*amd64\.tar\.gz: status 404/);
   });
 });
-
-describe('zip reader', () => {
-  it('rejects a file whose content does not match its checksum', async () => {
-    const { fileInZip } = await scriptModule<typeof Unzip>('tools/sources/unzip.mjs');
-    const zip = buildZip({ program });
-    zip.writeUInt32LE(crc32('something else'), zip.lastIndexOf('PK\x01\x02') + 16);
-    assert.throws(() => fileInZip(zip, () => true), /program .* damaged/);
-  });
-
-  it('lists every file in an archive and omits directories', async () => {
-    const { namesInZip } = await scriptModule<typeof Unzip>('tools/sources/unzip.mjs');
-    assert.deepEqual(namesInZip(buildZip({ 'a/': Buffer.alloc(0), 'a/b': program, c: program })), ['a/b', 'c']);
-  });
-});
-
-/** Builds a zip archive with deflated entries, a central directory and an end record, as in PKWARE's APPNOTE 4.3. */
-function buildZip(files: Record<string, Buffer>): Buffer {
-  const local: Buffer[] = [];
-  const central: Buffer[] = [];
-  for (const [name, content] of Object.entries(files)) {
-    const packed = deflateRawSync(content);
-    const common = Buffer.alloc(26);
-    common.writeUInt16LE(20, 0);
-    common.writeUInt16LE(8, 4);
-    common.writeUInt32LE(crc32(content), 10);
-    common.writeUInt32LE(packed.length, 14);
-    common.writeUInt32LE(content.length, 18);
-    common.writeUInt16LE(name.length, 22);
-    const tail = Buffer.alloc(14);
-    tail.writeUInt32LE(Buffer.concat(local).length, 10);
-    central.push(Buffer.from('PK\x01\x02\x14\x00'), common, tail, Buffer.from(name));
-    local.push(Buffer.from('PK\x03\x04'), common, Buffer.from(name), packed);
-  }
-  const entries = Buffer.concat(local);
-  const directory = Buffer.concat(central);
-  const end = Buffer.alloc(22);
-  end.write('PK\x05\x06', 0, 'latin1');
-  end.writeUInt16LE(Object.keys(files).length, 10);
-  end.writeUInt32LE(directory.length, 12);
-  end.writeUInt32LE(entries.length, 16);
-  return Buffer.concat([entries, directory, end]);
-}
 
 function buildTarGz(files: Record<string, Buffer>): Buffer {
   const entries = Object.entries(files).flatMap(([path, content]) => {

@@ -9,7 +9,6 @@ import { createTemporaryFile } from '../../../disk/temporary/temporaryFolder';
 import { BackupError, isBackupError, messageOf } from '../../../errors';
 import { throwIfAborted } from '../../../util/async/abort';
 import { isPlainVersion } from '../../../util/serverVersion';
-import { readZipEntry } from './readZipEntry';
 
 const officialReleasesUrl = 'https://github.com/nats-io/nats-server/releases/download';
 /** Maximum sizes in bytes. A release has about 7 MiB, and its program about 20 MiB. */
@@ -90,6 +89,8 @@ export async function downloadRelease(release: Release, cacheFolder: string, sig
 async function extractProgram({ fileName, entry }: Release, packed: Buffer, target: string, signal: AbortSignal) {
   const options = { mode: 0o700, flag: 'wx' };
   if (fileName.endsWith('.zip')) {
+    // The library builds its tables when it is loaded, and only Windows needs it.
+    const { readZipEntry } = await import('./readZipEntry.js');
     const program = await readZipEntry(packed, entry, maxProgramBytes);
     if (program !== undefined) await writeFile(target, program, options);
     return program !== undefined;
