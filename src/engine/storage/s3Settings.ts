@@ -28,7 +28,7 @@ export interface S3Settings {
   serverSideEncryption?: ServerSideEncryption | undefined;
   /** ID, ARN or alias of the key for `aws:kms`. Default: the service's key. */
   kmsKeyId?: string | undefined;
-  /** VS Code's `http.proxy`: the URL of the proxy to try if a direct connection fails. Default: `HTTPS_PROXY`. */
+  /** VS Code's `http.proxy`: the URL of the proxy. Default: `HTTPS_PROXY`. */
   proxy?: string | undefined;
   /** VS Code's `http.noProxy`: the hosts that never use the proxy, separated by commas. Default: `NO_PROXY`. */
   noProxy?: string | undefined;

@@ -9,7 +9,7 @@ const dimensions = {
   kind: ['full backups', 'increments'],
   firstSet: ['an intact first set', 'a damaged first set', 'an archived first set'],
   target: ['an empty target', 'an earlier copy', 'an archived copy'],
-  network: ['a steady link', 'outages', 'outages and a proxy', 'outages and a proxy that the bucket denies'],
+  network: ['a steady link', 'outages', 'outages and a proxy'],
 } as const;
 
 export type History = Combination<typeof dimensions>;

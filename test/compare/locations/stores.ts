@@ -51,30 +51,27 @@ export async function openBucket(home: string, network: History['network']): Pro
   const authority = createCertificate('authority');
   await writeFile(join(home, 'ca.pem'), authority.cert);
   const certificate = createCertificate('s3', { issuer: authority, names: ['127.0.0.1'] });
-  const startRoute = async () => {
-    const faults = await startFaultyProxy(minio.endpoint);
-    return { faults, front: await startTlsFront(certificate, new URL(faults.endpoint).host) };
-  };
-  const [direct, proxied, proxy] = await Promise.all([startRoute(), startRoute(), startHttpProxy()]);
-  const link = await startRelay({ target: direct.front.address });
+  const faults = await startFaultyProxy(minio.endpoint);
+  const front = await startTlsFront(certificate, new URL(faults.endpoint).host);
+  const link = await startRelay({ target: front.address });
+  const proxy = await startHttpProxy();
   const { host } = new URL(link.url);
-  proxy.routes.set(host, proxied.front.address);
+  proxy.routes.set(host, host);
 
   const { hook, archive } = createArchiveRules();
-  direct.faults.inject(hook);
-  proxied.faults.inject(network.endsWith('denies') ? () => 'denied' : hook);
+  faults.inject(hook);
   return {
     root: `s3://${testBucket}`,
     env: {
       ...buildS3Env(`https://${host}`, minio.credentials),
       AWS_CA_BUNDLE: join(home, 'ca.pem'),
-      ...(network.includes('proxy') && { HTTPS_PROXY: `http://${proxy.address}` }),
+      ...(network.includes('proxy') && { HTTPS_PROXY: `http://${proxy.address}`, NO_PROXY: '', no_proxy: '' }),
     },
     overwrite: async (path, Body) => void (await minio.client.send(new PutObjectCommand({ ...objectOf(path), Body }))),
     archive,
     async disturb(command) {
       let outage: Promise<void> | undefined;
-      direct.faults.inject((request) => {
+      faults.inject((request) => {
         if (network !== 'a steady link' && request.number === interruptedRequest) outage = link.dropFor(outageMs);
         return hook(request);
       });
@@ -82,7 +79,7 @@ export async function openBucket(home: string, network: History['network']): Pro
     },
     async close() {
       await link.cut();
-      for (const each of [proxy, direct.front, direct.faults, proxied.front, proxied.faults, minio]) await each.stop();
+      for (const each of [proxy, front, faults, minio]) await each.stop();
     },
   };
 }

@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
-import { get } from 'node:https';
 import { createServer } from 'node:net';
 import { ConfigurationTarget, workspace } from 'vscode';
 import type { BackupResult } from '../../../src/extension/api';
@@ -34,8 +32,8 @@ describe("a remote backup location with VS Code's proxy settings", () => {
     await setUserSetting('backupLocations', undefined);
   });
 
-  it('uses the proxy only after a direct connection has failed, and not for a host in http.noProxy', async function () {
-    // VS Code never uses its proxy for 127.0.0.1, and macOS has no other loopback address.
+  it('uses the proxy, except for a host in http.noProxy', async function () {
+    // The test runner has 127.0.0.1 in NO_PROXY, and macOS has no other loopback address.
     if (process.platform === 'darwin') this.skip();
     const host = '127.0.0.2';
     const authority = createCertificate('authority');
@@ -64,17 +62,9 @@ describe("a remote backup location with VS Code's proxy settings", () => {
     };
     await setHttpSetting('proxy', `http://${proxy.address}`);
 
-    await backUpTo(front);
-    assert.ok(!proxy.requests.includes(front.address));
-    // On the main thread, VS Code sends a request for the same address to the proxy, which refuses it.
-    await once(get(`https://${front.address}`), 'response');
-    assert.ok(proxy.requests.includes(front.address));
-
     await backUpTo(blocked);
+    await assert.rejects(backUpTo(front), { code: 'storageUnavailable', message: /status 403.*"http\.noProxy"/ });
     await setHttpSetting('noProxy', [host]);
-    await assert.rejects(backUpTo(blocked), {
-      code: 'storageUnavailable',
-      message: /ECONNRESET\)\. Check the network/,
-    });
+    await backUpTo(front);
   });
 });

@@ -42,6 +42,8 @@ describe('the tool with a bucket that only a proxy can reach', () => {
     Object.assign(env, s3.envWith({ endpoint: `https://${blocked.address}` }), {
       NATS_URL: server.url,
       AWS_CA_BUNDLE: folder('ca.pem'),
+      NO_PROXY: '',
+      no_proxy: '',
       HTTPS_PROXY: `http://joe:hunter2@${proxy.address}`,
     });
     where = ['--directory', await s3.newLocation(), '--name', 'prod'];
@@ -60,14 +62,14 @@ describe('the tool with a bucket that only a proxy can reach', () => {
   });
 
   it('names the proxy that rejects the password, without printing the password', async () => {
-    await blocked.stop();
     proxy.login = 'joe:other';
+    env['DEBUG'] = '*';
     const { out, log } = await run(1, 'backup', ...where);
     assert.ok((out + log).includes(`the proxy http://${proxy.address} rejected the user name or password`), out + log);
-    assert.doesNotMatch(out + log, /hunter2/);
+    assert.doesNotMatch(out + log, /hunter2|am9lOmh1bnRlcjI/);
   });
 
-  it('fails a backup within a minute if the proxy is silent too', async () => {
+  it('fails a backup within a minute if the proxy is silent', async () => {
     proxy.isSilent = true;
     const startedAt = performance.now();
     assert.match((await runWithJson(1, 'backup', ...where)).summary, /the proxy \S+ did not respond/);

@@ -82,7 +82,7 @@ describe('a success through a proxy that is labeled as HTML', () => {
   ] as const) {
     it(`rejects ${title}`, async () => {
       const operations = await replyWith(200, headers, body);
-      await assert.rejects(operations[operation](), { message: /did not connect to it \(status 200\)/ });
+      await assert.rejects(operations[operation](), { message: /did not connect to the service \(status 200\)/ });
     });
   }
 });

@@ -4,12 +4,12 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import type { RequestListener } from 'node:http';
 import { createServer as createPlainServer } from 'node:http';
 import { createServer } from 'node:https';
-import { createServer as createTcpServer, type Socket } from 'node:net';
+import { createServer as createTcpServer } from 'node:net';
 import { ListObjectsV2Command } from '@aws-sdk/client-s3';
-import { createMissingError } from '../../../src/engine/storage/s3/downloadObject';
+import { readObject } from '../../../src/engine/storage/s3/downloadObject';
 import { isException } from '../../../src/engine/storage/s3/proxyTransport';
 import { RunPatience } from '../../../src/engine/storage/s3/runPatience';
-import { S3Bucket } from '../../../src/engine/storage/s3/s3Bucket';
+import { S3Bucket, type S3Call } from '../../../src/engine/storage/s3/s3Bucket';
 import type { S3Settings } from '../../../src/engine/storage/s3Settings';
 import { neverAborted } from '../../../src/engine/util/async/abort';
 import { useCleanUp } from '../../support/disk/cleanUp';
@@ -36,7 +36,6 @@ describe('object storage with a proxy', () => {
   /** A port that resets every connection, like a firewall. Only the proxy maps it to the service. */
   let blocked: Listener;
   let blockedConnections: number;
-  let onBlocked: (socket: Socket) => void;
 
   /** Replies as S3, STS and SSO do. */
   const serve: RequestListener = ({ method, headers }, response) => {
@@ -63,13 +62,26 @@ describe('object storage with a proxy', () => {
     });
   };
 
-  /** Returns a function that lists a bucket, always with the same client. */
-  function open({ address }: Listener, settings: S3Settings = {}, patience?: RunPatience) {
+  /** Starts a proxy that sends `reply` to every request. */
+  const startReplying = async (reply: string) =>
+    track(await listenOnLoopback(createTcpServer((socket) => socket.once('data', () => socket.end(reply)))));
+
+  function createCall({ address }: Listener, settings: S3Settings = {}): S3Call {
     const credentials = { accessKeyId: 'id', secretAccessKey: 's3cr3t-k3y' };
     const all = { endpoint: `https://${address}`, credentials, ...settings };
-    const bucket = new S3Bucket('bucket', all, () => assert.fail());
-    return (signal = neverAborted) =>
-      bucket.request({ bucket, key: '', path: 's3://bucket', signal, patience }, 'ListBucket', (client, options) =>
+    return {
+      bucket: new S3Bucket('bucket', all, () => assert.fail()),
+      key: 'file',
+      path: 's3://bucket',
+      signal: neverAborted,
+    };
+  }
+
+  /** Returns a function that lists a bucket, always with the same client. */
+  function open(endpoint: Listener, settings?: S3Settings, patience?: RunPatience) {
+    const call = { ...createCall(endpoint, settings), patience };
+    return () =>
+      call.bucket.request(call, 'ListBucket', (client, options) =>
         client.send(new ListObjectsV2Command({ Bucket: 'bucket' }), options),
       );
   }
@@ -78,8 +90,9 @@ describe('object storage with a proxy', () => {
     proxy = track(await startHttpProxy());
     service = await startService(certificate);
     blockedConnections = 0;
-    onBlocked = (socket) => socket.resetAndDestroy();
-    blocked = track(await listenOnLoopback(createTcpServer((socket) => (blockedConnections++, onBlocked(socket)))));
+    blocked = track(
+      await listenOnLoopback(createTcpServer((socket) => (blockedConnections++, socket.resetAndDestroy()))),
+    );
     proxy.routes.set(blocked.address, service.address);
     writeFileSync(home('ca.pem'), authority.cert);
     process.env = {
@@ -95,128 +108,81 @@ describe('object storage with a proxy', () => {
   });
   afterEach(() => void (process.env = originalEnv));
 
-  it('does not contact the proxy if a direct connection works', async () => {
-    await open(service)();
-    await open(service, { proxy: `socks5://${proxy.address}` })();
-    assert.deepEqual(proxy.requests, []);
-  });
-
-  const obstacles: Record<string, () => unknown> = {
-    'is refused': () => blocked.stop(),
-    'is reset': () => undefined,
-    'stays silent': () => (onBlocked = () => undefined),
-    'gets a web page': () => (onBlocked = (socket) => socket.end('HTTP/1.1 403 Forbidden\r\n\r\n')),
-  };
-  for (const [title, prepare] of Object.entries(obstacles)) {
-    it(`uses the proxy if the direct connection ${title}`, async () => {
-      await prepare();
-      await open(blocked, { stallTimeoutMs: title === 'stays silent' ? 2000 : undefined })();
-      assert.ok(proxy.requests.includes(blocked.address));
-    });
-  }
-
-  it('keeps the route and its connection until the route fails', async () => {
+  it('sends all requests through one tunnel, in which AWS_CA_BUNDLE applies', async () => {
     const list = open(blocked);
     for (let count = 0; count < 3; count++) await list();
-    assert.deepEqual([blockedConnections, proxy.requests.length], [1, 1]);
-    await blocked.stop();
-    await startService(certificate, serve, blocked.address);
-    proxy.routes.clear();
-    await service.stop();
-    await list();
-    const requestCount = proxy.requests.length;
-    await list();
-    assert.equal(proxy.requests.length, requestCount);
+    assert.deepEqual([blockedConnections, proxy.requests], [0, [blocked.address]]);
   });
 
-  it('returns to the direct route after an outage if the bucket accepts only that route', async () => {
-    const denial = await startService(certificate, (_, response) =>
-      response.writeHead(403, { 'x-amz-request-id': '1' }).end('<Error><Code>AccessDenied</Code></Error>'),
-    );
-    proxy.routes.set(blocked.address, denial.address);
-    const direct = createServer(certificate, (request, response) =>
-      serve(request, response.setHeader('connection', 'close')),
-    );
-    onBlocked = (socket) =>
-      [2, 3].includes(blockedConnections) ? socket.resetAndDestroy() : direct.emit('connection', socket);
-    const list = open(blocked);
-    await list();
-    await list();
-    assert.ok(proxy.requests.includes(blocked.address));
-    await blocked.stop();
-    await assert.rejects(list(), { message: /it denied the access through the proxy .* the bucket's policy/ });
+  it('does not bypass a proxy that refuses, until the host is in NO_PROXY', async () => {
+    const message = /proxy http:\S+ did not connect to the service \(status 403\).* add 127\.0\.0\.1 to NO_PROXY\.$/;
+    await assert.rejects(open(service)(), { code: 'storageUnavailable', message });
+    process.env['NO_PROXY'] = '127.0.0.1';
+    await open(service)();
+    await open(service, { proxy: `socks5://${proxy.address}` })();
   });
 
-  const refusals: Record<string, () => unknown> = {
-    'a status': () => proxy.routes.clear(),
-    'a web page inside the tunnel': async () => {
+  it('names the setting that replaces NO_PROXY', async () => {
+    await assert.rejects(open(service, { noProxy: '127.0.0.2' })(), { message: / to the setting "http\.noProxy"\.$/ });
+  });
+
+  for (const [status, code] of [
+    [302, 'Redirect'],
+    [403, 'AccessDenied'],
+    [404, 'NoSuchKey'],
+  ] as const) {
+    const expected = {
+      code: 'storageUnavailable',
+      message: new RegExp(`did not connect .*status ${status}.*NO_PROXY`),
+    };
+
+    it(`does not take a proxy's status ${status} for the bucket's reply, even in the form of S3`, async () => {
+      const body = `<Error><Code>${code}</Code></Error>`;
+      const headers = `x-amz-request-id: 1\r\ncontent-type: application/xml\r\ncontent-length: ${body.length}`;
+      const { address } = await startReplying(`HTTP/1.1 ${status} No\r\n${headers}\r\n\r\n${body}`);
+      await assert.rejects(readObject(createCall(blocked, { proxy: `http://${address}` }), 100), expected);
+    });
+
+    it(`does not take a web page with status ${status} inside the tunnel for the bucket's reply`, async () => {
       const inspector = await startService(certificate, (_, response) =>
-        response.writeHead(403, { 'content-type': 'text/html' }).end('<html>Blocked</html>'),
+        response.writeHead(status, { 'content-type': 'text/html' }).end('<html>Blocked</html>'),
       );
       proxy.routes.set(blocked.address, inspector.address);
-    },
-  };
-  for (const [title, prepare] of Object.entries(refusals)) {
-    it(`continues directly if the proxy refuses with ${title}`, async () => {
-      await prepare();
-      await blocked.stop();
-      const list = open(blocked);
-      const message = /directly \(ECONNREFUSED\), and the proxy http:\S+ did not connect to it \(status 403\)/;
-      await assert.rejects(list(), { code: 'storageUnavailable', message });
-      await startService(certificate, serve, blocked.address);
-      await list();
-    });
-  }
-
-  for (const [title, prepare] of Object.entries<() => unknown>({
-    refuses: () => proxy.routes.clear(),
-    'is silent @full': () => (proxy.isSilent = true),
-    'is a SOCKS proxy @full': () => (process.env['HTTPS_PROXY'] = `socks5://${proxy.address}`),
-  })) {
-    it(`waits for a slow direct TLS handshake if the proxy ${title}`, async () => {
-      prepare();
-      const slow = createServer(certificate, serve);
-      onBlocked = (socket) => setTimeout(() => slow.emit('connection', socket), 1200);
-      await open(blocked, { stallTimeoutMs: 1800 })();
+      await assert.rejects(readObject(createCall(blocked), 100), expected);
     });
   }
 
   for (const status of [403, 503]) {
-    it(`returns to the direct route after an outage if the proxy replies with plain text and status ${status}`, async () => {
-      const inspector = await startService(certificate, (_, response) =>
-        response.writeHead(status, { 'content-type': 'text/plain' }).end('No route'),
+    it(`waits in a run while the proxy replies with plain text and status ${status}`, async () => {
+      let requestCount = 0;
+      const inspector = await startService(certificate, (request, response) =>
+        [2, 3].includes(++requestCount)
+          ? response.writeHead(status, { 'content-type': 'text/plain' }).end('No route')
+          : serve(request, response),
       );
       proxy.routes.set(blocked.address, inspector.address);
-      const recovered = createServer(certificate, serve);
-      onBlocked = (socket) =>
-        blockedConnections > 2 ? recovered.emit('connection', socket) : socket.resetAndDestroy();
-      await open(blocked)();
+      const list = open(blocked, {}, new RunPatience(neverAborted));
+      await list();
+      await list();
+      assert.equal(requestCount, 4);
     });
   }
+
+  it('names a proxy that is unreachable', async () => {
+    await proxy.stop();
+    await assert.rejects(open(service)(), { message: /through the proxy \S+ failed \(ECONNREFUSED\).*NO_PROXY/ });
+  });
 
   for (const [title, headers] of Object.entries({ XML: { 'content-type': 'application/xml' }, 'no content': {} })) {
     it(`reports the service's own denial with ${title} through the proxy`, async () => {
       const strict = await startService(certificate, (_, response) => response.writeHead(403, headers).end());
       proxy.routes.set(blocked.address, strict.address);
-      await assert.rejects(open(blocked)(), { code: 'storageDenied' });
+      await assert.rejects(open(blocked)(), {
+        code: 'storageDenied',
+        message: /s3:ListBucket\. .*policy.*NO_PROXY\.$/,
+      });
     });
   }
-
-  it('does not repeat a request through the proxy if the service may have received it', async () => {
-    let requestCount = 0;
-    const flaky = await startService(certificate, (request, response) =>
-      ++requestCount === 1 ? request.socket.destroy() : serve(request, response),
-    );
-    await open(flaky)();
-    assert.deepEqual(proxy.requests, []);
-  });
-
-  it('does not try the proxy after a certificate error', async () => {
-    const impostor = await startService(untrusted);
-    proxy.routes.set(impostor.address, service.address);
-    await assert.rejects(open(impostor)(), { message: /its TLS certificate is not trusted/ });
-    assert.deepEqual(proxy.requests, []);
-  });
 
   for (const [title, wrong] of Object.entries({
     'of another authority': untrusted,
@@ -224,7 +190,6 @@ describe('object storage with a proxy', () => {
     'for another host': createCertificate('localhost', { issuer: authority, names: ['localhost'] }),
   })) {
     it(`rejects a certificate ${title} behind the proxy`, async () => {
-      await blocked.stop();
       proxy.routes.set(blocked.address, (await startService(wrong)).address);
       await assert.rejects(open(blocked)(), { message: /certificate received through the proxy \S+ is not trusted/ });
     });
@@ -232,16 +197,10 @@ describe('object storage with a proxy', () => {
 
   it('reads the authorities again if the certificate behind the proxy is not trusted', async () => {
     writeFileSync(home('ca.pem'), untrusted.cert);
-    onBlocked = (socket) => (writeFileSync(home('ca.pem'), authority.cert), socket.resetAndDestroy());
-    await open(blocked)();
-  });
-
-  it('keeps retrying as it does without a proxy if the certificate behind the proxy stays untrusted', async () => {
-    proxy.routes.set(blocked.address, (await startService(untrusted)).address);
-    onBlocked = (socket) => {
-      if (blockedConnections === 3) proxy.routes.set(blocked.address, service.address);
-      socket.resetAndDestroy();
-    };
+    const renewing = createServer(certificate, serve).on('connection', () =>
+      writeFileSync(home('ca.pem'), authority.cert),
+    );
+    proxy.routes.set(blocked.address, track(await listenOnLoopback(renewing)).address);
     await open(blocked)();
   });
 
@@ -252,7 +211,6 @@ describe('object storage with a proxy', () => {
     secure.routes.set(new URL(endpoint).host, named.address);
     await open(blocked, { endpoint, proxy: `https://${secure.address}` })();
     const impostor = track(await startHttpProxy(untrusted));
-    await blocked.stop();
     await assert.rejects(open(blocked, { proxy: `https://${impostor.address}` })(), { message: /is not trusted/ });
     assert.deepEqual(impostor.requests, []);
   });
@@ -266,14 +224,13 @@ describe('object storage with a proxy', () => {
     [
       'a wrong password',
       'http://joe:hunter2@PROXY',
-      /proxy http:..127.0.0.1:\d+ rejected .* Correct them in HTTPS_PROXY\.$/,
+      /proxy http:..127.0.0.1:\d+ rejected .* Correct them in HTTPS_PROXY\./,
     ],
     ['a missing password', 'http://PROXY', /requires a user name and password/],
     ['a password that is not encoded', 'http://PROXY#hunter2@PROXY', /HTTPS_PROXY is not the URL of an HTTP proxy/],
     ['a SOCKS proxy', 'socks5://joe:hunter2@PROXY', /HTTPS_PROXY is not the URL of an HTTP proxy/],
   ] as const) {
     it(`explains ${title} without quoting the setting`, async () => {
-      await blocked.stop();
       proxy.login = 'joe:right';
       process.env['HTTPS_PROXY'] = url.replaceAll('PROXY', proxy.address);
       await assert.rejects(open(blocked)(), { message: new RegExp(`^(?!.*(joe|hunter2)).*${message.source}`) });
@@ -281,15 +238,12 @@ describe('object storage with a proxy', () => {
   }
 
   it('explains a wrong password that the proxy rejects with status 401', async () => {
-    await blocked.stop();
-    const reject = (socket: Socket) => socket.once('data', () => socket.end('HTTP/1.0 401 Unauthorized\r\n\r\n'));
-    const { address } = track(await listenOnLoopback(createTcpServer(reject)));
+    const { address } = await startReplying('HTTP/1.0 401 Unauthorized\r\n\r\n');
     await assert.rejects(open(blocked, { proxy: `http://joe:hunter2@${address}` })(), /rejected the user name/);
   });
 
   it('shows the form of a proxy URL with a password', async () => {
-    await blocked.stop();
-    const message = /http:\/\/host:port, optionally with a percent-encoded user:password@ before the host\.$/;
+    const message = /http:\/\/host:port, optionally with a percent-encoded user:password@ before the host\. .*NO_PROXY/;
     await assert.rejects(open(blocked, { proxy: `socks5://${proxy.address}` })(), { message });
   });
 
@@ -297,50 +251,14 @@ describe('object storage with a proxy', () => {
     ['S3', {}],
     ['STS', { credentials: undefined }],
   ] as const) {
-    it(`waits only once in a run for a silent proxy in front of ${target}`, async () => {
+    it(`names a silent proxy in front of ${target}`, async () => {
       useWebIdentity();
       proxy.isSilent = true;
-      onBlocked = () => undefined;
-      const list = open(blocked, { stallTimeoutMs: 120, ...credentials }, new RunPatience(neverAborted));
-      const message = /at https:\S+ .*the proxy \S+ did not respond/;
-      await assert.rejects(list(), { message });
-      assert.ok(proxy.requests.length <= 2, 'a third attempt would end after more than a minute');
-      onBlocked = (socket) => socket.resetAndDestroy();
-      await proxy.stop();
-      await assert.rejects(list(), { message });
+      const list = open(blocked, { stallTimeoutMs: 120, ...credentials });
+      await assert.rejects(list(), { message: /at https:\S+ .*the proxy \S+ did not respond/ });
+      assert.ok(proxy.requests.length <= 3, 'further attempts would delay the failure of a run');
     });
   }
-
-  it('does not give a missing file to the next request while the proxy is silent', async () => {
-    proxy.isSilent = true;
-    const settings = {
-      endpoint: `https://${blocked.address}`,
-      credentials: { accessKeyId: 'id', secretAccessKey: 's3cr3t-k3y' },
-      stallTimeoutMs: 120,
-    };
-    const bucket = new S3Bucket('bucket', settings, () => assert.fail());
-    const call = {
-      bucket,
-      key: '',
-      path: 's3://bucket',
-      signal: neverAborted,
-      patience: new RunPatience(neverAborted),
-    };
-    const missing = createMissingError(call.path);
-    const reading = bucket.request(call, 'GetObject', async (client) => {
-      await assert.rejects(client.send(new ListObjectsV2Command({ Bucket: 'bucket' })), /did not respond/);
-      throw missing;
-    });
-    await assert.rejects(reading, missing);
-    await bucket.request(call, 'GetObject', () => Promise.resolve());
-  });
-
-  it('does not try the proxy after a cancellation', async () => {
-    const abort = new AbortController();
-    onBlocked = () => abort.abort();
-    await assert.rejects(open(blocked)(abort.signal), { code: 'cancelled' });
-    assert.deepEqual(proxy.requests, []);
-  });
 
   it('never uses the proxy for an exception or an http endpoint', async () => {
     await blocked.stop();
@@ -363,6 +281,7 @@ describe('object storage with a proxy', () => {
   describe('and temporary credentials', () => {
     const role = 'role_arn = arn:aws:iam::1:role/backup';
     const list = (settings?: S3Settings) => open(service, { credentials: undefined, ...settings })();
+    beforeEach(() => void (process.env['NO_PROXY'] = service.address));
 
     it('requests them from STS through the proxy', async () => {
       useWebIdentity();
@@ -384,7 +303,7 @@ describe('object storage with a proxy', () => {
     it('names the proxy that rejects the password', async () => {
       useWebIdentity();
       proxy.login = 'joe:right';
-      const message = /provided no credentials\. .* rejected the user name or password\. .* "http\.proxy"\.$/;
+      const message = /provided no credentials\. .* rejected the user name or password\. .* "http\.proxy"\./;
       await assert.rejects(list({ proxy: `http://joe:hunter2@${proxy.address}` }), { code: 'storageDenied', message });
     });
 

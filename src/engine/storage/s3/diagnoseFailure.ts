@@ -33,28 +33,30 @@ export interface Diagnosis {
   region?: string;
 }
 
+/** The addition to a reply that the service has sent through a proxy. */
+export interface ProxiedReply {
+  /** The next step if the service has denied the access. */
+  proxyHint: string;
+}
+
 /** The parts of an error from the SDK or from Node that identify a failure. */
 interface Failure {
   code?: string;
   Code?: string;
   Region?: string;
-  $response?: { statusCode?: number; headers?: Record<string, string | undefined> };
+  $response?: { statusCode?: number; headers?: Record<string, string | undefined> } & Partial<ProxiedReply>;
 }
 
 /** Error for a reply that has a success status but cannot be right. The request is retried. */
 export class InvalidReplyError extends Error {}
 
-/** Error for a request that reached the service neither directly nor through the proxy. */
-export class NoRouteError extends Error {
-  /** @param isFinal Whether the clients of STS and SSO must not retry. They decide that by the error's name. */
-  constructor(
-    message: string,
-    readonly directError: unknown,
-    readonly proxyError: unknown,
-    isFinal = false,
-  ) {
-    super(message);
-    if (!isFinal) this.name = 'TimeoutError';
+/** Error for a request that has not reached the service because of the proxy or its setting. */
+export class ProxyError extends Error {
+  /** The name by which the clients of STS and SSO recognize a failure that they can retry. */
+  override readonly name = 'TimeoutError';
+
+  constructor(readonly diagnosis: Diagnosis) {
+    super(diagnosis.text);
   }
 }
 
@@ -116,8 +118,7 @@ export function isUnreachable(error: unknown): boolean {
 
 export function diagnoseFailure(error: unknown, action: S3Action): Diagnosis {
   if (isBackupError(error)) return permanent(error.message);
-  // The proxy may refuse an internal service in any way, so the direct connection decides whether to retry and wait.
-  if (error instanceof NoRouteError) return { ...diagnoseFailure(error.directError, action), text: error.message };
+  if (error instanceof ProxyError) return error.diagnosis;
   const failure = (error ?? {}) as Failure;
   const status = statusOf(error);
   if (status === undefined || status < 300) return diagnoseTransport(error, failure, status !== undefined);
@@ -139,7 +140,9 @@ function diagnoseReply(error: unknown, status: number, action: S3Action): Diagno
     // No service reveals which condition of a policy a request has violated.
     const hint =
       action === 'PutObject' ? ` If the bucket's policy demands server-side encryption, ${setEncryption}` : '';
-    return denied(`access was denied (${reply}). Check that the credentials have the permission s3:${action}.${hint}`);
+    const text = `access was denied (${reply}). Check that the credentials have the permission s3:${action}.${hint}`;
+    const proxyHint = (error as Failure).$response?.proxyHint;
+    return denied(proxyHint === undefined ? text : `${text} ${proxyHint}`);
   }
   const failing: Diagnosis = { recovery: 'retry', text: `the service keeps failing (${reply}). Try again later.` };
   if (isUnavailableStatus(status)) return { ...failing, outage: code === undefined ? 'suspected' : 'reported' };

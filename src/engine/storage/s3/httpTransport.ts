@@ -1,22 +1,15 @@
 import { buildQueryString, HttpResponse, type HttpRequest } from '@smithy/core/protocols';
 import { request as requestHttp, type Agent as HttpAgent, type ClientRequest, type IncomingMessage } from 'node:http';
-import { request as requestHttps, type Agent as HttpsAgent } from 'node:https';
+import { request as requestHttps } from 'node:https';
 import { onAbort } from '../../util/async/abort';
 
 interface Agents {
   httpAgent: HttpAgent;
-  httpsAgent: HttpsAgent;
+  httpsAgent: HttpAgent;
 }
 
 export interface SendOptions {
   abortSignal?: unknown;
-  /** Present if an HTTPS request has another route to try. */
-  handshake?: {
-    /** Set by the transport after the TLS handshake. Until then, nothing has been sent. */
-    isDone: boolean;
-    /** Whether the timeout for connecting also covers the handshake, which many firewalls interrupt. */
-    isUrgent: boolean;
-  };
 }
 
 /** Error for a request that made no progress. */
@@ -31,8 +24,6 @@ export class StallError extends Error {
 
 // The limits on silence are counted in periods. A period is the stall timeout, by default 15 seconds.
 const checksPerPeriod = 6;
-const connectPeriods = 1 / 3;
-const handshakePeriods = 1 / 2;
 /** Amazon S3 can take "several minutes" to join parts. It sends white space meanwhile, but other services send nothing. */
 const completionPeriods = 20;
 /** Bytes that the slowest supported connection sends in one period. By default, that is 70 kbit/s. */
@@ -53,9 +44,11 @@ export class HttpTransport {
   private unconfirmedBytes = 0;
   private speed: keyof typeof maxDrainPeriods = 'unknown';
 
+  /** @param connectPeriods Periods in which a connection must be established. */
   constructor(
     private readonly agents: Agents,
     private readonly periodMs: number,
+    private readonly connectPeriods = 1 / 3,
   ) {}
 
   handle(request: HttpRequest, options: SendOptions = {}): Promise<{ response: HttpResponse }> {
@@ -65,8 +58,6 @@ export class HttpTransport {
       const content = (request.body ?? '') as string | Uint8Array;
       const body = typeof content === 'string' ? Buffer.from(content) : content;
       const outgoing = this.open(request);
-      const { handshake } = options;
-      if (handshake !== undefined) onHandshake(outgoing, () => (handshake.isDone = true));
       let reply: IncomingMessage | undefined;
       const fail = (error: Error) => {
         // A request that still waits for a proxy's tunnel has no socket, and closes only later.
@@ -92,7 +83,7 @@ export class HttpTransport {
       };
       const isCompletion = request.method === 'POST' && 'uploadId' in request.query;
       const replyPeriods = isCompletion ? completionPeriods : 1;
-      const stopWatching = this.watch(outgoing, handshake, () => sentBytes, replyPeriods, fail);
+      const stopWatching = this.watch(outgoing, () => sentBytes, replyPeriods, fail);
       const stopListening = onAbort(abortSignal, () => fail(new Error('the request was canceled')));
       outgoing.once('close', () => (stopWatching(), stopListening()));
       this.countUntilConfirmed(outgoing, body.length);
@@ -109,7 +100,8 @@ export class HttpTransport {
   private open({ protocol, hostname, port, method, path, query, headers }: HttpRequest): ClientRequest {
     const search = buildQueryString(query);
     const host = withoutBrackets(hostname);
-    const options = { host, port, method, headers, path: search === '' ? path : `${path}?${search}` };
+    // Without `protocol`, the proxy's agent would infer it from the call stack, and not reuse its connections.
+    const options = { protocol, host, port, method, headers, path: search === '' ? path : `${path}?${search}` };
     return protocol === 'https:'
       ? requestHttps({ ...options, agent: this.agents.httpsAgent })
       : requestHttp({ ...options, agent: this.agents.httpAgent });
@@ -141,7 +133,6 @@ export class HttpTransport {
    */
   private watch(
     outgoing: ClientRequest,
-    handshake: SendOptions['handshake'],
     countSentBytes: () => number,
     replyPeriods: number,
     onStall: (error: StallError) => void,
@@ -151,9 +142,8 @@ export class HttpTransport {
     let lastProgress = '';
     let silentChecks = 0;
     let peakBytes = 0;
-    const openingPeriods = handshake?.isUrgent ? handshakePeriods : connectPeriods;
     const timer = setInterval(() => {
-      const isConnected = handshake?.isUrgent ? handshake.isDone : outgoing.socket?.connecting === false;
+      const isConnected = outgoing.socket?.connecting === false;
       const progress = isConnected ? `${countSentBytes()} ${outgoing.socket?.bytesRead}` : '';
       // Unread data means that this process is the slow side.
       const isWaitingForReader = reply !== undefined && (reply.complete || reply.readableLength > 0);
@@ -162,11 +152,11 @@ export class HttpTransport {
       lastProgress = progress;
       peakBytes = Math.max(peakBytes, this.unconfirmedBytes);
       const drainPeriods = Math.min(peakBytes / minBytesPerPeriod, maxDrainPeriods[this.speed]);
-      if (silentChecks < ((isConnected ? replyPeriods : openingPeriods) + drainPeriods) * checksPerPeriod) return;
+      if (silentChecks < ((isConnected ? replyPeriods : this.connectPeriods) + drainPeriods) * checksPerPeriod) return;
       // The uploads may have needed more time than they were given, so the next attempt gets more.
       if (drainPeriods === maxDrainPeriods[this.speed]) this.speed = 'slow';
       this.closeIdleConnections();
-      onStall(new StallError(handshake?.isDone ?? isConnected));
+      onStall(new StallError(isConnected));
     }, this.periodMs / checksPerPeriod);
     return () => clearInterval(timer);
   }
@@ -176,10 +166,6 @@ export class HttpTransport {
     const pools = [this.agents.httpAgent, this.agents.httpsAgent].flatMap((agent) => Object.values(agent.freeSockets));
     for (const socket of pools.flatMap((sockets) => sockets ?? [])) socket.destroy();
   }
-}
-
-function onHandshake(outgoing: ClientRequest, listener: () => void): void {
-  outgoing.once('socket', (socket) => (outgoing.reusedSocket ? listener() : socket.once('secureConnect', listener)));
 }
 
 /** Returns the host name of a URL as a socket expects it, which differs for an IPv6 address. */

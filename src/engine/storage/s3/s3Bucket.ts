@@ -12,7 +12,7 @@ import { createClientTlsContext } from '../../util/createClientTlsContext';
 import type { S3Settings } from '../s3Settings';
 import { isStorageFailure, type StoredFile } from '../storage';
 import { omitOperationId } from './commandHeaders';
-import { diagnoseFailure, isCertificateError, NoRouteError, toStorageError, type S3Action } from './diagnoseFailure';
+import { diagnoseFailure, toStorageError, type S3Action } from './diagnoseFailure';
 import { HttpTransport, StallError } from './httpTransport';
 import type { ProxyTransport } from './proxyTransport';
 import { readEnvironment, resolveCredentials, withProfiles } from './resolveCredentials';
@@ -33,7 +33,7 @@ export interface S3Call {
 
 /** Attempts for one request, unless its run waits for the end of an outage. */
 const maxAttempts = 7;
-/** Attempts for a service that has never replied, whose address is probably wrong, or whose proxy is silent. */
+/** Attempts for a service that has never replied, whose address is probably wrong. */
 const minAttempts = 2;
 /** Attempts that may stall. Each has already waited long. No limit depends on how long a transfer takes. */
 const maxStalledAttempts = 3;
@@ -74,8 +74,6 @@ export class S3Bucket {
   ): Promise<T> {
     const what = `Accessing ${path}`;
     throwIfAborted(signal, what);
-    const silence = patience?.findRecentSilence();
-    if (silence !== undefined) throw toStorageError(silence.error, action, path, silence.service);
     let failures = 0;
     let renewals = 0;
     let stalls = 0;
@@ -98,10 +96,7 @@ export class S3Bucket {
       // An error such as that of a missing file shows a working service.
       if (isBackupError(error) && !isStorageFailure(error)) patience?.recordSuccess();
       const diagnosis = diagnoseFailure(error, action);
-      const { region } = diagnosis;
-      const proxyError = error instanceof NoRouteError ? error.proxyError : undefined;
-      // The authority of a proxy that inspects TLS is often only in the system's store, which is read on demand.
-      const recovery = renewals === 0 && isCertificateError(proxyError) ? 'trust' : diagnosis.recovery;
+      const { region, recovery } = diagnosis;
       const isMoved = region !== undefined && region !== connection?.region;
       if (isMoved) this.region = region;
       if (recovery === 'trust' && renewals === 0) await reloadSystemAuthorities();
@@ -117,8 +112,7 @@ export class S3Bucket {
       }
       if (++failures === 1) firstFailureTime = performance.now();
       if (error instanceof StallError && error.wasConnected) stalls++;
-      const shouldFailFast = (recovery === 'reconnect' && !this.hasReplied) || proxyError instanceof StallError;
-      const limit = shouldFailFast ? minAttempts : maxAttempts;
+      const limit = recovery === 'reconnect' && !this.hasReplied ? minAttempts : maxAttempts;
       const shouldWait = patience?.shouldWait(diagnosis, firstFailureTime) ?? false;
       return (failures < limit || shouldWait) && stalls < maxStalledAttempts;
     };
@@ -128,9 +122,6 @@ export class S3Bucket {
       return await retry(tryOnce, { shouldRetry, delayMs, abort: { signal, what } });
     } catch (error) {
       throwIfAborted(signal, what);
-      // Any other error is about this request alone, even if a concurrent request found the proxy silent.
-      if (connection?.proxy?.isSilent && (error instanceof NoRouteError || isCredentialFailure(error)))
-        patience?.recordSilentProxy({ error, service: connection.service });
       throw toStorageError(error, action, path, connection?.service);
     }
   }
@@ -155,8 +146,6 @@ interface Connection {
   region: string;
   /** Origin of a custom endpoint, or "Amazon S3". */
   service: string;
-  /** Undefined if no proxy is set. */
-  proxy: ProxyTransport | undefined;
 }
 
 /** Timeout in milliseconds for connecting to STS or SSO. */
@@ -219,7 +208,7 @@ export async function createClient(
     disableClockSkewCorrection: true,
   });
   omitOperationId(client);
-  return { client, region, service, proxy };
+  return { client, region, service };
 }
 
 /** Returns undefined, and loads no code, if no proxy is set. */
@@ -233,8 +222,13 @@ async function createProxyTransport(
   if (url === undefined) return undefined;
   const source = proxy === undefined ? 'HTTPS_PROXY' : 'the setting "http.proxy"';
   const exceptions = noProxy ?? readEnvironment('NO_PROXY', 'no_proxy') ?? '';
+  // The setting replaces the variable, so advice to change the variable would have no effect then.
+  const exceptionsSource =
+    noProxy === undefined
+      ? `NO_PROXY${proxy === undefined ? '' : ' or the setting "http.noProxy"'}`
+      : 'the setting "http.noProxy"';
   const { ProxyTransport } = await import('./proxyTransport.js');
-  return new ProxyTransport({ url, source, exceptions }, direct, options, stallTimeoutMs);
+  return new ProxyTransport({ url, source, exceptions, exceptionsSource }, direct, options, stallTimeoutMs);
 }
 
 function parseOrigin(endpoint: string): string {
