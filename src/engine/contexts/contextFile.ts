@@ -3,7 +3,7 @@ import type { JsonObject, JsonValue } from '../model';
 import { explainSyntaxError } from '../util/json/explainSyntaxError';
 import { parseJson, stringifyJson } from '../util/json/losslessJson';
 import { foldName, RepeatedNameError } from '../util/json/repeatedName';
-import { decodeText, decodeTextLeniently, EncodingError } from '../util/text/decodeText';
+import { decodeText, EncodingError } from '../util/text/decodeText';
 
 /**
  * A NATS CLI context file, which describes how to connect to one account. Every field is optional, an empty string
@@ -81,8 +81,7 @@ export const emptyContextFile: Readonly<ContextFile> = {
 const knownFields = new Set(['name', ...Object.keys(emptyContextFile)]);
 
 /**
- * Decodes a context file. Invalid bytes are tolerated in the description. In any other field they would change an
- * address, a path or a password.
+ * Decodes a context file.
  *
  * @throws BackupError `invalidContext`
  */
@@ -91,8 +90,6 @@ export function decodeContextFile(bytes: Buffer, context: string): string {
     return decodeText(bytes);
   } catch (error) {
     if (!(error instanceof EncodingError)) throw error;
-    const text = error.line === undefined ? undefined : decodeTextLeniently(bytes);
-    if (text?.replace(/"description"\s*:\s*"([^"\\]|\\.)*"/, '').includes('\uFFFD') === false) return text;
     throw new BackupError('invalidContext', `The file for context "${context}" ${error.message}.`, { context });
   }
 }

@@ -7,7 +7,7 @@ import { replaceFile } from '../disk/replaceFile';
 import { removeWithRetry } from '../disk/retryWhileFileBusy';
 import { missingHomeFolder } from '../disk/userFolders';
 import { BackupError, isBackupError } from '../errors';
-import { decodeTextLeniently } from '../util/text/decodeText';
+import { decodeText, EncodingError } from '../util/text/decodeText';
 import { checkContextFile } from './checkContextFile';
 import { configRoot } from './configRoot';
 import {
@@ -113,9 +113,12 @@ export class ContextStore {
   /** Returns the name of the selected context, which may no longer exist. */
   async readSelectedName(): Promise<string | undefined> {
     const path = join(this.root, 'context.txt');
-    const readText = () => ifExists(readFile(path).then(decodeTextLeniently));
-    const text = await withFileErrors('read the selected context', path, readText);
-    return text?.trim() || undefined;
+    const bytes = await withFileErrors('read the selected context', path, () => ifExists(readFile(path)));
+    try {
+      return (bytes && decodeText(bytes).trim()) || undefined;
+    } catch (error) {
+      throw error instanceof EncodingError ? new BackupError('fileAccess', `${path} ${error.message}.`) : error;
+    }
   }
 
   /**

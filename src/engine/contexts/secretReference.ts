@@ -1,7 +1,7 @@
 import { isAbsolute } from 'node:path';
 import { readFileOrPipe, UnusableFileError, type PipeOptions } from '../disk/readFileOrPipe';
 import { BackupError } from '../errors';
-import { decodeText, decodeTextLeniently, EncodingError } from '../util/text/decodeText';
+import { decodeText, EncodingError } from '../util/text/decodeText';
 import { ContextFieldError } from './contextFieldError';
 import {
   expandPath,
@@ -78,10 +78,11 @@ export async function readTextFile(value: string, fieldRef: ContextFieldRef, opt
     throw unusableFieldError(fieldRef, 'it is not an absolute file path');
   const fileError = (reason: string) => unusableFieldError(fieldRef, `the referenced file ${reason}`);
   try {
-    // Key and certificate files can have comments in any encoding. A password or token is the entire file.
-    const decode = fieldRef.field === 'password' || fieldRef.field === 'token' ? decodeText : decodeTextLeniently;
-    return decode(await readFileOrPipe(path, maxSecretFileBytes, options));
+    return decodeText(await readFileOrPipe(path, maxSecretFileBytes, options));
   } catch (error) {
+    // A certificate or key that is not text is usually DER or PKCS #12.
+    if (error instanceof EncodingError && ['ca', 'cert', 'key'].includes(fieldRef.field))
+      throw fileError('is not a PEM file in UTF-8. Convert it to PEM, or save it as UTF-8');
     if (error instanceof EncodingError || error instanceof UnusableFileError) throw fileError(error.message);
     if (error instanceof BackupError) throw error;
     // Use only the error code, because the system's message quotes the path.

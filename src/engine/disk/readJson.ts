@@ -144,7 +144,10 @@ function explainParseError(error: unknown, bytes: Buffer): unknown {
 }
 
 function toParseError(cause: unknown, path: string): BackupError {
-  if (cause instanceof EncodingError) return new BackupError('archiveDamaged', `${path} ${cause.message}.`, { cause });
+  if (cause instanceof EncodingError) {
+    const text = `${path} is damaged: it is not valid UTF-8 text. If you have edited it, save it as UTF-8.`;
+    return new BackupError('archiveDamaged', text, { cause });
+  }
   return cause instanceof JsonLimitError
     ? new BackupError('limitExceeded', `${path} exceeds a limit for this kind of file: ${cause.message}.`, { cause })
     : new BackupError('archiveDamaged', `${path} is damaged: ${messageOf(cause)}.`, { cause });

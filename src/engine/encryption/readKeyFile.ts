@@ -1,7 +1,8 @@
+import { detectCompressionFormat } from '../disk/compressionFormat';
 import { fileError } from '../disk/fileError';
 import { readFileOrPipe, UnusableFileError, type PipeOptions } from '../disk/readFileOrPipe';
 import { BackupError } from '../errors';
-import { decodeTextLeniently, EncodingError } from '../util/text/decodeText';
+import { decodeText, EncodingError } from '../util/text/decodeText';
 import { parseIdentities, parseRecipients } from './parseKeys';
 
 const maxKeyFileBytes = 1024 * 1024;
@@ -36,8 +37,8 @@ async function readKeyFile(path: string, options: PipeOptions): Promise<string> 
     throw new BackupError(error.code, `The key file ${path} ${error.message}.`);
   });
   try {
-    // Comments may be in any encoding, and a key file with a passphrase is binary.
-    return decodeTextLeniently(bytes);
+    // A key file with a passphrase is binary after its first line, by which the parser recognizes it.
+    return decodeText(detectCompressionFormat(bytes) === 'age' ? bytes.subarray(0, bytes.indexOf('\n')) : bytes);
   } catch (error) {
     throw error instanceof EncodingError ? new BackupError('invalidOption', `${path} ${error.message}.`) : error;
   }

@@ -40,6 +40,11 @@ for (const version of natsServerVersions) {
         const storeKeyFile = join(newFolder(), 'key');
         if (cipher !== undefined) {
           assert.match(assessSalvage(await salvage(store)).details.join(), /is encrypted.*storeKeyFile/);
+          writeFileSync(storeKeyFile, 'clé', 'latin1');
+          await assert.rejects(salvage(store, { storeKeyFile }), {
+            code: 'invalidOption',
+            message: /Save it as UTF-8/,
+          });
           writeFileSync(storeKeyFile, 'another key');
           const refused = await salvage(store, { storeKeyFile });
           assert.match(assessSalvage(refused).details.join(), /The key does not decrypt stream/);

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { findMissingUrlWarning, parseContextFile } from '../../../src/engine/contexts/contextFile';
 import { ContextStore } from '../../../src/engine/contexts/contextStore';
-import { readSecret } from '../../../src/engine/contexts/secretReference';
+import { readSecret, readTextFile } from '../../../src/engine/contexts/secretReference';
 import { parseUserCredentials } from '../../../src/engine/contexts/userCredentials';
 import { useTempDir } from '../../support/disk/tempDir';
-import { textEncodings } from '../../support/disk/textEncodings';
+import { textEncodings, unsupportedEncodings } from '../../support/disk/textEncodings';
 
 describe('context and credential files as users save them', () => {
   const temp = useTempDir();
@@ -35,16 +35,23 @@ describe('context and credential files as users save them', () => {
     });
   }
 
-  it('rejects bytes that are not UTF-8 only if they would change a setting or a secret', async () => {
-    const latin1 = (text: string) => Buffer.from(text, 'latin1');
-    assert.equal((await readContext(latin1('{"description": "Zürich", "user": "a"}'))).user, 'a');
-    assert.deepEqual(
-      parseUserCredentials(await readSecretFile('creds', latin1(`# für a\n${credentialsText}`))),
-      credentials,
-    );
-    const error = { code: 'invalidContext', message: /is not valid UTF-8\. Save it as UTF-8\.$/ };
-    await assert.rejects(readContext(latin1('{"user": "a", "password": "geheimnis-ä"}')), error);
-    await assert.rejects(readSecretFile('password', latin1('geheimnis-ä')), error);
+  for (const [encoding, encode] of Object.entries(unsupportedEncodings)) {
+    it(`rejects a context, the selection, a password and credentials in ${encoding}`, async () => {
+      await assert.rejects(readContext(encode('{"description": "Zürich"}')), /"saved" .* Save it as UTF-8\.$/);
+      writeFileSync(temp('nats', 'context.txt'), encode('zürich'));
+      await assert.rejects(new ContextStore(temp()).readSelectedName(), /context\.txt .* Save it as UTF-8\.$/);
+      await assert.rejects(readSecretFile('password', encode('geheimnis-ä')), /"password".* Save it as UTF-8\.$/);
+      await assert.rejects(
+        readSecretFile('creds', encode(`# für a\n${credentialsText}`)),
+        /"creds".* Save it as UTF-8\.$/,
+      );
+    });
+  }
+
+  it('advises to convert a binary certificate to PEM', async () => {
+    writeFileSync(temp('ca.der'), Buffer.from('308201ff', 'hex'));
+    const reading = readTextFile(temp('ca.der'), { context: 'saved', field: 'ca' }, { env: {}, allowPrograms: false });
+    await assert.rejects(reading, /Convert it to PEM/);
   });
 
   it('ignores trailing spaces and CR line endings in credentials, and blank lines after a password', async () => {

@@ -40,7 +40,6 @@ describe('age key files', () => {
   for (const [name, encode] of Object.entries({
     'UTF-8 with a byte order mark': (text: string) => Buffer.from(`\uFEFF${text}`),
     'UTF-16': (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le'),
-    'Latin-1': (text: string) => Buffer.from(text, 'latin1'),
   })) {
     it(`are read in ${name}, with comments and repeated keys`, async () => {
       const identities = [identity, otherTestKey.identity];
@@ -51,6 +50,11 @@ describe('age key files', () => {
       assert.deepEqual(await readRecipientsFile(folder('public')), recipients);
     });
   }
+
+  it('are reported by path if they are in another encoding', async () => {
+    writeFileSync(folder('latin'), fileWith([identity]), 'latin1');
+    await assert.rejects(readIdentityFile(folder('latin')), { message: /latin is not .* Save it as UTF-8\.$/ });
+  });
 
   it('are reported by path if they are missing', async () => {
     await assert.rejects(readIdentityFile(folder('none')), { code: 'fileAccess', message: /key file \(.*none\)/ });

@@ -93,6 +93,6 @@ export function decodeConfiguration(bytes: Buffer, file: string): string {
     return decodeText(bytes);
   } catch (error) {
     if (!(error instanceof EncodingError)) throw error;
-    throw new ConfigurationError('notABackup', file, `${error.message}, or delete it and export again.`, error.line);
+    throw new ConfigurationError('notABackup', file, `${error.message}, or delete it and export again.`);
   }
 }

@@ -11,7 +11,7 @@ import { isStorageFailure } from '../../storage/storage';
 import { assertNoLinkOutside, readStoredStart } from '../../storage/storedFiles';
 import { inParallel } from '../../util/async/inParallel';
 import { stringifyJson } from '../../util/json/losslessJson';
-import { decodeTextLeniently } from '../../util/text/decodeText';
+import { skimText } from '../../util/text/decodeText';
 import { isEqualCopy, type CopyListener } from '../configuration/preferJsonFiles';
 import {
   maxConfigurationBytes,
@@ -156,7 +156,7 @@ export async function readIfConfiguration(file: string, rootFolder?: string): Pr
     if (rootFolder !== undefined) await assertNoLinkOutside(rootFolder, file);
     const bytes = await readStoredStart(file, maxConfigurationBytes);
     if (bytes.length === 0) return read && { ...read, isEmpty: true };
-    contents = decodeTextLeniently(bytes);
+    contents = skimText(bytes);
     if (genericNamePattern.test(name) && !jsonStartPattern.test(contents)) return undefined;
     const foreignFormat = findForeignFormat(contents, file);
     if (foreignFormat !== undefined) return { file, problem: { file, error: foreignFormat } };

@@ -258,11 +258,11 @@ describe('readConfigurations', () => {
     assert.deepEqual(listConfigurations(source), ['plain A', 'plain BOM', 'plain U']);
     assert.deepEqual(listProblems(source), [
       ['f/stream_APP.json', 1, 'notABackup'],
-      ['f/stream_BYTES.json', 1, 'notABackup'],
+      ['f/stream_BYTES.json', undefined, 'notABackup'],
       ['f/stream_DOTS.json', 1, 'notABackup'],
       ['f/stream_EMPTY.json', undefined, 'notABackup'],
       ['f/stream_LARGE.json', undefined, 'limitExceeded'],
-      ['f/stream_NUL.json', 2, 'notABackup'],
+      ['f/stream_NUL.json', undefined, 'notABackup'],
       ['f/stream_TEXT.json', 2, 'notABackup'],
       ['f/stream_YAML.json', 1, 'notABackup'],
       ['f/stream_LOST_consumer_X.json', 1, 'notABackup'],

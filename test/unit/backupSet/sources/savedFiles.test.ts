@@ -6,7 +6,7 @@ import { ConfigurationReader } from '../../../../src/engine/backupSet/sources/co
 import { readConfigurations } from '../../../../src/engine/backupSet/sources/readConfigurations';
 import { createSampleSet } from '../../../support/disk/backupSetFixtures';
 import { useSavedFiles } from '../../../support/disk/useSavedFiles';
-import { textEncodings } from '../../../support/disk/textEncodings';
+import { textEncodings, unsupportedEncodings } from '../../../support/disk/textEncodings';
 
 describe('configuration files as users save them', () => {
   const { temp, stream, consumer, write, read } = useSavedFiles();
@@ -85,14 +85,25 @@ describe('configuration files as users save them', () => {
     });
   }
 
-  const unusableFiles: [name: string, content: string | Buffer | object, cause: RegExp][] = [
+  for (const [encoding, encode] of Object.entries(unsupportedEncodings)) {
+    it(`reports a stream's file of any name in ${encoding}, and ignores unrelated files`, async () => {
+      const names = ['a.conf', 'b', 'c.json', 'stream_D.json'];
+      for (const name of names) write(`f/${name}`, encode('{"description": "Ä", "name": "A", "subjects": ["a"]}'));
+      for (const name of ['package.json', 'app.conf', 'LICENSE'])
+        write(`f/${name}`, encode('{"name": "Ä", "version": "1"}'));
+      const { problems } = await read();
+      assert.deepEqual([...problems.keys()].sort(), names);
+      for (const message of problems.values()) assert.match(message, /Save it as UTF-8/);
+    });
+  }
+
+  const unusableFiles: [name: string, content: string | object, cause: RegExp][] = [
     ['duration.json', { ...stream('A'), max_age: '24h' }, /Write 86400000000000/],
     ['below/comma.json', '{"name": "A", "subjects": ["a"],}', /trailing comma/],
     ['empty.json', '', /is empty/],
     ['cut.json', '{"name": "A", "subjects": ["a', /not valid JSON/],
     ['quotes.json', "{'name': 'A', 'subjects': ['a']}", /straight double quotes/],
     ['brace.json', '  "name": "A",\n  "subjects": ["a"]\n}', /not valid JSON/],
-    ['latin.json', Buffer.from('{"name": "Ä", "subjects": ["a"]}', 'latin1'), /not valid UTF-8/],
     ['case.json', { name: 'A', Name: 'B', Subjects: ['a'] }, /both "name" and "Name"/],
     ['camel.json', { durableName: 'A', ackPolicy: 'none' }, /field names of the JetStream API/],
     ['nameless.json', { subjects: ['a'] }, /does not specify a stream name/],

@@ -11,7 +11,7 @@ import { throwIfAborted } from '../../../util/async/abort';
 import { isFenceName } from '../../../util/fenceName';
 import { groupBy } from '../../../util/groupBy';
 import { isStreamSelected, type StreamSelection } from '../../../util/streamSelection';
-import { decodeTextLeniently } from '../../../util/text/decodeText';
+import { decodeText, EncodingError } from '../../../util/text/decodeText';
 import { joinNames } from '../../../util/text/format';
 import { optionName } from '../../../util/userTerms';
 import type { OperationContext } from '../../run/operationContext';
@@ -173,6 +173,11 @@ async function readServerKey({ storeKeyFile }: SalvageRequest, signal: AbortSign
       );
     },
   );
-  // An editor ends the file with a line break, which is not part of the key.
-  return decodeTextLeniently(bytes).replace(/\r?\n$/, '') || fail('is empty');
+  try {
+    // An editor ends the file with a line break, which is not part of the key.
+    return decodeText(bytes).replace(/\r?\n$/, '') || fail('is empty');
+  } catch (error) {
+    if (error instanceof EncodingError) fail(error.message);
+    throw error;
+  }
 }
