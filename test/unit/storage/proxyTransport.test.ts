@@ -6,7 +6,7 @@ import { createServer as createPlainServer } from 'node:http';
 import { createServer } from 'node:https';
 import { createServer as createTcpServer } from 'node:net';
 import { ListObjectsV2Command } from '@aws-sdk/client-s3';
-import { readObject } from '../../../src/engine/storage/s3/downloadObject';
+import { createMissingError, readObject } from '../../../src/engine/storage/s3/downloadObject';
 import { isException } from '../../../src/engine/storage/s3/proxyTransport';
 import { RunPatience } from '../../../src/engine/storage/s3/runPatience';
 import { S3Bucket, type S3Call } from '../../../src/engine/storage/s3/s3Bucket';
@@ -251,14 +251,29 @@ describe('object storage with a proxy', () => {
     ['S3', {}],
     ['STS', { credentials: undefined }],
   ] as const) {
-    it(`names a silent proxy in front of ${target}`, async () => {
+    it(`waits only once in a run for a silent proxy in front of ${target}`, async () => {
       useWebIdentity();
       proxy.isSilent = true;
-      const list = open(blocked, { stallTimeoutMs: 120, ...credentials });
-      await assert.rejects(list(), { message: /at https:\S+ .*the proxy \S+ did not respond/ });
+      const list = open(blocked, { stallTimeoutMs: 120, ...credentials }, new RunPatience(neverAborted));
+      const message = /at https:\S+ .*the proxy \S+ did not respond/;
+      await assert.rejects(list(), { message });
       assert.ok(proxy.requests.length <= 3, 'further attempts would delay the failure of a run');
+      await proxy.stop();
+      await assert.rejects(list(), { message });
     });
   }
+
+  it('does not give a missing file to the next request while the proxy is silent', async () => {
+    proxy.isSilent = true;
+    const call = { ...createCall(blocked, { stallTimeoutMs: 120 }), patience: new RunPatience(neverAborted) };
+    const missing = createMissingError(call.path);
+    const reading = call.bucket.request(call, 'GetObject', async (client) => {
+      await assert.rejects(client.send(new ListObjectsV2Command({ Bucket: 'bucket' })), /did not respond/);
+      throw missing;
+    });
+    await assert.rejects(reading, missing);
+    await call.bucket.request(call, 'GetObject', () => Promise.resolve());
+  });
 
   it('never uses the proxy for an exception or an http endpoint', async () => {
     await blocked.stop();

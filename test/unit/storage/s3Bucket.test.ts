@@ -3,7 +3,7 @@ import { mock } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { toBackupError } from '../../../src/engine/errors';
 import { createMissingError } from '../../../src/engine/storage/s3/downloadObject';
-import { InvalidReplyError } from '../../../src/engine/storage/s3/diagnoseFailure';
+import { InvalidReplyError, ProxyError } from '../../../src/engine/storage/s3/diagnoseFailure';
 import { StallError } from '../../../src/engine/storage/s3/httpTransport';
 import { RunPatience } from '../../../src/engine/storage/s3/runPatience';
 import { S3Bucket, type S3Call } from '../../../src/engine/storage/s3/s3Bucket';
@@ -16,6 +16,7 @@ const slowDown = createReply(503, 'SlowDown');
 const proxyPage = createReply(503);
 const refused = Object.assign(new Error('Refused.'), { code: 'ECONNREFUSED' });
 const reset = Object.assign(new Error('Reset.'), { code: 'ECONNRESET' });
+const silentProxy = new ProxyError({ recovery: 'reconnect', outage: 'suspected', text: 'Silent.' });
 
 describe('a request to a bucket', () => {
   const temp = useTempDir();
@@ -108,6 +109,14 @@ describe('a request to a bucket', () => {
     call.patience = undefined;
     await succeed();
     assert.equal(await countAttempts(slowDown), 7);
+  });
+
+  it('fails without an attempt for 30 s after its run has timed out on a silent proxy', async () => {
+    call.patience?.recordSilentProxy({ error: silentProxy, service: 'the-service' });
+    const { attempts, error } = await succeed();
+    assert.deepEqual([attempts, error?.message], [0, 'Could not write s3://bucket/key at the-service: Silent.']);
+    now += 30_000;
+    assert.equal((await succeed()).error, undefined);
   });
 
   it('gets no more attempts after a stall or an invalid reply', async () => {

@@ -39,6 +39,8 @@ class RefusalError extends Error {
 
 /** Sends HTTPS requests through a proxy, unless their host is excluded. This module is imported only if a proxy is set. */
 export class ProxyTransport {
+  /** Whether the latest attempt failed because the proxy did not respond. */
+  isSilent = false;
   /** Undefined if the setting is not valid, which must not fail the requests that need no proxy. */
   private readonly proxy: { url: URL; transport: HttpTransport } | undefined;
 
@@ -55,6 +57,7 @@ export class ProxyTransport {
 
   async handle(request: HttpRequest, options: SendOptions = {}): Promise<{ response: HttpResponse }> {
     const { protocol, hostname, port = protocol === 'https:' ? 443 : 80 } = request;
+    this.isSilent = false;
     if (isException(this.setting.exceptions, hostname, port)) return await this.direct.handle(request, options);
     if (protocol !== 'https:') return await this.sendWithoutTls(request, options);
     return await this.sendThroughProxy(request, options);
@@ -97,6 +100,7 @@ export class ProxyTransport {
       return { response: Object.assign(response, { proxyHint } satisfies ProxiedReply) };
     } catch (error) {
       if (error instanceof StallError && error.wasConnected) throw error;
+      this.isSilent = error instanceof StallError;
       const diagnosis = diagnoseProxyFailure(error, url, this.setting.source);
       throw new ProxyError({ ...diagnosis, text: `${diagnosis.text} ${bypass}` });
     }

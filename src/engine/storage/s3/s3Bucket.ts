@@ -12,7 +12,7 @@ import { createClientTlsContext } from '../../util/createClientTlsContext';
 import type { S3Settings } from '../s3Settings';
 import { isStorageFailure, type StoredFile } from '../storage';
 import { omitOperationId } from './commandHeaders';
-import { diagnoseFailure, toStorageError, type S3Action } from './diagnoseFailure';
+import { diagnoseFailure, ProxyError, toStorageError, type S3Action } from './diagnoseFailure';
 import { HttpTransport, StallError } from './httpTransport';
 import type { ProxyTransport } from './proxyTransport';
 import { readEnvironment, resolveCredentials, withProfiles } from './resolveCredentials';
@@ -74,6 +74,8 @@ export class S3Bucket {
   ): Promise<T> {
     const what = `Accessing ${path}`;
     throwIfAborted(signal, what);
+    const silence = patience?.findRecentSilence();
+    if (silence !== undefined) throw toStorageError(silence.error, action, path, silence.service);
     let failures = 0;
     let renewals = 0;
     let stalls = 0;
@@ -122,6 +124,9 @@ export class S3Bucket {
       return await retry(tryOnce, { shouldRetry, delayMs, abort: { signal, what } });
     } catch (error) {
       throwIfAborted(signal, what);
+      // Any other error is about this request alone, even if a concurrent request found the proxy silent.
+      if (connection?.proxy?.isSilent && (error instanceof ProxyError || isCredentialFailure(error)))
+        patience?.recordSilentProxy({ error, service: connection.service });
       throw toStorageError(error, action, path, connection?.service);
     }
   }
@@ -146,6 +151,8 @@ interface Connection {
   region: string;
   /** Origin of a custom endpoint, or "Amazon S3". */
   service: string;
+  /** Undefined if no proxy is set. */
+  proxy: ProxyTransport | undefined;
 }
 
 /** Timeout in milliseconds for connecting to STS or SSO. */
@@ -208,7 +215,7 @@ export async function createClient(
     disableClockSkewCorrection: true,
   });
   omitOperationId(client);
-  return { client, region, service };
+  return { client, region, service, proxy };
 }
 
 /** Returns undefined, and loads no code, if no proxy is set. */
