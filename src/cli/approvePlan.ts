@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline/promises';
-import { BackupError } from '../engine';
-import { countOf } from '../engine/helpers';
+import { BackupError, type Confirmation, type ConfirmationKind } from '../engine';
+import { countOf, groupBy } from '../engine/helpers';
 import { formatFlag, quote } from './formatFlags';
 import { clearProgress, printPlan, toTerminalText } from './output';
 import type { Invocation } from './readArguments';
@@ -14,45 +14,73 @@ interface PlanToApprove {
   context?: string;
   /** Whether the user has already typed `context` for this question. */
   isAnswered?: boolean;
-  /** Names of the streams that lose messages. Each needs `--confirm`, or is typed on a terminal. */
+  /** Names of the streams that lose messages or are in `confirmations`. Each needs `--confirm`, or is typed on a terminal. */
   destroyed?: readonly string[];
   /** The entries of `destroyed` that are only recreated, and keep their messages. */
   merged?: readonly string[];
-  /** The entries of `destroyed` that can lose messages only because they are moved. */
-  moved?: readonly string[] | undefined;
-  /** Whether `--backup-first` is advised but missing. */
-  offersBackup?: boolean;
+  /** The effects of configuration changes on entries of `destroyed`. */
+  confirmations?: readonly Confirmation[] | undefined;
+  /** Throws if the plan cannot run. It is called after the plan is printed, so that the user answers no prompt in vain. */
+  check?: () => Promise<void>;
 }
 
-interface Approval {
-  /** Whether the user has accepted the offered backup on the terminal. */
-  backsUpFirst: boolean;
-}
+/** The wording of each effect: as a clause about one stream or consumer, and as a sentence about a number of streams. */
+const effectTexts: Readonly<
+  Record<ConfirmationKind, { clause: (effect: Confirmation) => string; total?: (streams: string) => string }>
+> = {
+  deletesMessages: {
+    clause: ({ stream }) => `Messages of ${stream} will be deleted`,
+    total: (streams) => `The plan deletes messages of ${streams}.`,
+  },
+  seals: {
+    clause: ({ stream }) => `${stream} will be sealed, which cannot be undone`,
+    total: (streams) => `The plan seals ${streams}, which cannot be undone.`,
+  },
+  skipsMessages: {
+    clause: ({ stream, consumer }) => `Consumer ${consumer} will skip messages of ${stream}`,
+    total: (streams) => `New consumers would skip messages of ${streams}, unless you restore them instead.`,
+  },
+  movesUnsafely: {
+    clause: ({ stream }) => `${stream} can lose messages when it moves`,
+    total: (streams) =>
+      `Moving ${streams} can lose messages. To keep them, follow "Move an interest stream" in the manual.`,
+  },
+  recreates: { clause: ({ stream }) => `${stream} will reject publishers while it is recreated` },
+};
 
 /**
  * Prints a plan and returns once the user has approved it, by flags or on a terminal.
  *
  * @throws BackupError `invalidOption` if a flag is missing and there is no terminal; `cancelled` if the user declines.
  */
-export async function approvePlan(invocation: Invocation, plan: PlanToApprove, signal: AbortSignal): Promise<Approval> {
+export async function approvePlan(invocation: Invocation, plan: PlanToApprove, signal: AbortSignal): Promise<void> {
   const { yes = false, confirm = [], json = false } = invocation.flags;
   // With `--json`, standard output holds only the result. A prompt must follow the plan even if the result is piped.
   const isInteractive = !yes && process.stdin.isTTY && process.stderr.isTTY;
   if (isInteractive || !json) printPlan(isInteractive ? process.stderr : process.stdout, plan.lines);
   else if (!invocation.quiet) printPlan(process.stderr, plan.lines);
   const unconfirmed = (plan.destroyed ?? []).filter((name) => !confirm.includes(name));
-  if (isInteractive) return await promptForApproval(plan, unconfirmed, signal);
-  const missing = [...(yes ? [] : ['--yes']), ...formatFlag('confirm', unconfirmed).map(quote)];
-  if (missing.length === 0) return { backsUpFirst: false };
-  if (plan.offersBackup) missing.push('--backup-first');
-  const moved = unconfirmed.filter((name) => plan.moved?.includes(name));
-  const losing = unconfirmed.filter((name) => !plan.merged?.includes(name) && !moved.includes(name));
-  const lossNote = losing.length === 0 ? '' : ` The plan deletes messages of ${countOf(losing.length, 'stream')}.`;
-  const advice =
-    moved.length === 0
-      ? 'To proceed'
-      : `Moving ${countOf(moved.length, 'stream')} can lose messages. To keep them, follow "Move an interest stream" in the manual. To accept the risk instead`;
-  throw new BackupError('invalidOption', `Nothing was changed.${lossNote} ${advice}, add ${missing.join(' ')}`);
+  const missing = isInteractive ? [] : [...(yes ? [] : ['--yes']), ...formatFlag('confirm', unconfirmed).map(quote)];
+  if (missing.length === 0) {
+    await plan.check?.();
+    if (isInteractive) await promptForApproval(plan, unconfirmed, signal);
+    return;
+  }
+  const effects = unconfirmed.flatMap((name) => listEffects(plan, name));
+  const totals = [...groupBy(effects, ({ kind }) => kind)].flatMap(
+    ([kind, all]) => effectTexts[kind].total?.(countOf(new Set(all.map(({ stream }) => stream)).size, 'stream')) ?? [],
+  );
+  const text = ['Nothing was changed.', ...totals, `To proceed, add ${missing.join(' ')}`].join(' ');
+  throw new BackupError('invalidOption', text);
+}
+
+/** Returns the effects on a stream. A restore either recreates it in a merge, or deletes its messages. */
+function listEffects(
+  { confirmations = [], merged = [] }: Pick<PlanToApprove, 'confirmations' | 'merged'>,
+  stream: string,
+): Confirmation[] {
+  const own = confirmations.filter((each) => each.stream === stream);
+  return own.length > 0 ? own : [{ kind: merged.includes(stream) ? 'recreates' : 'deletesMessages', stream }];
 }
 
 /** Asks a yes-or-no question. Resolves to false if there is no terminal. */
@@ -65,10 +93,11 @@ export async function confirmOnTerminal(question: string, signal: AbortSignal): 
 }
 
 async function promptForApproval(
-  { question, context, isAnswered, merged = [], moved = [], offersBackup = false }: Omit<PlanToApprove, 'lines'>,
+  plan: Omit<PlanToApprove, 'lines'>,
   streams: readonly string[],
   signal: AbortSignal,
-): Promise<Approval> {
+): Promise<void> {
+  const { question, context, isAnswered, merged = [] } = plan;
   clearProgress();
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   // Ctrl-C and Ctrl-D close the interface without an answer.
@@ -86,16 +115,9 @@ async function promptForApproval(
     if (context !== undefined && !isAnswered) await requireName(question, context);
     if (context === undefined && !/^y(es)?$/i.test((await ask(`${question} [y/N]`)) ?? '')) throw cancellation();
     for (const name of streams.filter((each) => context === undefined || !merged.includes(each))) {
-      const loss = moved.includes(name)
-        ? `${name} can lose messages when it moves`
-        : `Messages of ${name} will be deleted`;
-      const effect = merged.includes(name) ? `${name} will reject publishers while it is recreated` : loss;
-      await requireName(`${effect}. Type its name to confirm:`, name);
+      const clauses = new Set(listEffects(plan, name).map((effect) => effectTexts[effect.kind].clause(effect)));
+      await requireName(`${[...clauses].join('. ')}. Type its name to confirm:`, name);
     }
-    if (!offersBackup) return { backsUpFirst: false };
-    const answer = await ask('Back up the messages first? [Y/n]');
-    if (answer === undefined) throw cancellation();
-    return { backsUpFirst: !/^no?$/i.test(answer) };
   } finally {
     terminal.close();
   }

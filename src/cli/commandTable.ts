@@ -44,6 +44,7 @@ export const recipients = ['recipient', 'recipients-file'] as const;
 export const placement = ['replicas', 'cluster', 'tag', 'config'] as const;
 
 const safety = ['safety-directory', ...recipients] as const;
+const backupFirst = ['backup-first', 'no-backup-first'] as const;
 const replacement = ['next-sequence', 'confirm', 'assume-lost', 'accept-damaged'] as const;
 const everyRestoreMode = ['as-of', 'identity', ...safety, ...approval] as const;
 
@@ -91,7 +92,7 @@ const restoreModes: readonly CommandMode[] = [
 
 const restoreFlagGroups = {
   'Choose what to restore': [...selection, 'before', 'as-of', 'until', 'subject', 'identity'],
-  'If a stream exists (it is backed up before it is replaced)': ['existing', ...replacement, ...safety],
+  'If a stream exists (it is backed up before it is replaced)': ['existing', ...replacement, ...backupFirst, ...safety],
   'Change the restored streams': ['rename-to', 'keep-outputs', ...placement],
 } as const;
 
@@ -315,11 +316,11 @@ export const commandTable = {
       ...approval,
       'check',
       'confirm',
-      'backup-first',
+      ...backupFirst,
       ...safety,
       'identity',
     ],
-    flagHelp: { check: 'With --dry-run, exit with 2 if the plan needs a missing --confirm' },
+    flagHelp: { check: 'With --dry-run, exit with 2 if a --confirm is missing or a safety backup is impossible' },
     examples: [
       'apply nats/config --context prod --update-streams --dry-run',
       'apply nats/config --context staging --yes',

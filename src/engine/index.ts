@@ -112,6 +112,7 @@ export {
   assessDryRun,
   assessExport,
   describePlan,
+  describeSafetyBackups,
   offerRecreation,
   toDryRunResult,
 } from './jobs/configuration/assessConfiguration';
@@ -128,14 +129,18 @@ export {
 } from './jobs/configuration/compare/summarizeDifferences';
 export type { NamedConfiguration } from './jobs/configuration/read/liveAccount';
 export { readServerDefaults } from './jobs/configuration/compare/readServerDefaults';
+export { noSafetyBackupError } from './jobs/configuration/backUpLosingStreams';
+export {
+  confirmationsOf,
+  listConfirmations,
+  listLosingStreams,
+  listNamesToConfirm,
+  type Confirmation,
+  type ConfirmationKind,
+} from './jobs/configuration/plan/confirmations';
 export {
   createsEmptyStream,
   isSent,
-  listLosingStreams,
-  listMovedStreams,
-  listUnsavableStreams,
-  listRecreatedStreams,
-  mayLoseMessages,
   withUpdateStreams,
   type ApplyRequest,
   type ConfigurationPlan,

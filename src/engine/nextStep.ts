@@ -56,8 +56,10 @@ type StepAction =
       directory?: string;
       added?: { stream: string; consumer?: string }[];
     }
-  /** Applies the plan that a dry run has shown, after backing up the streams in `confirm`, which lose messages. */
-  | { kind: 'applyPlan'; source: string; confirm: string[]; exclude?: string[]; withoutBackup?: true }
+  /** Applies the plan that a dry run has shown. `backsUp` means that it takes a safety backup. */
+  | { kind: 'applyPlan'; source: string; confirm: string[]; exclude?: string[]; backsUp?: true; withoutBackup?: true }
+  /** Repeats an apply, or a restore of configurations, without the safety backups that have prevented it. */
+  | { kind: 'repeatWithoutBackup' }
   /** Plans a source again, with the recreation of the streams whose updates the server refuses. */
   | { kind: 'recreate'; source: string; streams: string[] }
   /** Applies the previous configurations that an apply has saved in `source`. */

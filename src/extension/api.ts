@@ -51,7 +51,7 @@ import type { RestoreConsumersOptions, RestoreConsumersResult } from './api/cons
 import type { DrillResult, RunDrillOptions } from './api/drillTypes';
 import type { RepairOptions, RepairResult } from './api/repairTypes';
 import type { ExtractToStoreOptions, ExtractToStoreResult, SalvageResult, SalvageStoreOptions } from './api/storeTypes';
-import type { Cancellable, ExcludingConsumers, Writing } from './api/sharedOptions';
+import type { BackingUpFirst, Cancellable, ExcludingConsumers, Writing } from './api/sharedOptions';
 
 export type * from './api/consumerTypes';
 export type * from './api/drillTypes';
@@ -195,7 +195,7 @@ export interface ScheduleBackupsOptions extends Pick<BackupOptions, 'incremental
 }
 
 /** Options of `jetstream.restoreStream`, which restores all streams in a backup, or the selected ones. */
-export interface RestoreStreamOptions extends Cancellable, Writing {
+export interface RestoreStreamOptions extends Cancellable, BackingUpFirst, Writing {
   /** Name of the context to restore into. */
   context: string;
   /** Path of a backup set, a stream folder, or an account folder written by the NATS CLI. */
@@ -377,7 +377,7 @@ export interface BackupConfigurationOptions extends Cancellable, ExcludingConsum
  * Options of `jetstream.restoreConfiguration`, which creates missing streams and consumers and, with `updateStreams`,
  * updates those that differ.
  */
-export interface RestoreConfigurationOptions extends Cancellable, ExcludingConsumers, Writing {
+export interface RestoreConfigurationOptions extends Cancellable, BackingUpFirst, ExcludingConsumers, Writing {
   context: string;
   /** Path of any configuration source: a folder of configuration files, one such file, or a backup set. */
   source: string;
@@ -400,12 +400,12 @@ export interface RestoreConfigurationOptions extends Cancellable, ExcludingConsu
   streams?: string | string[];
   /** A single file of the source to which the restore is limited. */
   file?: string;
-  /** Names of the streams for which an update is allowed to delete messages, or to risk them in a move. */
+  /** Names of the streams that the plan may seal, recreate or delete messages from, or whose new consumers may skip messages. */
   confirm?: string | string[];
 }
 
 /** Options of `jetstream.changeStreams`, which applies the same configuration change to several streams. */
-export interface ChangeStreamsOptions extends Cancellable, Writing {
+export interface ChangeStreamsOptions extends Cancellable, BackingUpFirst, Writing {
   context: string;
   streams: string | string[];
   /**
@@ -415,7 +415,7 @@ export interface ChangeStreamsOptions extends Cancellable, Writing {
   change: JsonObject;
   /** Whether to return the plan without applying it. Default: false. */
   dryRun?: boolean;
-  /** Names of the streams for which the change is allowed to delete messages, or to risk them in a move. */
+  /** Names of the streams that the change may seal or delete messages from. */
   confirm?: string | string[];
 }
 

@@ -118,12 +118,11 @@ describe('a plan that moves an interest stream', () => {
     await locatePageButton(vscode, 'Apply (1)').click();
     await vscode.waitForDialog(/Applying this plan can lose messages in prod\..*EVENTS: .*three separate applies/s);
     await vscode.screenshot('move-dialog');
-    await vscode.answerDialog('Back Up and Move Anyway…');
-    await vscode.waitForInputPrompt(/EVENTS can lose messages when it moves/);
+    await vscode.answerDialog('Move Anyway…');
+    await vscode.waitForInputPrompt(/EVENTS: .*can lose its messages/);
     await vscode.screenshot('move-confirmation');
     await vscode.typeInput('EVENTS');
     await vscode.waitForNotification(/Configuration of prod: 1 updated/);
-    await waitForLine(/The\sbackup\sof\sEVENTS/);
     await vscode.screenshot('move-applied');
   });
 });

@@ -11,18 +11,18 @@ import {
   expandStreamSelection,
   identifySource,
   isSent,
-  listLosingStreams,
-  listMovedStreams,
-  listRecreatedStreams,
+  listConfirmations,
+  listNamesToConfirm,
   offerRecreation,
-  listUnsavableStreams,
   planConfiguration,
   toDryRunResult,
+  toPlainError,
   undoFolderOf,
   type OperationContext,
 } from '../../engine';
 import { countOf, joinNames, onlyNamedStreamOf } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
+import { checkSafetyBackups, readBackUpFirst } from '../checkSafetyBackups';
 import { describeNextSteps } from '../formatNextStep';
 import { readVersion } from '../installation';
 import {
@@ -36,10 +36,13 @@ import { usageError, type Invocation } from '../readArguments';
 import { readOverrides } from '../readOverrides';
 import { resolveBackupName, resolveWritableSettings, unnamedServer } from '../resolveConnection';
 
+type CheckFailure = Pick<Outcome, 'status' | 'summary' | 'steps'>;
+
 export async function runApply(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { flags } = invocation;
   if (flags.recreate && !flags['update-streams']) throw usageError('--recreate needs --update-streams.');
   if (flags.check && !flags['dry-run']) throw usageError('--check needs --dry-run.');
+  const backUpFirst = readBackUpFirst(invocation);
   const overrides = await readOverrides(invocation);
   const settings = await resolveWritableSettings(invocation, ctx.signal, invocation.source && unnamedServer);
   const source = invocation.source ?? findDefaultConfigurationSource(invocation, await resolveBackupName(invocation));
@@ -61,40 +64,38 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
   const plan = await planConfiguration(request, ctx);
 
   const toApply = plan.items.filter(isSent).map(({ change }) => change);
-  const losing = listLosingStreams(plan);
-  const recreated = listRecreatedStreams(plan);
-  const destroyed = [...losing, ...recreated];
-  let backsUpFirst = flags['backup-first'] === true;
-  const dryRun = assessDryRun(plan, source);
+  const destroyed = listNamesToConfirm(plan);
+  const dryRun = assessDryRun(plan, source, backUpFirst);
   const lines = [
     `Plan for ${plan.context} (${describeKnownServer(plan.server)}):`,
     ...(await warnOfOtherContext(source, plan.context)),
     ...dryRun.details,
-    ...describePlan(plan, backsUpFirst, isBrief(invocation)),
+    ...describePlan(plan, backUpFirst, isBrief(invocation)),
   ];
-  if (flags['dry-run'])
-    return { ...dryRun, ...checkConfirmations(invocation, destroyed), details: lines, result: toDryRunResult(plan) };
-  if (toApply.some(({ action }) => action === 'update')) {
-    const savesMessages = recreated.length > 0 || (backsUpFirst && losing.length > 0);
-    await assertUsableSafetyLocation(invocation, { location, context: settings.context }, !savesMessages);
+  const checkSafety = async () => {
+    if (toApply.some(({ action }) => action === 'update'))
+      await assertUsableSafetyLocation(invocation, { location, context: settings.context }, true);
+    await checkSafetyBackups(invocation, { settings, location }, plan, ctx);
+  };
+  if (flags['dry-run']) {
+    const failure = flags.check && (findUnconfirmed(invocation, destroyed) ?? (await findObstacle(checkSafety)));
+    return { ...dryRun, details: lines, ...failure, result: toDryRunResult(plan) };
   }
   if (toApply.length > 0) {
     const question = `Apply ${countOf(toApply.length, 'change')} to ${plan.context}?`;
     const alternatives = await describeNextSteps(invocation, collectSteps(toApply), ctx.signal);
-    const offersBackup = losing.length > listUnsavableStreams(plan).length && !backsUpFirst;
-    const merged = recreated.filter((name) => !toApply.some(({ stream, deletes }) => stream === name && deletes));
-    const approval = await approvePlan(
+    const confirmations = listConfirmations(plan);
+    await approvePlan(
       invocation,
-      { lines: [...lines, ...alternatives], question, destroyed, merged, moved: listMovedStreams(plan), offersBackup },
+      { lines: [...lines, ...alternatives], question, destroyed, confirmations, check: checkSafety },
       ctx.signal,
     );
-    backsUpFirst ||= approval.backsUpFirst;
   }
   const applyRequest = {
     settings,
     confirmed: [...destroyed, ...(flags.confirm ?? [])],
     undoFolder: undoFolderOf(location, settings.context),
-    backUpFirst: backsUpFirst,
+    backUpFirst,
     safety: {
       safetyFolder: location,
       otherLocations: [invocation.directory],
@@ -125,16 +126,25 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
 }
 
 /** Returns the failure of `--check` if the same command without `--dry-run` would stop for a missing confirmation. */
-function checkConfirmations(
-  { flags }: Invocation,
-  streams: readonly string[],
-): Pick<Outcome, 'status' | 'summary'> | undefined {
+function findUnconfirmed({ flags }: Invocation, streams: readonly string[]): CheckFailure | undefined {
   const unconfirmed = streams.filter((name) => !flags.confirm?.includes(name));
-  if (!flags.check || unconfirmed.length === 0) return undefined;
+  if (unconfirmed.length === 0) return undefined;
   return {
     status: 'invalid',
     summary: `The check failed, because the plan needs --confirm for ${joinNames(unconfirmed)}. Nothing was changed.`,
   };
+}
+
+/** Returns the failure of `--check` if the same command without `--dry-run` could not save the current state. */
+async function findObstacle(checkSafety: () => Promise<void>): Promise<CheckFailure | undefined> {
+  try {
+    await checkSafety();
+    return undefined;
+  } catch (thrown) {
+    const { code, message, steps = [] } = toPlainError(thrown);
+    if (code === 'cancelled') throw thrown;
+    return { status: 'invalid', summary: `The check failed. ${message}`, steps };
+  }
 }
 
 /** Warns if the path to the files names another context, because the target may only be the selected one. */

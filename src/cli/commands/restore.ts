@@ -14,6 +14,7 @@ import {
   type RestoreRequest,
 } from '../../engine';
 import { readBeforeTime } from '../applyAsOf';
+import { readBackUpFirst } from '../checkSafetyBackups';
 import { readVersion } from '../installation';
 import {
   assertUsableSafetyLocation,
@@ -40,6 +41,8 @@ export async function runRestore(invocation: Invocation, ctx: OperationContext):
   if (flags.key !== undefined) return await runEntryRestore(invocation, ctx);
   if (flags.resolve !== undefined) return await runResolve(invocation, ctx);
   const existing = readExistingMode(invocation);
+  const backUpFirst = readBackUpFirst(invocation);
+  if (!backUpFirst && existing !== 'update') throw usageError('--no-backup-first applies only with --existing update.');
   const overrides = await readOverrides(invocation);
   const filter = parseMessageFilter(flags.until, flags.subject, { until: '--until', subjects: '--subject' });
   const nextSequence = parseNextSequenceOption(flags['next-sequence']);
@@ -54,6 +57,7 @@ export async function runRestore(invocation: Invocation, ctx: OperationContext):
   const request = {
     settings,
     existing,
+    backUpFirst,
     overrides,
     nextSequence,
     parallel,

@@ -3,8 +3,9 @@ import {
   assessRestorePlan,
   collectSteps,
   createRepairStep,
+  describeSafetyBackups,
   isMissingAfterOutage,
-  listMovedStreams,
+  listConfirmations,
   restore,
   textOfWarning,
   undoFolderOf,
@@ -49,13 +50,14 @@ export async function runRestorePlan(
   ctx: OperationContext,
 ): Promise<RunReport & { result: RestoreResult & { plan: object[] } }> {
   const { flags } = invocation;
+  const { configuration } = plan;
   const { status, lines, advice, destroyed } = assessRestorePlan({ plan, notes, gaps });
+  if (configuration) lines.push(...describeSafetyBackups(configuration, request.backUpFirst !== false));
   const changed = listChangedStreams(plan);
   const summarizedPlan = plan.streams.map(summarizePlannedStream);
   await assertCanSaveOriginals(invocation, request.safetyFolder, plan);
   // The table has no place for the fields that an update changes.
-  const screen =
-    isBrief(invocation) && changed.length > 0 && !plan.configuration ? new RestoreScreen('Restore') : undefined;
+  const screen = isBrief(invocation) && changed.length > 0 && !configuration ? new RestoreScreen('Restore') : undefined;
   if (flags['dry-run']) {
     const summary = `Dry run: ${countOf(changed.length, 'stream')} of ${plan.streams.length} would be restored. Nothing was changed.`;
     return {
@@ -70,10 +72,10 @@ export async function runRestorePlan(
     const question = `Restore ${countOf(changed.length, 'stream')} into ${plan.context}?`;
     const commands = await describeNextSteps(invocation, advice, ctx.signal);
     const shown = screen?.formatPlan(plan, [...notes, ...gaps], commands) ?? [...lines, ...commands];
-    const moved = plan.configuration && listMovedStreams(plan.configuration);
+    const confirmations = configuration && listConfirmations(configuration);
     await approvePlan(
       invocation,
-      { lines: shown, question, destroyed, merged: listMergedNames(plan), moved },
+      { lines: shown, question, destroyed, merged: listMergedNames(plan), confirmations },
       ctx.signal,
     );
   }

@@ -28,6 +28,7 @@ export const runBackupJob = lazy(loadReading, 'runBackupJob');
 export const verifyBackup = lazy(loadReading, 'verifyBackup');
 
 export const applyConfiguration = lazy(loadChanging, 'applyConfiguration');
+export const assertCanBackUpFirst = lazy(loadChanging, 'assertCanBackUpFirst');
 export const awaitReplicas = lazy(loadChanging, 'awaitReplicas');
 export const cleanUpRestore = lazy(loadChanging, 'cleanUpRestore');
 export const copySet = lazy(loadChanging, 'copySet');
@@ -48,6 +49,7 @@ export const planRestore = lazy(loadChanging, 'planRestore');
 export const planSelectedStreams = lazy(loadChanging, 'planSelectedStreams');
 export const planStreamChange = lazy(loadChanging, 'planStreamChange');
 export const promoteMirror = lazy(loadChanging, 'promoteMirror');
+export const recountPlan = lazy(loadChanging, 'recountPlan');
 export const removeFromStreams = lazy(loadChanging, 'removeFromStreams');
 export const removePeer = lazy(loadChanging, 'removePeer');
 export const compareWithBackups = lazy(loadChanging, 'compareWithBackups');

@@ -80,6 +80,11 @@ export interface PlannedChange {
   deletes?: MessagesAtStake;
   /** Present if a new placement may move an interest stream, which can lose messages. This needs the same confirmation as `deletes`. */
   unsafeMove?: true;
+  /**
+   * Present if a new consumer would start after messages that it has not processed according to a backup. This needs the same
+   * confirmation as `deletes`, and so does sealing a stream.
+   */
+  skipsMessages?: true;
   /** Present if only a recreation of the stream can make the change: `offered` for a refused item, and otherwise `planned`. */
   recreation?: 'offered' | 'planned';
   /** Warnings to review before applying the change. */
@@ -110,8 +115,12 @@ export interface AppliedChange {
   action: 'create' | 'update';
   /** Fields that the server silently dropped or changed, according to its response. */
   differences: { field: string; sent: PlainValue; returned: PlainValue }[];
-  /** Safety backup with the messages that the change has deleted, or that the stream had before an unsafe move. */
+  /** Messages that the change has deleted. They were counted when it was sent, so they can differ from those of the plan. */
+  deleted?: MessagesAtStake;
+  /** Safety backup with the messages that the change has deleted. */
   savedIn?: string;
+  /** Number of messages that arrived after that backup and were deleted as the stream's oldest. Absent if there are none. */
+  unsaved?: number;
   /** The actions that bring back the deleted messages from a safety backup. */
   steps?: NextStep[];
   /** Changed fields that an undo cannot set back. Absent if there are none. */

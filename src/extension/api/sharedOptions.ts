@@ -23,3 +23,12 @@ export interface ExcludingConsumers {
    */
   excludeConsumers?: string | string[];
 }
+
+/** Options of a command whose changes of configuration can delete messages. */
+export interface BackingUpFirst {
+  /**
+   * Whether a stream gets a verified safety backup before an update deletes its messages. If that is impossible, nothing is
+   * changed, and the error has the `option` `backupFirst`. Default: true.
+   */
+  backupFirst?: boolean;
+}

@@ -2,7 +2,7 @@ import { workspace } from 'vscode';
 import {
   canUndo,
   collectSteps,
-  listLosingStreams,
+  listConfirmations,
   type ConfigurationPlan,
   type PlanAction,
   type PlannedChange,
@@ -52,8 +52,8 @@ function buildDecisionButtons(page: PlanPage): PageButton[] {
   const apply: PageButton = {
     ...createButton(page, t('Apply ({0})', changes.length), 'applyPlan'),
     isPrimary: true,
-    // A plan that deletes messages has its own, stricter confirmation.
-    ...(listLosingStreams(plan).length > 0 ? {} : buildClickConfirmation(page, changes)),
+    // The effects that need a typed name have their own, stricter confirmation.
+    ...(listConfirmations(plan).some(({ kind }) => kind !== 'recreates') ? {} : buildClickConfirmation(page, changes)),
   };
   const canRecreate = plan.items.some(({ change }) => change.recreation === 'offered');
   return [

@@ -33,6 +33,8 @@ export interface PlanEntry {
   change: PlannedChange;
   /** The error, if applying the change failed. */
   error?: PlainError;
+  /** The messages that applying the change has deleted. */
+  deleted?: MessagesAtStake | undefined;
   /** Fields that the server stored with a different value than was sent. */
   differences: AppliedChange['differences'];
 }
@@ -90,8 +92,9 @@ const streamChoiceNotes: Readonly<Record<StreamChoice, string>> = {
   selected: t('Its file names no stream, so the selected stream is used.'),
 };
 
-function renderEntryDetails({ part, change, error, differences }: PlanEntry): PageLine[] {
-  const { deletes, warnings, changes, streamChosenBy } = change;
+function renderEntryDetails({ part, change, error, deleted, differences }: PlanEntry): PageLine[] {
+  const { warnings, changes, streamChosenBy } = change;
+  const deletes = part === 'updated' ? deleted : change.deletes;
   const explanation = error ?? change.error;
   const deletionStyle = part === 'update' || part === 'updated' ? 'error' : 'warning';
   return [
@@ -124,7 +127,8 @@ function describeDeletion(part: PlanSection, { messages, exact, reason }: Messag
   const count = countOf(messages, 'message');
   const countText = exact ? count : t('up to {0}', count);
   if (part === 'update') return t('DELETES {0}: {1}', countText, reason);
-  return part === 'updated' ? t('Deleted {0}: {1}', countText, reason) : t('Would delete {0}: {1}', countText, reason);
+  if (part !== 'updated') return t('Would delete {0}: {1}', countText, reason);
+  return exact ? t('Deleted {0}: {1}', countText, reason) : t('Deletes {0}: {1}', countText, reason);
 }
 
 const validationLabels = {

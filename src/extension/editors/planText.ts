@@ -1,12 +1,13 @@
 import {
+  confirmationsOf,
   createsEmptyStream,
   describeKnownServer,
-  mayLoseMessages,
   type PlannedChange,
   type RestoreConfigurationResult,
 } from '../../engine';
-import { groupDigits } from '../../engine/helpers';
+import { groupBy, groupDigits } from '../../engine/helpers';
 import type { PlanPage } from '../services/documents/planPages';
+import { confirmationTexts } from '../ui/texts/confirmationTexts';
 import { describeOnlyOnServer } from '../ui/texts/describeOnlyOnServer';
 import { describeSources } from '../ui/texts/describeSource';
 import { countOf, formatFirstNames, formatItemName, joinWithAnd } from '../ui/format';
@@ -125,7 +126,13 @@ function buildPlanEntries({ plan, result }: PlanPage): PlanEntry[] {
     const done = applied.get(keyOf(change));
     const error = change.action === 'refused' ? undefined : failed.get(keyOf(change))?.error;
     const part = classifyChange(change, result, done !== undefined, error !== undefined);
-    return { part, change, differences: done?.differences ?? [], ...(error === undefined ? {} : { error }) };
+    return {
+      part,
+      change,
+      deleted: done?.deleted,
+      differences: done?.differences ?? [],
+      ...(error === undefined ? {} : { error }),
+    };
   });
 }
 
@@ -174,18 +181,19 @@ function formatCounts(entries: readonly PlanEntry[]): string {
 }
 
 /**
- * Renders the warning about deleted messages, which comes first because deletion cannot be undone. It is also shown
+ * Renders the warnings about the effects that need a confirmation, which come first because they cannot be undone. They are also shown
  * after a failed attempt that can be retried.
  */
 function renderDeletionWarning({ state }: PlanPage, entries: readonly PlanEntry[]): string[] {
   if (state === 'cancelled') return [];
-  const pendingUpdates = entries.filter(
-    ({ part, change }) => part === 'update' || (state === 'open' && change.action === 'update'),
+  const pending = entries.flatMap(({ part, change }) =>
+    ['create', 'update'].includes(state === 'open' ? change.action : part) ? confirmationsOf(change) : [],
   );
-  const lossesByStream = sumLossesByStream(pendingUpdates.map(({ change }) => change));
-  const moved = pendingUpdates.flatMap(({ change }) => (change.unsafeMove ? change.stream : []));
-  const moveWarning = moved.length === 0 ? [] : [t('⚠ CAN LOSE messages by moving {0}.', formatFirstNames(moved, 5))];
-  if (lossesByStream.length === 0) return moveWarning;
+  const lossesByStream = sumLossesByStream(pending);
+  const effects = [...groupBy(pending, ({ kind }) => kind)].flatMap(
+    ([kind, all]) => confirmationTexts[kind].headline?.(formatFirstNames(all.map(formatItemName), 5)) ?? [],
+  );
+  if (lossesByStream.length === 0) return effects;
   const first = lossesByStream.slice(0, 5).map(({ stream, messages, exact }) => {
     return exact
       ? t('{0} from {1}', countOf(messages, 'message'), stream)
@@ -193,7 +201,7 @@ function renderDeletionWarning({ state }: PlanPage, entries: readonly PlanEntry[
   });
   const more =
     lossesByStream.length > 5 ? [t('and messages from {0}', countOf(lossesByStream.length - 5, 'more stream'))] : [];
-  return [t('⚠ DELETES {0}.', [...first, ...more].join(', ')), ...moveWarning];
+  return [t('⚠ DELETES {0}.', [...first, ...more].join(', ')), ...effects];
 }
 
 /** Renders where the deleted messages are saved, or that they are not. */
@@ -204,18 +212,18 @@ function renderSafetyBackups(
 ): PageLine[] {
   const saved = [...(result?.applied ?? []), ...(result?.recreated ?? [])];
   const backups = new Map(saved.flatMap(({ stream, savedIn }) => (savedIn ? [[stream, savedIn]] : [])));
-  const moved = new Set(entries.flatMap(({ change }) => (change.unsafeMove ? change.stream : [])));
-  const lines = [...backups].map(([stream, path]) =>
-    moved.has(stream)
-      ? t(
-          'The backup of {0} in {1} lacks the messages that are published during the move.',
-          stream,
-          toRelativePath(path),
-        )
-      : t('The messages of {0} are saved in {1}.', stream, toRelativePath(path)),
-  );
-  if (!entries.some(({ part, change }) => part === 'updated' && change.deletes && !backups.has(change.stream)))
-    return lines;
+  const lines = [
+    ...[...backups].map(([stream, path]) => t('The messages of {0} are saved in {1}.', stream, toRelativePath(path))),
+    ...(result?.applied ?? []).flatMap(({ stream, unsaved }) =>
+      unsaved === undefined
+        ? []
+        : styled(
+            'warning',
+            t('The backup of {0} lacks {1} that arrived after it.', stream, countOf(unsaved, 'deleted message')),
+          ),
+    ),
+  ];
+  if (!entries.some(({ change, deleted }) => deleted && !backups.has(change.stream))) return lines;
   return [
     styled('warning', t('The deleted messages cannot be brought back, unless an earlier backup has them.')),
     ...lines,
@@ -260,9 +268,9 @@ function renderValidationStatus({ state, plan }: PlanPage): string[] {
 function renderSection(part: PlanSection, entries: readonly PlanEntry[]): PageLine[] {
   const sectionEntries = entries.filter((entry) => entry.part === part && !needsNoRemark(entry));
   if (sectionEntries.length === 0) return [];
-  // List changes that can lose messages first, so that they are not buried among hundreds of others.
+  // List changes that need a confirmation first, so that they are not buried among hundreds of others.
   const sorted = [...sectionEntries].sort(
-    (a, b) => Number(mayLoseMessages(b.change)) - Number(mayLoseMessages(a.change)),
+    (a, b) => confirmationsOf(b.change).length - confirmationsOf(a.change).length,
   );
   const title = `${sectionLabels[part].title} (${groupDigits(sectionEntries.length)})`;
   return [styled('heading', title), ...renderPlanEntries(sorted), ''];

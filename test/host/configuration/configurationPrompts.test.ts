@@ -162,7 +162,7 @@ describe('interactive configuration commands', () => {
       await prompts.answerDialog(warning);
 
       await pressPageButton('Apply (1)');
-      await prompts.answerDialog(warning, 'Back Up First');
+      await prompts.answerDialog(warning, 'Back Up and Delete…');
       const confirmation = /ORDERS will lose 400 messages\. Type the name of the stream/;
       await prompts.typeInvalid(confirmation, 'orders', /^Type ORDERS to confirm/);
       assert.deepEqual(await readOrders(), { maxMsgs: -1, maxAge: 0, messages: 500 });

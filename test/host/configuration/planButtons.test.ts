@@ -134,7 +134,7 @@ describe('the buttons of a plan', () => {
     await pressPageButton('Apply (1)', plan);
     await prompts.waitFor('dialog', warning);
     writeFileSync(sample.path('config', 'stream_LATE.json'), JSON.stringify({ name: 'LATE', subjects: ['late'] }));
-    await prompts.answerDialog(warning, 'Back Up First');
+    await prompts.answerDialog(warning, 'Back Up and Delete…');
     await prompts.type(/ORDERS will lose 400 messages/, 'ORDERS');
     await prompts.notification(/^Nothing was sent/);
     await waitForText(plan, /Apply \(2\)/);

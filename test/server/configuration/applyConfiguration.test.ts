@@ -38,7 +38,7 @@ eachServerTiered('applyConfiguration', (server, version) => {
     confirmed: string[] = [],
     signal = neverAborted,
   ): Promise<RestoreConfigurationResult> => {
-    const request = { settings: settings(), confirmed, undoFolder: temp('undo') };
+    const request = { settings: settings(), confirmed, undoFolder: temp('undo'), backUpFirst: false };
     return (await finishRun((ctx) => applyConfiguration(request, configurationPlan, ctx), signal)).result;
   };
   const failuresOf = ({ failed }: RestoreConfigurationResult) =>

@@ -20,7 +20,11 @@ eachServerTiered('changes between planning and applying', (server, version) => {
   const apply = async (plan: ConfigurationPlan, targetSettings = settings(), confirmed: string[] = []) =>
     (
       await finishRun((ctx) =>
-        applyConfiguration({ settings: targetSettings, confirmed, undoFolder: temp('undo') }, plan, ctx),
+        applyConfiguration(
+          { settings: targetSettings, confirmed, undoFolder: temp('undo'), backUpFirst: false },
+          plan,
+          ctx,
+        ),
       )
     ).result;
   const planFrom = async (source: string) =>

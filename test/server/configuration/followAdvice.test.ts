@@ -132,7 +132,8 @@ eachServer('the advice of a configuration plan', (server, version) => {
 
   it('creates a sealed stream in two steps', async () => {
     await assertAdvice(/Create it unsealed/, newStream({ sealed: true }));
-    await runs.change({ ...(await createFilled()), sealed: true });
+    const stream = await createFilled();
+    await runs.apply(await runs.plan({ ...stream, sealed: true }), stream.name);
   });
 
   it("lowers consumer_limits after the consumers' own values", async function () {

@@ -65,7 +65,7 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
     );
 
   async function apply(plan: ConfigurationPlan, ...confirmed: string[]): Promise<string[]> {
-    const request = { settings: settings(), confirmed, undoFolder: temp('undo') };
+    const request = { settings: settings(), confirmed, undoFolder: temp('undo'), backUpFirst: false };
     const { failed } = (await finishRun((ctx) => applyConfiguration(request, plan, ctx))).result;
     return failed.map(({ consumer: name, error }) => `${name} ${error.code}`);
   }

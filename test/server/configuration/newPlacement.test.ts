@@ -55,20 +55,19 @@ describe('an update that can give an interest stream new replicas', () => {
     assert.equal((await readConfig('EMPTY')).placement, undefined);
   });
 
-  it('moves the stream after a confirmation and a backup, of which the tool promises nothing @quick', async () => {
+  it('moves the stream after a confirmation, and promises no backup @quick', async () => {
     tool.write({ 'stream_SAVED.json': { ...(await create('SAVED')), placement: { tags: ['a'] } } });
     const backUp = ['--backup-first', '--directory', 'backups'];
     const { out, log } = await tool.run(2, 'apply', 'nats', '--update-streams', '--yes', ...backUp);
     assert.match(out, moveAdvice);
     assert.match(out + log, /Moving 1 stream can lose messages.*add --confirm SAVED/);
     const applied = await tool.apply(0, ...backUp, '--confirm', 'SAVED');
-    assert.match(applied, /safety backup of SAVED, which lacks the messages that are published during its move/);
     assert.doesNotMatch(out + log + applied, /delete|backed up first|bring back|were saved/i);
   });
 
   it('fails the check of a dry run, which prints the confirmation as a risk', async () => {
     tool.write({ 'stream_CHECKED.json': { ...(await create('CHECKED')), placement: { cluster: cluster.name } } });
-    assert.match(await tool.plan(2, '--check'), /To apply all changes although CHECKED can lose messages/);
+    assert.match(await tool.plan(2, '--check'), /To apply all changes although messages of CHECKED can be lost/);
   });
 
   it('needs the confirmation in a restore too @quick', async () => {

@@ -116,7 +116,7 @@ for (const version of natsServerVersions) {
       await site.publish('jobs.old.a', 1);
       await site.publish('jobs.later', 4);
       assert.deepEqual(await predictDeletion(), [6, false]);
-      await site.run(0, ...apply, '--confirm', 'JOBS');
+      await site.run(0, ...apply, '--confirm', 'JOBS', '--no-backup-first');
       await withClient(site.server.url, (connection) => finishJobs(connection, 'worker', 5));
       await site.restart();
       await site.waitUntilEmpty('JOBS');

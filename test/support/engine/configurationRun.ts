@@ -19,7 +19,7 @@ export interface ConfigurationRuns {
   /** Writes the files of a stream and its consumers, and plans them with updates enabled. */
   plan(stream: StreamConfig, ...consumers: ConsumerConfig[]): Promise<ConfigurationPlan>;
   /** Applies a plan, and asserts that every change succeeds. */
-  apply(plan: ConfigurationPlan): Promise<RestoreConfigurationResult>;
+  apply(plan: ConfigurationPlan, ...confirmed: string[]): Promise<RestoreConfigurationResult>;
   /** Plans and applies the files, and returns the plan's warnings as one text. */
   change(stream: StreamConfig, ...consumers: ConsumerConfig[]): Promise<string>;
   /** Applies a stream's file with a recreation, and asserts that it succeeds. */
@@ -56,7 +56,7 @@ export function useConfigurationRuns(settings: () => ConnectionSettings): Config
       return api;
     },
     plan: (stream, ...consumers) => planFiles(stream, consumers),
-    apply: (plan) => applyPlan(plan),
+    apply: (plan, ...confirmed) => applyPlan(plan, { confirmed }),
     async recreate(stream) {
       const safety = { safetyFolder: temp('safety'), parallel: 1, toolVersion: '0.0.0' };
       await applyPlan(await planFiles(stream, [], { recreate: true }), { confirmed: [stream.name], safety });

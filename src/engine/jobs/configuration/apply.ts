@@ -22,15 +22,14 @@ import { ServerLock } from '../server/serverLock';
 import { ServerWatch } from '../server/serverWatch';
 import { applyRecreations, type RunRecreation } from './applyRecreations';
 import { toDryRunResult } from './assessConfiguration';
-import { backUpLosingStreams } from './backUpLosingStreams';
 import { buildUndoFields } from './describeUndo';
+import { LossGuard } from './lossGuard';
 import { assertStillAsPlanned, findStaleItems, formatItemLabel } from './plan/assertStillAsPlanned';
 import { describeReplicaChange } from './plan/consequences';
 import { listEarlyConsumers } from './plan/listEarlyConsumers';
 import { withNeededStarts } from './plan/obsoleteStarts';
 import {
   isSent,
-  mayLoseMessages,
   toOutgoingConfiguration,
   type ApplyRequest,
   type ConfigurationPlan,
@@ -73,9 +72,7 @@ export async function applyConfiguration(
       await assertSameServer(plan, api);
       const stale = await findStaleItems(api, plan.items, ctx.signal);
       if (stale.size > 0) return toStaleResult(plan, stale);
-      const backups = await backUpLosingStreams(request, plan, ctx);
-      // Messages that arrived since the plan was created must not be deleted without the requested backup.
-      const confirmed = request.backUpFirst ? [...backups.keys()] : request.confirmed;
+      const guard = await LossGuard.prepare(api, request, plan, ctx);
       const updates = toApply.filter(({ change }) => change.action === 'update');
       const undo = collectUndoConfigurations(updates);
       if (undo.streams.length > 0) savedFolder = await saveConfigurations(request.undoFolder, undo);
@@ -90,14 +87,10 @@ export async function applyConfiguration(
           // After a recreation, the update changes at most the subjects, and its reply shows what the server has stored.
           if (!outcomes.has(item)) {
             throwIfAborted(ctx.signal, `Applying ${formatItemLabel(item)}`);
-            await assertStillAsPlanned(api, item, { confirmed });
+            await assertStillAsPlanned(api, item, guard.consent);
           }
-          const savedIn = mayLoseMessages(item.change) ? backups.get(item.change.stream) : undefined;
-          applied.set(item, {
-            ...(await applyConfigurationItem(api, item, outcomes.has(item), isDeclared)),
-            ...(savedIn && { savedIn }),
-            ...buildUndoFields(item, savedIn, recreated),
-          });
+          const sent = await guard.track(item, () => applyConfigurationItem(api, item, outcomes.has(item), isDeclared));
+          applied.set(item, { ...sent, ...buildUndoFields(item, sent, recreated) });
         } catch (error) {
           fail(item, toBackupError(error));
         }

@@ -1,7 +1,6 @@
 import { BackupError, fromPlainError, toBackupError } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { RecreatedStream } from '../../results/configurationResults';
-import { optionName } from '../../util/userTerms';
 import type { SafetyBackupRequest } from '../safety/createSafetyBackup';
 import { omitStreamFromIdentity, type KnownServer } from '../server/knownServer';
 import { assertStillAsPlanned } from './plan/assertStillAsPlanned';
@@ -37,10 +36,6 @@ export async function applyRecreations(
     try {
       if (run === undefined || safety === undefined)
         throw new BackupError('internal', `Stream ${name} has no folder for its safety backup.`);
-      if (!confirmed.includes(name)) {
-        const text = `Recreating stream ${name} pauses its publishers. To confirm, specify its name in the option ${optionName('confirm')}.`;
-        throw new BackupError('confirmationRequired', text, { option: 'confirm' });
-      }
       for (const item of items) await assertStillAsPlanned(api, item, { confirmed });
       const result = await run({ ...safety, settings, server }, recreation);
       results.push(result);

@@ -14,16 +14,10 @@ import { countOf, formatFirstNames } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
 import { createAssessment, toFindings, type Assessment, type Finding, type RunReport } from '../run/assessment';
 import { describeKnownServer } from '../server/knownServer';
+import { listUnsavableStreams } from './backUpLosingStreams';
 import { describeUndo } from './describeUndo';
-import {
-  isSent,
-  listLosingStreams,
-  listMovedStreams,
-  listRecreatedStreams,
-  listUnsavableStreams,
-  withUpdateStreams,
-  type ConfigurationPlan,
-} from './plan/plan';
+import { listLosingStreams, listNamesToConfirm } from './plan/confirmations';
+import { isSent, withUpdateStreams, type ConfigurationPlan } from './plan/plan';
 
 type NamedItem = Pick<PlannedChange, 'stream' | 'consumer'>;
 
@@ -140,18 +134,16 @@ export function describePlan(plan: ConfigurationPlan, backsUpFirst: boolean, isB
     lines.push(`The server has not validated ${countOf(unvalidated.length, 'change')}, so applying the plan may fail:`);
     lines.push(...asked.unasked.slice(0, 2).map((reason) => `  ${reason}`));
   }
-  // The warning of a move states what a backup cannot do.
-  if (listLosingStreams(plan).length === listMovedStreams(plan).length) return lines;
+  return [...lines, ...describeSafetyBackups(plan, backsUpFirst)];
+}
+
+/** States whether the messages that a plan deletes can be brought back. */
+export function describeSafetyBackups(plan: ConfigurationPlan, backsUpFirst: boolean): string[] {
+  if (listLosingStreams(plan).length === 0) return [];
+  if (!backsUpFirst) return ['No safety backup is taken, so the deleted messages cannot be brought back.'];
   const unsavable = formatFirstNames(listUnsavableStreams(plan), maxListedNames);
-  if (unsavable !== '')
-    return [
-      ...lines,
-      `The deleted messages of ${unsavable} cannot be brought back, because this server cannot back up memory streams. Apply those streams separately, without --backup-first.`,
-    ];
-  const outlook = backsUpFirst
-    ? 'The streams that lose messages are backed up first.'
-    : 'Without --backup-first, the deleted messages cannot be brought back.';
-  return [...lines, outlook];
+  if (unsavable === '') return ['The streams that lose messages are backed up first.'];
+  return [`This server cannot back up memory streams, so the changes to ${unsavable} need --no-backup-first.`];
 }
 
 /** Returns the result of a plan that was not applied. */
@@ -179,24 +171,8 @@ export function offerRecreation({ items }: ConfigurationPlan, source: string): N
 }
 
 /** Assesses a plan that was not applied. The details are the problems and warnings of its files. */
-export function assessDryRun(plan: ConfigurationPlan, source: string): RunReport {
+export function assessDryRun(plan: ConfigurationPlan, source: string, backsUpFirst: boolean): RunReport {
   const { plan: changes, problems, warnings = [] } = toDryRunResult(plan);
-  const updating = withUpdateStreams(plan, true);
-  const exclude = listUnsavableStreams(updating);
-  const confirm = [...listLosingStreams(updating), ...listRecreatedStreams(updating)].filter(
-    (name) => !exclude.includes(name),
-  );
-  const apply: NextStep[] = [];
-  const moved = updating.items.flatMap(({ change }) => (change.unsafeMove ? change.stream : []));
-  const risk = moved.length > 0 && {
-    goal: `apply all changes although ${formatFirstNames(moved, 3)} can lose messages`,
-  };
-  if (confirm.length > 0)
-    apply.push({ kind: 'applyPlan', source, confirm, ...(exclude.length > 0 && { exclude }), ...risk });
-  if (exclude.length > 0) {
-    const goal = `delete the messages of ${formatFirstNames(exclude, 3)} without a backup`;
-    apply.push({ kind: 'applyPlan', source, confirm: exclude, withoutBackup: true, goal });
-  }
   return {
     status: problems.length === 0 && changes.every(({ action }) => action !== 'refused') ? 'ok' : 'incomplete',
     details: [
@@ -206,10 +182,36 @@ export function assessDryRun(plan: ConfigurationPlan, source: string): RunReport
     summary: `Dry run: ${countOf(plan.items.filter(isSent).length, 'change')} would be applied. Nothing was changed.`,
     steps: [
       ...offerRecreation(plan, source),
-      ...apply,
+      // The restore of a position is the safe alternative to confirming that messages are skipped.
+      ...collectSteps(changes.filter(({ skipsMessages }) => skipsMessages)),
+      ...listApplySteps(withUpdateStreams(plan, true), source, backsUpFirst),
       ...collectSteps([...changes, ...changes.map(({ error }) => error), ...problems, ...warnings]),
     ],
   };
+}
+
+/** Returns the steps that apply a plan which needs confirmations. The streams that cannot be backed up get their own step. */
+function listApplySteps(plan: ConfigurationPlan, source: string, backsUpFirst: boolean): NextStep[] {
+  const losing = listLosingStreams(plan);
+  const exclude = backsUpFirst ? listUnsavableStreams(plan) : [];
+  const confirm = listNamesToConfirm(plan).filter((name) => !exclude.includes(name));
+  const saved = [...(backsUpFirst ? losing : []), ...listNamesToConfirm(plan, ['recreates'])].filter((name) =>
+    confirm.includes(name),
+  );
+  const atRisk = listNamesToConfirm(plan, ['skipsMessages', 'movesUnsafely']);
+  const goal =
+    (saved.length > 0 ? `back up ${formatFirstNames(saved, 3)} and apply all changes` : 'apply all changes') +
+    (atRisk.length > 0 ? ` although messages of ${formatFirstNames(atRisk, 3)} can be lost` : '');
+  const steps: NextStep[] = [];
+  if (confirm.length > 0) {
+    const options = { ...(exclude.length > 0 && { exclude }), ...(!backsUpFirst && { withoutBackup: true as const }) };
+    steps.push({ kind: 'applyPlan', source, confirm, ...options, ...(saved.length > 0 && { backsUp: true }), goal });
+  }
+  if (exclude.length > 0) {
+    const goal = `delete the messages of ${formatFirstNames(exclude, 3)} without a backup`;
+    steps.push({ kind: 'applyPlan', source, confirm: exclude, withoutBackup: true, goal });
+  }
+  return steps;
 }
 
 /**

@@ -1,28 +1,89 @@
-import { BackupError, toPlainError } from '../../errors';
+import { removeSet } from '../../backupSet/write/removeSet';
+import { BackupError, isBackupError, isCancelled, toPlainError } from '../../errors';
+import type { ConnectionSettings } from '../../model';
+import { assertMaySnapshot, dryRunStream } from '../../nats/api/dryRun';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { orDenial } from '../../nats/api/orDenial';
+import { serverRules } from '../../nats/api/serverRules';
+import { formatFirstNames } from '../../util/text/format';
 import type { OperationContext } from '../run/operationContext';
+import { assertKeyAvailable } from '../safety/assertKeyAvailable';
 import { createSafetyBackup } from '../safety/createSafetyBackup';
-import { listLosingStreams, listUnsavableStreams, type ApplyRequest, type ConfigurationPlan } from './plan/plan';
+import { withApi } from '../server/withApi';
+import { listLosingStreams } from './plan/confirmations';
+import type { ApplyRequest, ConfigurationPlan } from './plan/plan';
 
-/** Takes the requested safety backups, and returns their folders by stream. */
+/**
+ * Takes a safety backup of each stream, and returns their folders by stream. If one fails, removes the others.
+ *
+ * @throws BackupError `cancelled`, or an error of {@link noSafetyBackupError}.
+ */
 export async function backUpLosingStreams(
-  { settings, confirmed, safety, backUpFirst }: ApplyRequest,
-  plan: ConfigurationPlan,
+  { settings, safety }: ApplyRequest,
+  streams: readonly string[],
   ctx: OperationContext,
 ): Promise<Map<string, string>> {
   const backups = new Map<string, string>();
-  if (!backUpFirst || safety === undefined) return backups;
-  const [unsavable] = listUnsavableStreams(plan);
-  if (unsavable !== undefined) {
-    const text = `The plan was not applied, because memory stream ${unsavable} cannot be backed up before nats-server 2.15. Apply it separately, without a backup.`;
-    throw new BackupError('notSupported', text);
-  }
-  for (const stream of listLosingStreams(plan).filter((name) => confirmed.includes(name))) {
-    try {
+  try {
+    for (const stream of streams) {
+      if (safety === undefined)
+        throw new BackupError('internal', `Stream ${stream} has no folder for its safety backup.`);
       backups.set(stream, await createSafetyBackup({ ...safety, settings }, stream, 'update', ctx));
-    } catch (thrown) {
-      const error = toPlainError(thrown);
-      throw new BackupError(error.code, `The plan was not applied. ${error.message}`, { ...error, cause: thrown });
     }
+    return backups;
+  } catch (thrown) {
+    for (const folder of backups.values()) await removeSet(folder).catch(() => undefined);
+    throw noSafetyBackupError(thrown, 'The plan was not applied.');
   }
-  return backups;
+}
+
+/**
+ * Checks what can be known of a plan's safety backups without taking them: the storage of the streams, the private key and the
+ * permission. Changes nothing.
+ *
+ * @throws BackupError `cancelled`, or an error of {@link noSafetyBackupError}.
+ */
+export async function assertCanBackUpFirst(
+  settings: ConnectionSettings,
+  plan: ConfigurationPlan,
+  ctx: OperationContext,
+): Promise<void> {
+  const streams = listLosingStreams(plan);
+  const [first] = streams;
+  if (first === undefined) return;
+  const unsavable = listUnsavableStreams(plan);
+  if (unsavable.length > 0) {
+    const advice = unsavable.length < streams.length ? ' To back up the others, apply those streams separately.' : '';
+    const text = `Memory streams cannot be backed up before nats-server 2.15: ${formatFirstNames(unsavable, 3)}.${advice}`;
+    throw noSafetyBackupError(new BackupError('notSupported', text), 'Nothing was changed.');
+  }
+  await assertKeyAvailable(first, ctx).catch((thrown: unknown) => Promise.reject(noSafetyBackupError(thrown)));
+  const denial = await withApi({ settings }, ctx.signal, (api) => findDeniedSnapshot(api, streams));
+  if (denial !== undefined) throw noSafetyBackupError(denial, 'Nothing was changed.');
+}
+
+/** Returns the streams that lose messages and cannot be backed up first: memory streams before 2.15. */
+export function listUnsavableStreams(plan: ConfigurationPlan): string[] {
+  if (serverRules(plan.serverVersion).supportsMemorySnapshots) return [];
+  const items = plan.items.filter(({ live, liveStream = live }) => liveStream?.['storage'] === 'memory');
+  return listLosingStreams({ ...plan, items });
+}
+
+/** Adds the way to proceed without a safety backup to the error that prevents one. Leaves a cancellation without advice. */
+export function noSafetyBackupError(thrown: unknown, opening?: string): BackupError {
+  const error = toPlainError(thrown);
+  const text = opening === undefined ? error.message : `${opening} ${error.message}`;
+  if (isCancelled(thrown)) return new BackupError(error.code, text, { cause: thrown });
+  const steps = [...(error.steps ?? []), { kind: 'repeatWithoutBackup' as const }];
+  return new BackupError(error.code, text, { ...error, option: 'backupFirst', steps, cause: thrown });
+}
+
+async function findDeniedSnapshot(api: JetStreamApi, streams: readonly string[]): Promise<BackupError | undefined> {
+  for (const name of streams) {
+    const denial = await orDenial(assertMaySnapshot(api, name));
+    if (denial === undefined) continue;
+    // A user who cannot change streams only checks the plan for another user, whose permissions are unknown.
+    return isBackupError(await orDenial(dryRunStream(api, { name }))) ? undefined : denial;
+  }
+  return undefined;
 }

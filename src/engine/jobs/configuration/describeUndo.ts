@@ -1,10 +1,9 @@
-import { entityKey } from '../../config/names/entityKey';
 import type { StreamConfig } from '../../model';
 import { createSafetyMergeStep, stepsFieldOf, type NextStep } from '../../nextStep';
 import type { AppliedChange, RecreatedStream, RestoreConfigurationResult } from '../../results/configurationResults';
 import { bucketOf } from '../../util/bucketNames';
 import { groupBy } from '../../util/groupBy';
-import { joinNames } from '../../util/text/format';
+import { countOf, joinNames } from '../../util/text/format';
 import { findMergeObstacle } from '../repairPlan/findMergeObstacle';
 import { toFindings, type Finding } from '../run/assessment';
 import { listIrreversibleFields, preventsUndo } from './plan/irreversibleFields';
@@ -12,21 +11,11 @@ import type { PlannedConfiguration } from './plan/plan';
 
 /** States how to undo the updates, and whether that includes the messages that they have deleted. */
 export function describeUndo(result: RestoreConfigurationResult): Finding[] {
-  const { plan, applied, failed, saved, recreated = [] } = result;
+  const { applied, failed, saved, recreated = [] } = result;
   if (saved === undefined) return [];
-  const deleting = new Set(plan.filter(({ deletes }) => deletes).map(entityKey));
-  const losing = applied.filter((item) => deleting.has(entityKey(item)));
-  const losses = [...groupBy(losing, ({ stream }) => stream)].map(([stream, items]): Finding => {
-    const savedIn = (recreated.find((each) => each.stream === stream) ?? items[0])?.savedIn;
-    if (savedIn !== undefined)
-      return { severity: 'note', text: `The messages of ${stream} were saved in ${savedIn}`, ...stepsFieldOf(items) };
-    const text = `The messages deleted from ${stream} cannot be brought back, unless an earlier backup has them.`;
-    return { severity: 'warning', text };
-  });
-  const moveBackups = applied.flatMap((item) =>
-    item.savedIn === undefined || deleting.has(entityKey(item))
-      ? []
-      : `The safety backup of ${item.stream}, which lacks the messages that are published during its move, is in ${item.savedIn}`,
+  const losing = applied.filter(({ deleted }) => deleted);
+  const losses = [...groupBy(losing, ({ stream }) => stream)].map(([stream, items]) =>
+    describeLoss(stream, items, (recreated.find((each) => each.stream === stream) ?? items[0])?.savedIn),
   );
   const permanent = applied.flatMap(({ stream, irreversible }) =>
     irreversible ? `The change of ${joinNames(irreversible)} in stream ${stream} cannot be undone.` : [],
@@ -45,8 +34,27 @@ export function describeUndo(result: RestoreConfigurationResult): Finding[] {
       ...(steps.length > 0 && { brief: '' }),
     }),
     ...losses,
-    ...toFindings('note', moveBackups),
   ];
+}
+
+/** States how many messages the updates of one stream have deleted, and where they are saved. */
+function describeLoss(stream: string, items: readonly AppliedChange[], savedIn: string | undefined): Finding {
+  const count = countOf(
+    items.reduce((sum, { deleted }) => sum + (deleted?.messages ?? 0), 0),
+    'message',
+  );
+  const deletion = items.every(({ deleted }) => deleted?.exact)
+    ? `Deleted ${count} from ${stream}.`
+    : `The change deletes up to ${count} from ${stream}.`;
+  if (savedIn === undefined)
+    return { severity: 'warning', text: `${deletion} They cannot be brought back, unless an earlier backup has them.` };
+  const unsaved = Math.max(...items.map((each) => each.unsaved ?? 0));
+  const saved =
+    unsaved === 0
+      ? 'They were'
+      : `Except for ${countOf(unsaved, 'message')} that arrived after its safety backup, they were`;
+  const text = `${deletion} ${saved} saved in ${savedIn}`;
+  return { severity: unsaved === 0 ? 'note' : 'warning', text, ...stepsFieldOf(items) };
 }
 
 /** Returns whether applying the saved configurations would undo any update. */
@@ -62,14 +70,10 @@ export function canUndo({ plan, applied, saved }: RestoreConfigurationResult): b
   return saved !== undefined && applied.some(isReversible);
 }
 
-/**
- * Returns the fields of an applied change that {@link describeUndo} needs.
- *
- * @param savedIn The safety backup that was taken before the update.
- */
+/** Returns the fields of an applied change that {@link describeUndo} needs. */
 export function buildUndoFields(
   { change, live, liveStream, wanted }: PlannedConfiguration,
-  savedIn: string | undefined,
+  { deleted, savedIn }: AppliedChange,
   recreated: readonly RecreatedStream[],
 ): Pick<AppliedChange, 'irreversible' | 'steps'> {
   if (live === undefined) return {};
@@ -79,7 +83,7 @@ export function buildUndoFields(
   const backup = savedIn ?? recreated.find(({ stream }) => stream === change.stream)?.savedIn;
   return {
     ...(irreversible.length > 0 && { irreversible }),
-    ...(change.deletes && backup && { steps: listRecoverySteps(previous, current, backup) }),
+    ...(deleted && backup && { steps: listRecoverySteps(previous, current, backup) }),
   };
 }
 

@@ -1,5 +1,5 @@
 import type { NextStep } from '../../nextStep';
-import { listLosingStreams } from '../configuration/plan/plan';
+import { listNamesToConfirm } from '../configuration/plan/confirmations';
 import { copyStoreAdvice } from '../repairPlan/planRepair';
 import type { RunStatus } from '../run/exitCodes';
 import { describeRestorePlan, statusOfRestorePlan, stepsOfRestorePlan } from './assessRestore';
@@ -33,8 +33,8 @@ export function assessRestorePlan({ plan, notes, gaps }: AnnotatedPlan): PlanAss
   };
 }
 
-/** Returns the names of the streams whose replacement needs a confirmation, or whose update can lose messages. */
+/** Returns the names of the streams whose replacement or update needs a confirmation. */
 function listDestroyedStreams({ streams, configuration }: RestorePlan): string[] {
   const replaced = streams.filter(needsConfirmation).map(({ name }) => name);
-  return [...new Set([...replaced, ...(configuration ? listLosingStreams(configuration) : [])])];
+  return [...new Set([...replaced, ...(configuration ? listNamesToConfirm(configuration) : [])])];
 }

@@ -4,6 +4,7 @@ import type { RestoreResult, StreamRestoreResult } from '../../results/runResult
 import { pathExists } from '../../storage/storedFiles';
 import { withWorkers } from '../../transfer/threads/workerPool';
 import { groupBy } from '../../util/groupBy';
+import { assertCanBackUpFirst } from '../configuration/backUpLosingStreams';
 import type { OperationContext } from '../run/operationContext';
 import { recordStreamChanges } from '../safety/createSafetyBackup';
 import { omitStreamFromIdentity, withPlainRestore, type KnownServer } from '../server/knownServer';
@@ -58,6 +59,9 @@ export async function restore(
   const server = isPlainRestore(request, plan) ? withPlainRestore(known, names) : known;
   const { disk = { hasStalled: false } } = request;
   try {
+    // The updates follow the uploads, which must not start if the updates cannot.
+    if (plan.configuration && request.backUpFirst !== false)
+      await assertCanBackUpFirst(request.settings, plan.configuration, ctx);
     // Hold the read locks throughout, because a backup may be the only copy of a stream that this run deletes.
     const run = async () => {
       const current = await withCurrentCopies({ ...plan, server }, ctx);

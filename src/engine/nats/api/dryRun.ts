@@ -117,6 +117,16 @@ export async function assertMayDelete(api: JetStreamApi, unusedName: string): Pr
   await requestExpectingRejection(api.connection, ['STREAM', 'DELETE', unusedName], operation, {});
 }
 
+/**
+ * Tests the permission to take a snapshot of a stream. The server rejects a request without a deliver subject.
+ *
+ * @throws BackupError as {@link dryRunStream}
+ */
+export async function assertMaySnapshot(api: JetStreamApi, stream: string): Promise<void> {
+  const operation = `Checking the permission to back up stream ${stream}`;
+  await requestExpectingRejection(api.connection, ['STREAM', 'SNAPSHOT', stream], operation, {});
+}
+
 function toDryRunResult(rejection: ApiRejection | undefined, expectedCode: number, operation: string): DryRunResult {
   if (rejection === undefined) {
     throw new BackupError('serverError', `${operation}: the reply is not a valid JetStream reply.`);

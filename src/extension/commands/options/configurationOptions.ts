@@ -67,7 +67,7 @@ export function readConfigurationRequest(options: object): {
   request: ContextRequest<ConfigurationRequest & ApplyRequest>;
   dryRun: boolean;
 } {
-  const confirmationOptions = ['confirm', 'confirmContext'];
+  const confirmationOptions = ['confirm', 'confirmContext', 'backupFirst'];
   const raw = checkOptionNames(options, [
     'context',
     'source',
@@ -87,6 +87,7 @@ export function readConfigurationRequest(options: object): {
     updateStreams: readBooleanOption(raw, 'updateStreams', false),
     recreate: readBooleanOption(raw, 'recreate', false),
     confirmed: readOptionalStrings(raw, 'confirm') ?? [],
+    backUpFirst: readBooleanOption(raw, 'backupFirst', true),
     ...(streams === undefined ? {} : { streams }),
     ...defaultStreamOf(raw),
     ...readConsumerExclusion(raw),

@@ -42,13 +42,25 @@ export const restoreAndCopyOptions = [
 
 /** Reads the options of `jetstream.restoreStream`. */
 export function readRestoreOptions(options: object): ContextRequest<RestoreRequest> {
-  const raw = checkOptionNames(options, ['context', 'source', 'until', 'subjects', ...restoreAndCopyOptions]);
+  const raw = checkOptionNames(options, [
+    'context',
+    'source',
+    'until',
+    'subjects',
+    'backupFirst',
+    ...restoreAndCopyOptions,
+  ]);
   const streams = readStreamsOption(raw);
   const filter = readFilterOptions(raw);
+  const existing = readExistingOption(raw);
+  const backUpFirst = readBooleanOption(raw, 'backupFirst', true);
+  if (!backUpFirst && existing !== 'update')
+    throw invalidOptionError('backupFirst', t('can be false only if "existing" is "update"'));
   return {
     context: readRequiredString(raw, 'context'),
     source: resolveBackupPath(readRequiredString(raw, 'source')),
-    existing: readExistingOption(raw),
+    existing,
+    backUpFirst,
     ...readTargetOptions(raw),
     ...(filter && { filter }),
     ...(streams === undefined ? {} : { streams }),

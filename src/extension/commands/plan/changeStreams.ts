@@ -39,16 +39,25 @@ export function createChangeStreamsCommand(
 ): Command<'changeStreams'> {
   return {
     run: async (options) => {
-      const raw = checkOptionNames(options, ['context', 'streams', 'change', 'dryRun', 'confirm', 'confirmContext']);
+      const raw = checkOptionNames(options, [
+        'context',
+        'streams',
+        'change',
+        'dryRun',
+        'confirm',
+        'confirmContext',
+        'backupFirst',
+      ]);
       const streams = readStreamsOption(raw);
       if (streams === undefined) throw invalidOptionError('streams', t('is missing'));
       const request = { context: readRequiredString(raw, 'context'), streams, change: readChange(raw['change']) };
       const dryRun = readBooleanOption(raw, 'dryRun', false);
       const confirmed = readOptionalStrings(raw, 'confirm') ?? [];
+      const backUpFirst = readBooleanOption(raw, 'backupFirst', true);
       const permit = dryRun ? undefined : readPermit(guard, options);
       const token = readToken(options);
       const plan = await configurations.planChange(request, token);
-      if (permit !== undefined) return await configurations.apply(permit, { confirmed }, plan, token);
+      if (permit !== undefined) return await configurations.apply(permit, { confirmed, backUpFirst }, plan, token);
       return toDryRunResult(plan);
     },
     prompt: async (selection) => {

@@ -28,7 +28,7 @@ import { describeSources } from '../../ui/texts/describeSource';
 import { offerToRecordStreams, withConsumerStreams } from '../configurationFiles/withConsumerStreams';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { emptySelection, type Selection } from '../options/selection';
-import { confirmMessageLoss } from './confirmMessageLoss';
+import { confirmEffects } from './confirmEffects';
 import type { FilePurpose, FileRequests, FileScope } from './fileRequests';
 import { PlanRefresher } from './planRefresher';
 
@@ -185,7 +185,7 @@ export class ConfigurationPrompts {
     refresher: PlanRefresher,
   ): Promise<RestoreConfigurationResult | undefined> {
     if (await refresher.refresh(page)) {
-      const approval = await this.confirmPlan(page.plan, source, page.warning);
+      const approval = await this.confirmPlan(page, source);
       if (approval === undefined) return undefined;
       // The engine checks only the planned files, so it would miss one that was added during the confirmation.
       if (await refresher.refresh(page)) {
@@ -206,13 +206,14 @@ export class ConfigurationPrompts {
    * allowed.
    */
   private async confirmPlan(
-    plan: ConfigurationPlan,
+    page: PlanPage,
     source: string,
-    warning: string | undefined,
   ): Promise<{ permit: WritePermit; request: Parameters<Configurations['apply']>[1] } | undefined> {
     try {
-      this.writes.assertWritable(plan.context);
-      const consent = await confirmMessageLoss(plan, source, warning);
+      this.writes.assertWritable(page.plan.context);
+      const { plan, backupObstacle } = await this.services.configurations.prepareConfirmation(page.plan);
+      if (plan !== page.plan) await this.services.plans.revise(page, plan, page.warning);
+      const consent = await confirmEffects(plan, { source, warning: page.warning, backupObstacle });
       const undoLocation = consent && (await this.chooseUndoFolder(plan));
       const permit = undoLocation && (await this.writes.requestPermit(plan.context, t('Change configuration')));
       return permit && { permit, request: { ...consent, ...undoLocation } };

@@ -1,10 +1,15 @@
 import type { CancellationToken } from 'vscode';
 import {
   applyConfiguration,
+  assertCanBackUpFirst,
   backupConfiguration,
   configurationFolderOf,
+  isBackupError,
+  listConfirmations,
+  messageOf,
   planConfiguration,
   planStreamChange,
+  recountPlan,
   scaleReplicas,
   undoFolderOf,
   type BackupConfigurationRequest,
@@ -120,9 +125,29 @@ export class Configurations {
   }
 
   /**
+   * Counts the messages that a plan deletes again, and checks whether they can be backed up. Sends no request for a plan that
+   * needs no confirmation.
+   *
+   * @throws BackupError if the server is unreachable or is not the planned one.
+   */
+  async prepareConfirmation(planned: ConfigurationPlan): Promise<{ plan: ConfigurationPlan; backupObstacle?: string }> {
+    if (listConfirmations(planned).length === 0) return { plan: planned };
+    const settings = await this.resolve(planned.context);
+    return await this.runner.run(t('Counting messages in {0}', planned.context), async (ctx) => {
+      const plan = await recountPlan(settings, planned, ctx);
+      try {
+        await assertCanBackUpFirst(settings, plan, ctx);
+        return { plan };
+      } catch (thrown) {
+        if (!isBackupError(thrown) || thrown.option !== 'backupFirst') throw thrown;
+        return { plan, backupObstacle: messageOf(thrown.cause) };
+      }
+    });
+  }
+
+  /**
    * Applies a plan.
    *
-   * @param request.confirmed Streams from which the plan may delete messages.
    * @param request.backupFolder Absolute path of the folder in which to save the previous configuration, if the user
    * chose one.
    * @throws BackupError if the operation cannot start.
@@ -132,8 +157,8 @@ export class Configurations {
     {
       confirmed,
       backupFolder,
-      backsUpFirst,
-    }: Pick<ApplyRequest, 'confirmed'> & { backupFolder?: string; backsUpFirst?: boolean },
+      backUpFirst,
+    }: Pick<ApplyRequest, 'confirmed' | 'backUpFirst'> & { backupFolder?: string },
     plan: ConfigurationPlan,
     token?: CancellationToken,
   ): Promise<RestoreConfigurationResult> {
@@ -145,14 +170,10 @@ export class Configurations {
     const title = t('Applying configuration to {0}', context);
     const result = await this.transfers.run(context, { title, token }, ({ settings, ...target }, ctx) => {
       const safety = { ...target, safetyFolder: backupFolder ?? target.safetyFolder };
-      return applyConfiguration(
-        { settings, confirmed, undoFolder, safety, backUpFirst: backsUpFirst === true },
-        plan,
-        ctx,
-      );
+      return applyConfiguration({ settings, confirmed, undoFolder, safety, backUpFirst }, plan, ctx);
     });
     this.requests.request({ context, ...(result.recreated && { hasChangedMessages: true }) });
-    if (backsUpFirst || result.recreated) this.requests.request();
+    if (result.applied.some(({ savedIn }) => savedIn) || result.recreated) this.requests.request();
     return result;
   }
 

@@ -29,8 +29,8 @@ describe('applying an edit that deletes messages', () => {
   it('prints commands that back up, apply and bring the messages back @quick', async () => {
     await fill();
     const { out: dryRun } = await run(0, 'apply', 'nats', '--dry-run', '--directory', 'backups');
-    assert.match(await plan(0), /cannot be brought back/);
-    assert.match(dryRun, /--backup-first --confirm ORDERS/);
+    assert.match(await plan(0), /are backed up first/);
+    assert.match(dryRun, /--update-streams --confirm ORDERS/);
     const applied = await runInShell(findPrintedCommand(dryRun));
     assert.doesNotMatch(applied, /cannot be brought back/);
     assert.equal(await count(), 5);
@@ -40,18 +40,10 @@ describe('applying an edit that deletes messages', () => {
 
   it('promises no undo without a backup', async () => {
     await fill();
-    assert.match((await run(2, 'apply', 'nats', '--update-streams')).log, /add --yes --confirm ORDERS --backup-first/);
-    const output = await apply(0, '--confirm', 'ORDERS');
-    assert.match(output, /deleted from ORDERS cannot be brought back/);
+    assert.match((await run(2, 'apply', 'nats', '--update-streams')).log, /add --yes --confirm ORDERS$/m);
+    const output = await apply(0, '--confirm', 'ORDERS', '--no-backup-first');
+    assert.match(output, /Deleted 15 messages from ORDERS\. They cannot be brought back/);
     assert.doesNotMatch(output, /To undo/);
-  });
-
-  it('changes nothing if the backup fails', async () => {
-    await fill({ storage: 'memory' });
-    const args = ['apply', 'nats', '--update-streams', '--yes', '--confirm', 'ORDERS', '--backup-first'];
-    assert.match((await run(2, ...args)).log, /no local backup location is known/);
-    assert.match((await run(1, ...args, '--directory', 'backups')).log, /plan was not applied.*cannot be backed up/);
-    assert.equal(await count(), 20);
   });
 
   it('prints a command that works for a stream that cannot be backed up', async () => {
@@ -81,18 +73,14 @@ describe('applying an edit that deletes messages', () => {
     assert.match(await apply(2), /Deletes up to 20 messages/);
   });
 
-  for (const [answer, outcome] of [
-    ['', /were saved in/],
-    ['n', /from ORDERS cannot be brought back/],
-  ] as const) {
-    it(`${answer === '' ? 'backs up by default' : 'lets the user decline the backup'} on a terminal`, async function () {
-      if (process.platform !== 'linux') this.skip();
-      await fill();
-      const answers = { '[y/N]': 'y', 'Type its name': 'ORDERS', '[Y/n]': answer };
-      assert.match((await answerOnTerminal(tool, ['apply', 'nats', '--update-streams'], answers)).screen, outcome);
-      assert.equal(await count(), 5);
-    });
-  }
+  it('backs up after the typed name on a terminal', async function () {
+    if (process.platform !== 'linux') this.skip();
+    await fill();
+    const args = ['apply', 'nats', '--update-streams', '--directory', 'backups'];
+    const { screen } = await answerOnTerminal(tool, args, { '[y/N]': 'y', 'Type its name': 'ORDERS' });
+    assert.match(screen, /were saved in/);
+    assert.equal(await count(), 5);
+  });
 
   it('requires confirmation for interest retention only once the messages are not needed @quick', async () => {
     const consumer = (name: string) => ({ durable_name: name, ack_policy: 'all', filter_subject: `orders.${name}` });

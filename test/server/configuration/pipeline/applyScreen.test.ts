@@ -10,7 +10,8 @@ describe('apply on a terminal of 80 columns and 24 rows', () => {
       tool.write({ [`s${index}.json`]: { name: `ORDERS_${index}`, subjects: [`orders.${index}`], ...fields(index) } });
   };
   const readRows = async (answer: string) =>
-    (await answerOnTerminal(tool, ['apply', 'nats', '--update-streams'], { '[y/N]': answer })).rows;
+    (await answerOnTerminal(tool, ['apply', 'nats', '--update-streams', '--directory', 'backups'], { '[y/N]': answer }))
+      .rows;
   before(function () {
     if (process.platform !== 'linux') this.skip();
   });

@@ -144,7 +144,7 @@ describe('the GitHub Actions example', () => {
     write({ 'orders.json': { ...orders, max_msgs: 1 } });
     await assert.rejects(trigger('pull_request'), {
       code: 2,
-      stdout: /Deletes 1 message[^]*--backup-first --confirm ORDERS/,
+      stdout: /Deletes 1 message[^]*--update-streams --confirm ORDERS/,
     });
     await runInShell('jetstream-backup apply nats --update-streams --dry-run --creds nats.creds');
     await assert.rejects(trigger('push'), { code: 2 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import type { JetStreamManager, NatsConnection } from 'nats';
 import { applyConfiguration } from '../../../../src/engine/jobs/configuration/apply';
-import { listLosingStreams } from '../../../../src/engine/jobs/configuration/plan/plan';
+import { listNamesToConfirm } from '../../../../src/engine/jobs/configuration/plan/confirmations';
 import { planConfiguration } from '../../../../src/engine/jobs/configuration/plan/planSource';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
@@ -123,7 +123,11 @@ eachRuleGeneration('random edits of random streams and consumers', (version) => 
       const request = { settings: plainSettings(url), source, updateStreams: true, undoFolder: temp('undo') };
       const { result } = await finishRun(async (ctx) => {
         const plan = await planConfiguration(request, ctx);
-        return await applyConfiguration({ ...request, confirmed: listLosingStreams(plan) }, plan, ctx);
+        return await applyConfiguration(
+          { ...request, confirmed: listNamesToConfirm(plan), backUpFirst: false },
+          plan,
+          ctx,
+        );
       });
       assert.deepEqual(
         result.failed.filter(({ action }) => action !== 'refused'),

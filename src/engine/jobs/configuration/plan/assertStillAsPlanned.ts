@@ -6,9 +6,19 @@ import type { JsonObject } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { traitsOf } from '../../../storage/address';
 import { inParallel } from '../../../util/async/inParallel';
+import { optionName } from '../../../util/userTerms';
 import { interestMoveWarning } from '../../server/interestAdvice';
-import { isSent, type ApplyRequest, type PlannedConfiguration } from './plan';
+import { confirmationsOf, type ConfirmationKind } from './confirmations';
+import { isSent, type PlannedConfiguration } from './plan';
 import { countConsumerMessagesAtRisk, countMessagesAtRisk } from './messagesAtRisk';
+
+/** The user's consent to the effects of a plan. */
+export interface Consent {
+  /** Names of the confirmed streams. */
+  confirmed: readonly string[];
+  /** Names of the streams that may lose messages, because they are saved or the user has declined that. Default: `confirmed`. */
+  mayLoseMessages?: readonly string[];
+}
 
 /**
  * Checks, immediately before an item is sent, that it still matches the plan, which may be minutes old. This prevents
@@ -20,28 +30,25 @@ import { countConsumerMessagesAtRisk, countMessagesAtRisk } from './messagesAtRi
 export async function assertStillAsPlanned(
   api: JetStreamApi,
   item: PlannedConfiguration,
-  { confirmed }: Pick<ApplyRequest, 'confirmed'>,
+  { confirmed, mayLoseMessages = confirmed }: Consent,
 ): Promise<void> {
-  const { kind, stream, consumer, action, deletes, unsafeMove } = item.change;
-  const isConfirmed = confirmed.includes(stream);
-  if (deletes !== undefined && !isConfirmed) throw confirmationRequiredError(item, deletes.reason);
-  if (unsafeMove && !isConfirmed) {
-    const text = `${formatItemLabel(item)} was not updated. ${interestMoveWarning} To accept the risk instead, confirm with the stream's name.`;
-    throw new BackupError('confirmationRequired', text, { option: 'confirm' });
-  }
+  const { kind, stream, consumer, action } = item.change;
+  const [required] = confirmationsOf(item.change);
+  if (required !== undefined && !confirmed.includes(stream)) throw confirmationRequiredError(item, required.kind);
+  const isLossAccepted = mayLoseMessages.includes(stream);
   await assertFileUnchanged(item);
   if (consumer !== undefined) {
     assertLiveConfigUnchanged(item, (await api.findConsumer(stream, consumer))?.config);
-    if (action !== 'update' || isConfirmed) return;
+    if (action !== 'update' || isLossAccepted) return;
     const removed = await countConsumerMessagesAtRisk(api, await api.streamInfo(stream), item);
-    if (removed !== undefined) throw confirmationRequiredError(item, removed.reason);
+    if (removed !== undefined) throw unconfirmedLossError(item, removed.reason);
     return;
   }
   const current = await api.findStream(stream);
   assertLiveConfigUnchanged(item, current?.config);
-  if (current === undefined || kind !== 'stream' || action !== 'update' || isConfirmed) return;
+  if (current === undefined || kind !== 'stream' || action !== 'update' || isLossAccepted) return;
   const removed = await countMessagesAtRisk(api, current, item.wanted);
-  if (removed !== undefined) throw confirmationRequiredError(item, removed.reason);
+  if (removed !== undefined) throw unconfirmedLossError(item, removed.reason);
 }
 
 /**
@@ -108,7 +115,21 @@ async function assertFileUnchanged(item: PlannedConfiguration): Promise<void> {
   throw new BackupError('changedMeanwhile', text);
 }
 
-function confirmationRequiredError(item: PlannedConfiguration, reason: string): BackupError {
+function confirmationRequiredError(item: PlannedConfiguration, kind: ConfirmationKind): BackupError {
+  const { stream, deletes, steps } = item.change;
+  if (kind === 'deletesMessages') return unconfirmedLossError(item, deletes?.reason ?? '');
+  const label = formatItemLabel(item);
+  const problems: Record<typeof kind, string> = {
+    seals: `${label} was not updated, because sealing it cannot be undone.`,
+    skipsMessages: `${label} was not created, because it would skip messages that it has not processed according to its backup.`,
+    movesUnsafely: `${label} was not updated. ${interestMoveWarning}`,
+    recreates: `Recreating stream ${stream} pauses its publishers.`,
+  };
+  const text = `${problems[kind]} To confirm, specify ${stream} in the option ${optionName('confirm')}.`;
+  return new BackupError('confirmationRequired', text, { option: 'confirm', ...(steps && { steps }) });
+}
+
+function unconfirmedLossError(item: PlannedConfiguration, reason: string): BackupError {
   const opening = `${formatItemLabel(item)} was not updated, because the update would delete messages`;
   const advice = item.change.deletes
     ? `To proceed, confirm with the stream's name.`

@@ -3,7 +3,7 @@ import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { integerField, objectField, stringField } from '../../../config/verdict/server/normalForm';
 import { findUncoveredSubjects } from '../../../config/verdict/server/subjectChecks';
 import { predictStoredStream, withStreamDefaults } from '../../../config/verdict/streams/storedStream';
-import { isCancelled, messageOf } from '../../../errors';
+import { isCancelled, messageOf, skipUnlessCanceled } from '../../../errors';
 import type { JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { countMessagesBySubject, findFirstMessageFrom, listDeletedSequences } from '../../../nats/api/streamDetails';
@@ -51,6 +51,29 @@ export async function annotateMessagesAtRisk(
     return { ...item, change: { ...item.change, deletes: { ...deletes, exact } } };
   });
   return await annotateInterestLosses(api, counted, streams, signal);
+}
+
+/**
+ * Counts the messages that the updates of the given streams remove again, because a plan may be minutes old. A stream that
+ * does not respond keeps its planned counts.
+ *
+ * @throws BackupError `cancelled`
+ */
+export async function recountMessagesAtRisk(
+  api: JetStreamApi,
+  items: readonly PlannedConfiguration[],
+  streams: readonly string[],
+  signal: AbortSignal,
+): Promise<PlannedConfiguration[]> {
+  const found = await inParallel(streams, maxConcurrentStreams, (name) =>
+    api.findStream(name).catch(skipUnlessCanceled),
+  );
+  const current = new Map(found.flatMap((info) => (info ? [[info.config.name, info]] : [])));
+  const uncounted = items.map((item) => {
+    const { deletes, ...change } = item.change;
+    return deletes && current.has(change.stream) ? { ...item, change } : item;
+  });
+  return await annotateMessagesAtRisk(api, uncounted, current, signal);
 }
 
 /**

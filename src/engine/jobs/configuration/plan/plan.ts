@@ -4,7 +4,6 @@ import type { KnownBackups } from '../../../catalog/queries/findConsumerBackups'
 import type { ServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { PlainError } from '../../../errors';
 import type { ConnectionSettings, ConsumerConfig, StreamConfig } from '../../../model';
-import { serverRules } from '../../../nats/api/serverRules';
 import type { PlannedChange, RestoreConfigurationResult } from '../../../results/configurationResults';
 import type { KnownServer } from '../../server/knownServer';
 import type { ConfigurationSourceRequest } from '../read/readSource';
@@ -34,14 +33,14 @@ export interface ConfigurationRequest extends ConfigurationSourceRequest {
 /** The inputs needed to apply a plan, other than the plan itself. */
 export interface ApplyRequest {
   settings: ConnectionSettings;
-  /** Names of the streams for which the user has confirmed that an update may delete or lose messages, or recreate them. */
+  /** Names of the streams whose effects the user has confirmed. See `listConfirmations`. */
   confirmed: string[];
   /** Absolute path of the undo folder. Each run saves the previous configuration in a new subfolder. */
   undoFolder: string;
-  /** The options of safety backups. Required for `backUpFirst`, and for a plan that recreates a stream. */
+  /** The options of safety backups. Required for a plan that takes one. */
   safety?: { safetyFolder: string; otherLocations?: readonly string[]; parallel: number; toolVersion: string };
-  /** Whether the streams that lose messages get a safety backup before anything is sent. Default: false. */
-  backUpFirst?: boolean;
+  /** Whether the streams that lose messages get a safety backup before anything is sent. Default: true. */
+  backUpFirst?: boolean | undefined;
 }
 
 /** One stream or consumer in a plan, with the inputs that it was planned from. */
@@ -125,41 +124,6 @@ export function differsFromLive({ change }: PlannedConfiguration): boolean {
 /** Returns whether applying the plan sends an item to the server. */
 export function isSent({ change }: PlannedConfiguration): boolean {
   return change.action === 'create' || change.action === 'update';
-}
-
-/** Returns whether a change deletes messages or can lose them, so that it needs a confirmation. */
-export function mayLoseMessages({ deletes, unsafeMove }: PlannedChange): boolean {
-  return deletes !== undefined || unsafeMove === true;
-}
-
-/** Returns the names of the streams that can lose messages in an update. Omits the recreated ones, which always get a safety backup. */
-export function listLosingStreams(plan: ConfigurationPlan): string[] {
-  const recreated = listRecreatedStreams(plan);
-  return listStreams(plan, (change) => mayLoseMessages(change) && !recreated.includes(change.stream));
-}
-
-/** Returns the names of the streams that can lose messages only because they are moved. */
-export function listMovedStreams(plan: ConfigurationPlan): string[] {
-  const deleting = new Set(listStreams(plan, ({ deletes }) => deletes !== undefined));
-  return listStreams(plan, ({ stream, unsafeMove }) => unsafeMove === true && !deleting.has(stream));
-}
-
-/** Returns the streams that lose messages and cannot be backed up first: memory streams before 2.15. */
-export function listUnsavableStreams(plan: ConfigurationPlan): string[] {
-  if (serverRules(plan.serverVersion).supportsMemorySnapshots) return [];
-  const items = plan.items.filter(({ live, liveStream = live }) => liveStream?.['storage'] === 'memory');
-  return listLosingStreams({ ...plan, items });
-}
-
-export function listRecreatedStreams(plan: Pick<ConfigurationPlan, 'items'>): string[] {
-  return listStreams(plan, ({ recreation }) => recreation === 'planned');
-}
-
-function listStreams(
-  { items }: Pick<ConfigurationPlan, 'items'>,
-  isListed: (change: PlannedChange) => boolean,
-): string[] {
-  return [...new Set(items.filter(isSent).flatMap(({ change }) => (isListed(change) ? change.stream : [])))];
 }
 
 export function toOutgoingConfiguration({

@@ -81,7 +81,7 @@ export async function planConfiguration(
       })),
     );
     const backups = request.backups && withCachedCatalog(request.backups);
-    const starts = new ConsumerStarts(live.streams, sources, backups, signal);
+    const starts = new ConsumerStarts(api, live.streams, sources, backups, signal);
     const annotate = async (items: readonly PlannedConfiguration[]) => [
       ...(await warnOfEmptyStreams(await starts.annotate(items), sources, backups, signal)),
       ...absent,

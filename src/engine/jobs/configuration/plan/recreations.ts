@@ -1,7 +1,8 @@
 import { isCancelled, toPlainError } from '../../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
 import { groupBy } from '../../../util/groupBy';
-import { isSent, listRecreatedStreams, toRefusedItem, type PlannedConfiguration } from './plan';
+import { listNamesToConfirm } from './confirmations';
+import { isSent, toRefusedItem, type PlannedConfiguration } from './plan';
 
 /** The configurations with which a stream is replaced by its own backup. */
 export interface Recreation {
@@ -19,7 +20,7 @@ export type CheckRecreation = (recreation: Recreation) => Promise<string[]>;
 
 /** Returns one recreation for each stream that needs one, which covers the updates of the stream and of all its consumers. */
 export function listRecreations(planned: PlannedConfiguration[]): Recreation[] {
-  const names = new Set(listRecreatedStreams({ items: planned }));
+  const names = new Set(listNamesToConfirm({ items: planned }, ['recreates']));
   const affected = planned.filter((item) => isSent(item) && names.has(item.change.stream));
   return [...groupBy(affected, ({ change }) => change.stream).values()].flatMap((items) => {
     const own = items.find(({ change }) => change.kind === 'stream');

@@ -91,6 +91,8 @@ export interface RestoreRequest {
   inactive?: boolean | 'copiesInSameAccount';
   /** Absolute path of the folder in which the configuration is saved before an update. Required for `update`. */
   undoFolder?: string;
+  /** Whether a stream gets a safety backup before an `update` that deletes messages. Default: true. */
+  backUpFirst?: boolean | undefined;
   /**
    * Absolute path of the folder with safety backups. A plan reports the unfinished operations that are recorded there,
    * and a restore records the limits that it relaxes.

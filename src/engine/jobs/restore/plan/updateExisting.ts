@@ -2,6 +2,7 @@ import type { SourceStream } from '../../../backupSet/read/source';
 import { toStreamState } from '../../../nats/api/replies';
 import type { RestoreConfigurationResult } from '../../../results/configurationResults';
 import type { StreamRestoreResult } from '../../../results/runResults';
+import { describeUndo } from '../../configuration/describeUndo';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import { planConfiguration } from '../../configuration/plan/planSource';
 import type { OperationContext } from '../../run/operationContext';
@@ -61,6 +62,7 @@ export function buildUpdateResult(
     })),
   );
   const cancelled = first?.error.code === 'cancelled' && applied.length === 0;
+  const losses = applied.some(({ deleted }) => deleted) ? describeUndo({ ...applyResult, applied, failed }) : [];
   return {
     name,
     restoredAs: name,
@@ -72,6 +74,7 @@ export function buildUpdateResult(
     differences,
     explained: [],
     leftBehind: 'nothing',
+    ...(losses.length > 0 && { advice: losses.map(({ text, steps }) => ({ text, ...(steps && { steps }) })) }),
     ...(first === undefined ? {} : { error: first.error }),
   };
 }

@@ -34,6 +34,9 @@ import { RestoreScheduler } from './restoreScheduler';
 import { restoreWithSourceStarts } from './sourceStarts';
 import { StreamRestorer } from './streamRestorer';
 
+/** A restore request. An update that deletes messages needs `toolVersion` for its safety backup. */
+type UploadRequest = RestoreRequest & { toolVersion?: string };
+
 /**
  * Time until a cluster has confirmed the consumers of a restored stream. It checks after 1 second (2.14) or 5 seconds
  * (2.15), and creates a consumer again if it was deleted before that.
@@ -48,7 +51,7 @@ const assignmentCheckDelayMs = 6000;
  * connect to a different server than the plan's.
  */
 export async function uploadStreams(
-  request: RestoreRequest,
+  request: UploadRequest,
   plan: RestorePlan,
   ctx: OperationContext,
 ): Promise<RestoreResult> {
@@ -56,7 +59,7 @@ export async function uploadStreams(
   return await backup.read(() => runRestore(request, plan, ctx), ctx.signal);
 }
 
-async function runRestore(request: RestoreRequest, plan: RestorePlan, ctx: OperationContext): Promise<RestoreResult> {
+async function runRestore(request: UploadRequest, plan: RestorePlan, ctx: OperationContext): Promise<RestoreResult> {
   assertWritable(request.settings);
   const startTime = performance.now();
   const toRestore = plan.streams.filter((planned) => planned.action === 'restore');
@@ -176,16 +179,18 @@ async function restoreIfReachable(
  * reported.
  */
 async function applyUpdates(
-  { settings, confirmedDeletions, undoFolder }: RestoreRequest,
+  request: UploadRequest,
   configuration: ConfigurationPlan,
   planned: PlannedStream[],
   ctx: OperationContext,
 ): Promise<StreamRestoreResult[]> {
+  const { settings, confirmedDeletions, undoFolder, backUpFirst, safetyFolder, parallel, toolVersion } = request;
+  const safety = safetyFolder && toolVersion && { safety: { safetyFolder, parallel, toolVersion } };
   try {
     if (undoFolder === undefined)
       throw new BackupError('internal', 'No folder was specified for saving the current configuration.');
     const applyResult = await applyConfiguration(
-      { settings, confirmed: confirmedDeletions, undoFolder },
+      { settings, confirmed: confirmedDeletions, undoFolder, backUpFirst, ...safety },
       configuration,
       ctx,
     );

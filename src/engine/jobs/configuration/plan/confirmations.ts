@@ -1,0 +1,55 @@
+import { entityNameOf, type EntityName } from '../../../config/names/entityKey';
+import type { MessagesAtStake, PlannedChange } from '../../../results/configurationResults';
+import { isSent, type ConfigurationPlan } from './plan';
+
+/** The effects that the user must confirm with the name of their stream, gravest first. */
+const confirmationKinds = ['deletesMessages', 'seals', 'skipsMessages', 'movesUnsafely', 'recreates'] as const;
+export type ConfirmationKind = (typeof confirmationKinds)[number];
+
+/** One effect of a change that needs a confirmation. Front ends only word it. */
+export interface Confirmation extends EntityName {
+  kind: ConfirmationKind;
+  /** The messages that this effect deletes. */
+  deletes?: MessagesAtStake;
+}
+
+const hasEffect: Readonly<Record<ConfirmationKind, (change: PlannedChange) => boolean>> = {
+  deletesMessages: ({ deletes }) => deletes !== undefined,
+  seals: ({ changes }) => changes.some(({ field, to }) => field === 'sealed' && to === true),
+  skipsMessages: ({ skipsMessages }) => skipsMessages === true,
+  movesUnsafely: ({ unsafeMove }) => unsafeMove === true,
+  recreates: ({ recreation }) => recreation === 'planned',
+};
+
+/** Returns the confirmations that a change needs if it is sent, gravest first. */
+export function confirmationsOf(change: PlannedChange): Confirmation[] {
+  return confirmationKinds
+    .filter((kind) => hasEffect[kind](change))
+    .map((kind) => ({
+      kind,
+      ...entityNameOf(change),
+      ...(kind === 'deletesMessages' && change.deletes && { deletes: change.deletes }),
+    }));
+}
+
+/** Returns the confirmations that a plan needs, gravest first. */
+export function listConfirmations({ items }: Pick<ConfigurationPlan, 'items'>): Confirmation[] {
+  return items
+    .filter(isSent)
+    .flatMap(({ change }) => confirmationsOf(change))
+    .sort((a, b) => confirmationKinds.indexOf(a.kind) - confirmationKinds.indexOf(b.kind));
+}
+
+/** Returns the names of the streams that need a confirmation of one of the given kinds. Default: any kind. */
+export function listNamesToConfirm(
+  plan: Pick<ConfigurationPlan, 'items'>,
+  kinds: readonly ConfirmationKind[] = confirmationKinds,
+): string[] {
+  return [...new Set(listConfirmations(plan).flatMap(({ kind, stream }) => (kinds.includes(kind) ? stream : [])))];
+}
+
+/** Returns the streams that get a safety backup unless the user declines it. A recreated stream always gets its own. */
+export function listLosingStreams(plan: Pick<ConfigurationPlan, 'items'>): string[] {
+  const recreated = listNamesToConfirm(plan, ['recreates']);
+  return listNamesToConfirm(plan, ['deletesMessages']).filter((stream) => !recreated.includes(stream));
+}

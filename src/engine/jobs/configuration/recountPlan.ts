@@ -1,0 +1,18 @@
+import type { ConnectionSettings } from '../../model';
+import type { OperationContext } from '../run/operationContext';
+import { withApi } from '../server/withApi';
+import { listNamesToConfirm } from './plan/confirmations';
+import { recountMessagesAtRisk } from './plan/messagesAtRisk';
+import type { ConfigurationPlan } from './plan/plan';
+
+/** Returns a plan with the current counts of the messages that it deletes, for its confirmation. Changes nothing. */
+export async function recountPlan(
+  settings: ConnectionSettings,
+  plan: ConfigurationPlan,
+  { signal }: OperationContext,
+): Promise<ConfigurationPlan> {
+  return await withApi({ settings, server: plan.server }, signal, async (api) => ({
+    ...plan,
+    items: await recountMessagesAtRisk(api, plan.items, listNamesToConfirm(plan), signal),
+  }));
+}

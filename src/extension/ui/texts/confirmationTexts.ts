@@ -1,0 +1,53 @@
+import { interestMoveWarning, type ConfirmationKind } from '../../../engine';
+import { t } from '../l10n';
+
+/** The wording of an effect that needs a confirmation. `names` lists its streams or consumers, and `loss` counts its messages. */
+interface ConfirmationTexts {
+  /** The warning at the top of a plan. Absent if the plan has its own. */
+  headline?: (names: string) => string;
+  /** The dialog that precedes the typed names. Absent if the effect loses nothing. */
+  dialog?: { question: (context: string) => string; button: string };
+  /** The title of the prompts for the names. */
+  title: (context: string) => string;
+  /** The sentence for the dialog and the prompts. */
+  describe: (names: string, loss: string) => string;
+}
+
+export const confirmationTexts: Readonly<Record<ConfirmationKind, ConfirmationTexts>> = {
+  deletesMessages: {
+    dialog: {
+      question: (context) => t('Applying this plan will delete messages in {0}.', context),
+      button: t('Back Up and Delete…'),
+    },
+    title: (context) => t('Changes that delete messages in {0}', context),
+    describe: (names, loss) => t('{0} will lose {1}.', names, loss),
+  },
+  seals: {
+    headline: (names) => t('⚠ SEALS {0} permanently.', names),
+    dialog: { question: (context) => t('Applying this plan will seal streams in {0}.', context), button: t('Seal…') },
+    title: (context) => t('Seal streams in {0}', context),
+    describe: (names) => t('{0} will be sealed, and can never store or remove a message again.', names),
+  },
+  skipsMessages: {
+    headline: (names) => t('⚠ SKIPS messages by creating {0}.', names),
+    dialog: {
+      question: (context) => t('Applying this plan will make consumers skip messages in {0}.', context),
+      button: t('Skip Messages…'),
+    },
+    title: (context) => t('Create consumers that skip messages in {0}', context),
+    describe: (names) => t('{0} will skip messages. Restoring the backed-up position would deliver them.', names),
+  },
+  movesUnsafely: {
+    headline: (names) => t('⚠ CAN LOSE messages by moving {0}.', names),
+    dialog: {
+      question: (context) => t('Applying this plan can lose messages in {0}.', context),
+      button: t('Move Anyway…'),
+    },
+    title: (context) => t('Move interest streams in {0}', context),
+    describe: (names) => `${names}: ${interestMoveWarning}`,
+  },
+  recreates: {
+    title: (context) => t('Recreate streams in {0}', context),
+    describe: (names) => t('{0} will reject publishers during the recreation.', names),
+  },
+};
