@@ -4,7 +4,6 @@ import type { RestoreOverrides } from '../../config/fields/overrides';
 import { subjectsOverlap } from '../../config/names/subjects';
 import type { ConsumerSnapshot, JsonObject, StreamConfig } from '../../model';
 import { objectOf } from '../../nats/api/replies';
-import { withMethod } from '../restore/plan/chooseUploadMethod';
 import type { PlannedStream, PlannedUpload, RestorePlan } from '../restore/plan/restorePlan';
 
 /** Overrides that fit a stream onto a standalone server and keep its messages from expiring during the comparison. */
@@ -40,7 +39,7 @@ export function isolatePlan(plan: RestorePlan): RestorePlan {
     if (upload === undefined) return planned;
     const isolated = { ...keepConsumers(upload), config: isolateConfig(upload.config, fitsMemory) };
     // Deleting a consumer could remove messages from an interest stream.
-    return { ...planned, staleConsumers: [], upload: withMethod(isolated) };
+    return { ...planned, staleConsumers: [], upload: isolated };
   };
   return { ...plan, streams: plan.streams.map(isolate) };
 }

@@ -41,6 +41,7 @@ interface Backup {
   omitted?: object[];
   messages?: number;
   expiring?: number;
+  needsOneIdentity?: true;
 }
 const backups: Record<string, Backup> = {
   'no consumer': {},
@@ -60,6 +61,8 @@ const backups: Record<string, Backup> = {
   'failed job': { consumers: [failing] },
   'inactive TTL': { consumers: [durable], expiring: 1 },
   "follower's consumer": { consumers: [durable, sourcing] },
+  'one identity': { needsOneIdentity: true },
+  'durable, one identity': { consumers: [durable], needsOneIdentity: true },
 };
 
 const conditions: Record<string, Partial<UploadConditions>> = {
@@ -67,6 +70,7 @@ const conditions: Record<string, Partial<UploadConditions>> = {
   repair: { operation: 'repair' },
   swap: { operation: 'swap' },
   'swap, no fence': { operation: 'swap', hasFenceObstacle: true },
+  'after a deletion': { operation: 'swap', followsDeletion: true },
   'no fence': { hasFenceObstacle: true },
   'no update': { isUpdateDenied: true, hasClosingObstacle: true },
   'no scale-up': { hasScaleUpObstacle: true },
@@ -74,27 +78,32 @@ const conditions: Record<string, Partial<UploadConditions>> = {
   room: { hasRoomForCopies: true },
 };
 
-/** `S` is a standalone server, and `R1` and `R3` are the replicas in a cluster. */
+/** `S` is a standalone server, and `R1` and `R3` are the replicas in a cluster. A version has the patch number 11 unless it states one. */
 const targets = [
   ...['S 2.9 v1', 'S 2.12 v1', 'S 2.14 v1', 'S 2.15 v1', 'S 2.15 v2', 'R1 2.9 v1', 'R1 2.14 v1', 'R1 2.15 v2'],
-  ...['R3 2.9 v1', 'R3 2.10 v1', 'R3 2.14 v1', 'R3 2.15 v2'],
+  ...['R3 2.9 v1', 'R3 2.10 v1', 'R3 2.14.4 v1', 'R3 2.14 v1', 'R3 2.15 v2'],
 ];
 
 const legend = `How a stream is uploaded, by its consumers and its target. It has interest retention unless its heading names another.
 G: under a SwapGuard; C: closed; 1: one replica first; D: declared again; L: temporary limits retention;
 E: explicit replicas for ephemeral consumers.
-The remaining risks are !p for published messages, !c for the first copies, and !a for all copies because of a size limit.
+The remaining risks are !p for published messages, !c for the first copies, !a for all copies because of a size limit,
+and !k for new messages if a server is killed soon afterward.
 `;
 
 function decide(stream: object, backup: Backup, changes: Partial<UploadConditions>, target: string): UploadMethod {
   const [kind = '', version = '', format] = target.split(' ');
-  const { consumers = [], omitted = [], messages = 1, expiring } = backup;
+  const { consumers = [], omitted = [], messages = 1, expiring, needsOneIdentity } = backup;
   const upload = {
     config: { name: 'ORDERS', retention: 'interest', num_replicas: kind === 'R3' ? 3 : 1, ...stream },
     summary: { format, messages, firstSeq: 1n, consumers, expiring },
     source: { missingConsumers: omitted },
+    needsOneIdentity,
   } as unknown as PlannedUpload;
-  const server = { rules: serverRules(`${version}.11`), clustered: kind !== 'S' };
+  const server = {
+    rules: serverRules(version.split('.').length === 3 ? version : `${version}.11`),
+    clustered: kind !== 'S',
+  };
   return chooseUploadMethod(upload, { ...server, operation: 'restore', hasRoomForCopies: false, ...changes });
 }
 
@@ -108,6 +117,7 @@ function toCell({ temporaryRetention, risks, ...method }: UploadMethod): string 
     method.ephemeralReplicas && 'E',
     risks.published && '!p',
     risks.copied && (risks.copied === 'all' ? '!a' : '!c'),
+    method.mayLoseNewMessagesInCrash && '!k',
   ];
   return marks.filter(Boolean).join('') || '-';
 }
@@ -123,7 +133,8 @@ function groupByResult<T>(inputs: Record<string, T>, evaluate: (input: T) => str
 }
 
 function buildTable(): string {
-  const toColumns = (cells: string[]) => `    ${cells.map((cell) => cell.padEnd(11)).join('')}`;
+  const toColumns = (cells: string[]) =>
+    `    ${cells.map((cell, index) => cell.padEnd(targets[index]!.length + 1)).join('')}`;
   const buildRows = (stream: object, backup: Backup) =>
     groupByResult(conditions, (changes) =>
       toColumns(targets.map((target) => toCell(decide(stream, backup, changes, target)))),

@@ -9,6 +9,7 @@ import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { stringifyJson } from '../../../util/json/losslessJson';
 import { findRelaxedLimits, withRelaxedLimits } from '../checks/findRelaxedLimits';
 import type { TargetServer } from '../checks/targetServer';
+import { findUploadMethod } from './chooseUploadMethod';
 import { maySkipOnReplica } from './effects/consumerRecreation';
 import type { PlannedUpload } from './restorePlan';
 
@@ -66,12 +67,13 @@ export function addedConsumersOf({ summary, addedConsumers }: PlannedUpload): Co
 
 /** Returns the consumers that an upload adds, in the form in which a server of the given version receives them. */
 export function buildAddedConsumers(upload: PlannedUpload, version: string): ArchivedConsumer[] {
+  const ephemeralReplicas = findUploadMethod(upload)?.ephemeralReplicas;
   return addedConsumersOf(upload).map(({ name, config, position: { delivered, ackFloor } }) => ({
     name,
     config: {
       ...config,
       ...adaptConsumer(config, upload.config, version),
-      ...replicateEphemeral(config, upload.method?.ephemeralReplicas),
+      ...replicateEphemeral(config, ephemeralReplicas),
     },
     state: { delivered, ackFloor, pending: [], redelivered: [] },
   }));

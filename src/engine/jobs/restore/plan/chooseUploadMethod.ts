@@ -17,7 +17,7 @@ const maxQuicklyLoadedConsumers = 20;
 
 /** Decides how a stream is uploaded. `test/fixtures/uploadMethods.txt` lists the results. */
 export function chooseUploadMethod(upload: PlannedUpload, conditions: UploadConditions): UploadMethod {
-  const { rules, clustered, operation } = conditions;
+  const { rules, clustered, operation, followsDeletion = false } = conditions;
   const { summary, source, needsOneIdentity = false, openConfig: config = upload.config } = upload;
   const isInterest = config.retention === 'interest';
   const isReplicated = (config.num_replicas ?? 1) > 1;
@@ -49,14 +49,17 @@ export function chooseUploadMethod(upload: PlannedUpload, conditions: UploadCond
   const hasOneReplicaFirst = isClosed && isReplicated && canStartAlone;
   const published = isExposed && !isClosed && acceptsPublishes(config);
   const losesCopies = isExposed && isFollower && (published || (clustered ? isReplicated : copiesWhileLoading(upload)));
+  // Without a consumer, an interest stream keeps no message anyway.
+  const keepsPublished = isInterest && needsConsumers && acceptsPublishes(config);
   return {
-    conditions,
     isGuarded: needsGuard || isClosed,
     isClosed,
     hasOneReplicaFirst,
     // Creation times identify a stream and its cluster. Only the greater risk of an interest stream justifies changing one.
     isDeclaredAgain:
       hasOneReplicaFirst && rules.crashUndoesScaleUp && (isInterest || rules.declarationKeepsCreationTime),
+    // That declaration has not always sufficed after a deletion of the same name (seen on 2.14.11).
+    mayLoseNewMessagesInCrash: followsDeletion && rules.crashUndoesScaleUp && isReplicated && keepsPublished,
     temporaryRetention: reason ? { field: 'retention', relaxed: 'limits', planned: 'interest', reason } : undefined,
     ephemeralReplicas: reason && needsExplicitReplicas ? config.num_replicas : undefined,
     risks: {
@@ -66,10 +69,14 @@ export function chooseUploadMethod(upload: PlannedUpload, conditions: UploadCond
   };
 }
 
-/** Decides again after the upload or a condition has changed. An upload that its plan has not accepted gets no method. */
-export function withMethod(upload: PlannedUpload, changes: Partial<UploadConditions> = {}): PlannedUpload {
-  const { method } = upload;
-  return method ? { ...upload, method: chooseUploadMethod(upload, { ...method.conditions, ...changes }) } : upload;
+/** Returns the method for an upload as it is now, or undefined if its plan has not accepted it. */
+export function findUploadMethod(upload: PlannedUpload): UploadMethod | undefined {
+  return upload.conditions && chooseUploadMethod(upload, upload.conditions);
+}
+
+/** Returns an upload with changed conditions. An upload that its plan has not accepted gets none. */
+export function withConditions(upload: PlannedUpload, changes: Partial<UploadConditions>): PlannedUpload {
+  return upload.conditions ? { ...upload, conditions: { ...upload.conditions, ...changes } } : upload;
 }
 
 /** Returns why an interest stream gets limits retention for its upload, as a clause that continues "because". */

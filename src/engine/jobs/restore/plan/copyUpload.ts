@@ -10,7 +10,7 @@ import { statisticsOfArchive } from '../../sets/verify/archiveStatistics';
 import { estimateGapBytes } from '../checks/storedBytes';
 import { rewriteArchive, type RewrittenArchive } from '../rewrite/rewriteArchive';
 import { addedConsumersOf } from './addOmittedConsumers';
-import { withMethod } from './chooseUploadMethod';
+import { withConditions } from './chooseUploadMethod';
 import { describeConversion } from './effects/describeUploadLoss';
 import { archivePathOf, type PlannedStream, type PlannedUpload, type RestorePlan } from './restorePlan';
 
@@ -80,7 +80,7 @@ export function withCopy(planned: UploadedStream, archive: RewrittenArchive): Up
   return {
     ...planned,
     expected: { ...statisticsOfArchive(copy.summary), consumers: planned.expected.consumers },
-    upload: withMethod(copied, conditions),
+    upload: withConditions(copied, conditions),
   };
 }
 

@@ -29,7 +29,7 @@ import { hasResettablePolicy } from '../../server/consumerPositioning';
 import { createDownServerWarner } from '../checks/downServers';
 import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
 import { minPeakBytesOf } from '../checks/listUploadVariants';
-import { chooseUploadMethod } from './chooseUploadMethod';
+import { chooseUploadMethod, findUploadMethod } from './chooseUploadMethod';
 import { buildInterestRetentionWarnings } from './effects/interest';
 import { hasRoomForCopies, listStreamSizes, suggestLimits } from './hasRoomForCopies';
 import type { RestoreTarget } from './readTarget';
@@ -42,10 +42,11 @@ import {
   type PlannedStream,
   type PlannedUpload,
   type RestoreRequest,
+  type UploadConditions,
   type UploadMethod,
 } from './restorePlan';
 
-/** Gathers the facts for {@link chooseUploadMethod}, stores its result, and warns about each step of it that is impossible. */
+/** Gathers the facts for {@link chooseUploadMethod}, stores them, and warns about each step of the method that is impossible. */
 export async function planClosedSwaps(
   api: JetStreamApi,
   streams: PlannedStream[],
@@ -66,14 +67,15 @@ export async function planClosedSwaps(
     const isFollowed = planned.followerWaitSeconds ?? (isRepair && planned.isFollowed);
     const isSwap = !isMissing || hasFence(listing, name) || followsDeletion || isFollowed;
     const operation = isSwap ? 'swap' : isRepair ? 'repair' : 'restore';
-    const hasRoom = hasRoomForCopies(config, sizes);
-    let method = chooseUploadMethod(upload, { rules, clustered, operation, hasRoomForCopies: hasRoom });
-    const denied = chooseUploadMethod(upload, { ...method.conditions, isUpdateDenied: true });
+    const facts: UploadConditions = { rules, clustered, operation, hasRoomForCopies: hasRoomForCopies(config, sizes) };
+    const isUpdateOptional =
+      chooseUploadMethod(upload, facts).temporaryRetention &&
+      !chooseUploadMethod(upload, { ...facts, isUpdateDenied: true }).temporaryRetention;
     // A recreation and a merge upload the live stream's own messages, and must keep all of them.
-    if (method.temporaryRetention && !denied.temporaryRetention && !isRecreation && !planned.merge)
-      method = (await mayUpdate(api, config)) ? method : denied;
+    if (isUpdateOptional && !isRecreation && !planned.merge) facts.isUpdateDenied = !(await mayUpdate(api, config));
+    const wanted = chooseUploadMethod(upload, facts);
     // With a live backup, this plan is a step of a merge that is already running.
-    const mayClose = liveBackup === undefined && (method.isGuarded || method.risks.published || method.risks.copied);
+    const mayClose = liveBackup === undefined && (wanted.isGuarded || wanted.risks.published || wanted.risks.copied);
     // A repair does not run in the order of its plan.
     const earlier = isRepair ? [] : configs.slice(0, configs.indexOf(config));
     const closingObstacle = mayClose ? await findClosingObstacle(api, config) : undefined;
@@ -81,14 +83,15 @@ export async function planClosedSwaps(
       !mayClose || fence || closingObstacle
         ? closingObstacle
         : await findFenceObstacle(api, config, { isMissing, listing, planned: configs, earlier });
-    const holdObstacle = method.ephemeralReplicas && (await findHoldObstacle(api, config, listConsumers(upload)));
-    const obstacles = {
+    const holdObstacle = wanted.ephemeralReplicas && (await findHoldObstacle(api, config, listConsumers(upload)));
+    const conditions = {
+      ...facts,
       hasClosingObstacle: Boolean(closingObstacle),
       hasFenceObstacle: Boolean(fenceObstacle),
       hasHoldObstacle: Boolean(holdObstacle),
     };
-    method = chooseUploadMethod(upload, { ...method.conditions, ...obstacles });
-    const decided = { ...upload, method };
+    const method = chooseUploadMethod(upload, conditions);
+    const decided = { ...upload, conditions };
     const needs = mayClose ? findSingleReplicaNeeds(decided, planned) : undefined;
     const obstacle = fenceObstacle ?? (needs && (await findConsumerObstacle(api, config, needs)));
     const warnings = [
@@ -168,7 +171,7 @@ export function findSingleReplicaNeeds(
   upload: PlannedUpload,
   { variants }: PlannedStream,
 ): SingleReplicaNeeds | undefined {
-  if (!upload.method?.hasOneReplicaFirst) return undefined;
+  if (!findUploadMethod(upload)?.hasOneReplicaFirst) return undefined;
   return {
     storedBytes: upload.summary.bytes,
     peakBytes: variants ? minPeakBytesOf(variants) : 0,

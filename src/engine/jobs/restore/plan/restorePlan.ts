@@ -356,8 +356,8 @@ export interface PlannedUpload {
   rewritten?: RewrittenUpload;
   /** A V1 copy that was written before the stream was paused. It may end at an earlier sequence. */
   preparedV1?: RewrittenArchive | undefined;
-  /** Present if the plan has accepted the stream. Call `withMethod` after a change that can affect it. */
-  method?: UploadMethod;
+  /** Present if the plan has accepted the stream. `findUploadMethod` derives the method from them. */
+  conditions?: UploadConditions;
   /** See `splitIntoSmallBlocks`. */
   usesSmallBlocks?: true;
 }
@@ -368,6 +368,8 @@ export interface UploadConditions extends Pick<JetStreamApi, 'rules' | 'clustere
   operation: 'restore' | 'repair' | 'swap';
   /** Whether a follower stays below its size limits, even if it copies all messages of its origins. */
   hasRoomForCopies: boolean;
+  /** Whether the upload takes the place of a stream that was just deleted. */
+  followsDeletion?: boolean | undefined;
   /** Whether the user could not set a temporary retention back. */
   isUpdateDenied?: boolean;
   hasClosingObstacle?: boolean;
@@ -379,13 +381,14 @@ export interface UploadConditions extends Pick<JetStreamApi, 'rules' | 'clustere
 
 /** The result of `chooseUploadMethod`. */
 export interface UploadMethod {
-  conditions: UploadConditions;
   /** Whether the upload runs under a `SwapGuard`, which closes the stream if that is possible. */
   isGuarded: boolean;
   isClosed: boolean;
   hasOneReplicaFirst: boolean;
   /** Whether the stream needs `protectScaledStream` before it opens. */
   isDeclaredAgain: boolean;
+  /** Whether a crash in the next minutes can lose new messages despite that declaration. */
+  mayLoseNewMessagesInCrash: boolean;
   temporaryRetention: RelaxedLimit | undefined;
   /** The `num_replicas` that the consumers without a durable name have for as long as that retention. Default: their own. */
   ephemeralReplicas: number | undefined;

@@ -11,7 +11,7 @@ import { describeFence, guardsPlainRestore, type FoundFence } from '../../journa
 import { SwapGuard } from '../../safety/swapGuard';
 import { findAssignedStream } from '../../server/findAssignedStream';
 import { continueAfterOutage, withApi } from '../../server/withApi';
-import { withMethod } from '../plan/chooseUploadMethod';
+import { findUploadMethod, withConditions } from '../plan/chooseUploadMethod';
 import { checkEarlierUpload } from '../plan/partialStreams';
 import { createFailedResult, type PlannedStream, type RestorePlan } from '../plan/restorePlan';
 import { awaitEndOfRestore } from '../upload/attempts/removeUpload';
@@ -66,8 +66,8 @@ export async function restoreMissingStream(
   server.evidence?.plainRestore?.restored.add(name);
   await recordStreamChanges(request, plan, observe(result));
   // Without a fence and a record, the upload was open. The plan cannot predict every obstacle to the fence.
-  const open = upload && withMethod(upload, { hasClosingObstacle: true });
-  if (guard.fence === undefined && !guard.hasRecord && open?.method?.risks.published)
+  const open = upload && findUploadMethod(withConditions(upload, { hasClosingObstacle: true }));
+  if (guard.fence === undefined && !guard.hasRecord && open?.risks.published)
     result = { ...result, advice: [...(result.advice ?? []), { text: openUploadWarning }] };
   const warnings = await guard.end();
   const nextSteps = [...(result.nextSteps ?? []), ...warnings.map(({ text }) => text)];

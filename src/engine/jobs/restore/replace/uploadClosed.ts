@@ -4,17 +4,15 @@ import type { StreamConfig } from '../../../model';
 import { isAccountLimit } from '../../../nats/api/apiRequest';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import type { OperationContext } from '../../run/operationContext';
-import { acceptsPublishes } from '../../safety/intakeWarnings';
 import type { SwapGuard } from '../../safety/swapGuard';
 import { ServerMismatchError } from '../../server/knownServer';
 import { isOutage } from '../../server/outages';
 import { continueAfterOutage } from '../../server/withApi';
-import { withMethod } from '../plan/chooseUploadMethod';
+import { findUploadMethod, withConditions } from '../plan/chooseUploadMethod';
 import { findSingleReplicaNeeds } from '../plan/planClosedSwap';
 import {
   createFailedResult,
   createNotRestoredResult,
-  listConsumers,
   type PlannedStream,
   type RestorePlan,
   type RestoreRequest,
@@ -49,7 +47,8 @@ interface ClosedUpload {
  * result has `actual` only if the stream is open. Never throws.
  */
 export async function uploadClosed(upload: ClosedUpload, ctx: OperationContext): Promise<StreamRestoreResult> {
-  const { planned, guard } = upload;
+  const { request, planned, guard } = upload;
+  const { followsDeletion } = request;
   try {
     let canBeSingle = true;
     let wasDisturbed = false;
@@ -65,7 +64,8 @@ export async function uploadClosed(upload: ClosedUpload, ctx: OperationContext):
       const isRejected = hadSingleReplica && isAccountLimit(error?.serverCode);
       const isDisturbed = canRepeat && hadSingleReplica && error?.code === 'changedMeanwhile';
       if (!hasVanished && !isRejected && !isDisturbed) {
-        if (result.actual !== undefined && mayLoseNewMessagesInCrash(upload)) result.mayLoseNewMessagesInCrash = true;
+        const method = planned.upload && findUploadMethod(withConditions(planned.upload, { followsDeletion }));
+        if (result.actual !== undefined && method?.mayLoseNewMessagesInCrash) result.mayLoseNewMessagesInCrash = true;
         return wasDisturbed ? { ...result, advice: [...(result.advice ?? []), { text: repetitionWarning }] } : result;
       }
       canBeSingle = !isRejected && attempt < maxSingleReplicaAttempts;
@@ -84,16 +84,6 @@ export async function uploadClosed(upload: ClosedUpload, ctx: OperationContext):
   }
 }
 
-/** The declaration that protects a scaled stream has not always sufficed after a deletion of the same name (seen on 2.14.11). */
-function mayLoseNewMessagesInCrash({ request, planned: { upload } }: ClosedUpload): boolean {
-  if (!request.followsDeletion || !upload?.method?.conditions.rules.crashUndoesScaleUp) return false;
-  const { retention, num_replicas: replicas = 1 } = upload.config;
-  // Without a consumer, an interest stream keeps no message anyway.
-  return (
-    retention === 'interest' && replicas > 1 && acceptsPublishes(upload.config) && listConsumers(upload).length > 0
-  );
-}
-
 /** Throws only before the upload has started. The upload repeats itself after an outage, and returns its failure. */
 async function uploadAndOpen(
   { request, plan, planned, guard, canRollBack, observe }: ClosedUpload,
@@ -105,15 +95,19 @@ async function uploadAndOpen(
     return { result: createNotRestoredResult(planned), hadSingleReplica: false };
   const { config } = upload;
   // The guard tests the obstacles again, because the plan may be minutes old.
-  const wanted = withMethod(upload, { operation: 'swap', hasClosingObstacle: false, hasScaleUpObstacle: !canBeSingle });
+  const wanted = withConditions(upload, {
+    operation: 'swap',
+    hasClosingObstacle: false,
+    hasScaleUpObstacle: !canBeSingle,
+  });
   const closed = await guard.close(config, upload.summary.lastSeq, findSingleReplicaNeeds(wanted, planned), ctx.signal);
   const hadSingleReplica = (closed ?? config).num_replicas !== config.num_replicas;
   const sent = closed
-    ? withMethod(
+    ? withConditions(
         { ...wanted, config: closed, openConfig: config, canRepeat },
         { hasScaleUpObstacle: !hadSingleReplica },
       )
-    : withMethod(wanted, { hasClosingObstacle: true });
+    : withConditions(wanted, { hasClosingObstacle: true });
   const { streams } = await uploadStreams(
     { ...request, assertOwner: guard.assertOwner, onReadable: guard.markReadable },
     { ...plan, server: guard.target.server, streams: [{ ...planned, action: 'restore', upload: sent }] },

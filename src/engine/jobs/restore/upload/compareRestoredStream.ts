@@ -101,7 +101,7 @@ export async function compareRestoredStream(
   // If the consumers cannot be listed, the archived ones still identify the failed jobs, but explain no removal.
   const shouldCount = consumers
     ? compare().differences.length > 0 && removesAckedMessages(sent)
-    : upload.method?.conditions.isUpdateDenied && compare().notComparedBecause !== undefined;
+    : upload.conditions?.isUpdateDenied && compare().notComparedBecause !== undefined;
   const consumed = shouldCount
     ? await countConsumedMessages(upload, { state, ranges, consumers: consumers ?? summary.consumers }, runTask)
     : undefined;

@@ -14,6 +14,7 @@ import { statisticsOfState } from '../../sets/verify/archiveStatistics';
 import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
 import { checkInterestReplicas } from '../checks/downServers';
 import { predictLimitRemovals } from '../checks/limitRemovals';
+import { findUploadMethod } from '../plan/chooseUploadMethod';
 import { withChangedConsumers } from '../plan/effects/consumerRecreation';
 import { createFailedResult, type PlannedStream, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
 import { awaitCatchUp } from './awaitCatchUp';
@@ -98,7 +99,12 @@ export class RestoreFinisher {
         planned.exists ? undefined : Infinity,
       );
     const recreating = withRetries(`Creating the consumers of stream ${name}`, () =>
-      recreateConsumers(this.api, upload.config, upload.source.missingConsumers, upload.method?.ephemeralReplicas),
+      recreateConsumers(
+        this.api,
+        upload.config,
+        upload.source.missingConsumers,
+        findUploadMethod(upload)?.ephemeralReplicas,
+      ),
     );
     // The consumers may need a relaxed `max_consumers`, and the limits are set back even if creating them fails.
     const notes = await recreating.catch(() => []);
@@ -127,7 +133,7 @@ export class RestoreFinisher {
         withRetries(`Reading stream ${name}`, () => this.api.streamInfo(name)),
       );
       const isScaleUpProtected =
-        !upload.method?.isDeclaredAgain ||
+        !findUploadMethod(upload)?.isDeclaredAgain ||
         (await withRetries(`Reading stream ${name}`, () => protectScaledStream(this.api, name)));
       const downServers = await checkInterestReplicas(this.api, upload.openConfig ?? upload.config);
       const nextSteps = [...(unreset.nextSteps ?? []), ...found.nextSteps, ...lagging.nextSteps, ...downServers];

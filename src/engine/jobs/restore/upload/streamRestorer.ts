@@ -34,6 +34,7 @@ import {
 } from '../checks/findRelaxedLimits';
 import { buildAddedConsumers } from '../plan/addOmittedConsumers';
 import { startsWithArchiveData } from '../plan/archiveData';
+import { findUploadMethod } from '../plan/chooseUploadMethod';
 import type { UploadedStream } from '../plan/copyUpload';
 import {
   archivePathOf,
@@ -166,10 +167,11 @@ export class StreamRestorer {
     permits: UploadPermits,
   ): Promise<StreamRestoreResult> {
     const { name, upload, variants: [variant] = [] } = planned;
-    const { summary, source, method } = upload;
+    const { summary, source } = upload;
+    const retention = findUploadMethod(upload)?.temporaryRetention;
     const limits = [
       ...findRelaxedLimits({ ...upload, missingConsumers: source.missingConsumers }, this.api),
-      ...(method?.temporaryRetention ? [method.temporaryRetention] : []),
+      ...(retention ? [retention] : []),
       ...(variant?.limits ?? []),
     ];
     const temporary = new TemporaryLimits(upload, limits);
@@ -336,7 +338,7 @@ export class StreamRestorer {
       ...(laterEnd && { laterEnd }),
       ...(upload.usesSmallBlocks && { usesSmallBlocks: true }),
       retention: config.retention,
-      ephemeralReplicas: upload.method?.ephemeralReplicas,
+      ephemeralReplicas: findUploadMethod(upload)?.ephemeralReplicas,
       addedConsumers: buildAddedConsumers(upload, rules.version),
       adaptsConsumers: summary.consumers.some(
         (each) => adaptConsumer(each.config, config, rules.version) !== undefined,

@@ -13,6 +13,7 @@ import { RecordedOperation } from '../../journal/recordedOperation';
 import type { KnownServer } from '../../server/knownServer';
 import { retryRequest } from '../../server/retryRequest';
 import type { RelaxedLimit } from '../checks/findRelaxedLimits';
+import { findUploadMethod } from '../plan/chooseUploadMethod';
 import { listConsumers, listDurableConsumers, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
 import { awaitGroups, groupPollIntervalMs, readConsumerGroups } from './readGroups';
@@ -82,7 +83,7 @@ export class TemporaryLimits {
       if (limits.some(({ field }) => field === 'retention')) {
         await assertConsumersExist(api, upload, signal);
         await assertConsumersReplicated(api, upload, signal);
-        const names = (upload.method?.ephemeralReplicas ? listConsumers(upload) : []).flatMap((each) =>
+        const names = (findUploadMethod(upload)?.ephemeralReplicas ? listConsumers(upload) : []).flatMap((each) =>
           each.config.durable_name === undefined ? each.name : [],
         );
         left = await returnToInterest(api, config, (retention) => update({ retention }), signal, names);

@@ -7,6 +7,7 @@ import { maxSmallStreamBytes } from '../../run/inFlightLimiter';
 import { countFreeStreams } from '../../safety/swapObstacles';
 import { findQuota } from '../checks/checkQuota';
 import { reservedBytesOf } from '../checks/listUploadVariants';
+import { findUploadMethod } from '../plan/chooseUploadMethod';
 import { needsOwnOperation, type PlannedStream } from '../plan/restorePlan';
 import { probeKeyOf, SpaceProbe, storageTypeOf } from '../plan/space/spaceProbe';
 import { blockAllowanceBytes } from '../replace/replacementSpace';
@@ -40,7 +41,7 @@ export async function hasRoomForWave(
     const { upload, variants = [], v1Variants = [], rollbackVariants = [] } = planned;
     const isSwap = needsOwnOperation(planned);
     const own = configsOf(planned);
-    if (upload?.method?.hasOneReplicaFirst) own.push({ ...upload.config, num_replicas: 1 });
+    if (upload && findUploadMethod(upload)?.hasOneReplicaFirst) own.push({ ...upload.config, num_replicas: 1 });
     const swapBytes = swapBytesOf(planned, liveBytesOf);
     const peaks = [...variants, ...v1Variants, ...rollbackVariants].map((each) => each.peakBytes);
     // The original can grow until its pause, and the probes of a swap reserve storage in a cluster.

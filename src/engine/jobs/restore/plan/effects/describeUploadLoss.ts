@@ -34,8 +34,8 @@ export function describeUploadLoss(upload: PlannedUpload, now = Date.now()): str
 }
 
 /** Returns how to keep the failed jobs that a stream has lost because it kept its retention. Undefined if it has lost none. */
-export function describeRetentionLoss({ config, method }: PlannedUpload, lostJobs = 0): string | undefined {
-  if (!method?.conditions.isUpdateDenied || lostJobs === 0) return undefined;
+export function describeRetentionLoss({ config, conditions }: PlannedUpload, lostJobs = 0): string | undefined {
+  if (!conditions?.isUpdateDenied || lostJobs === 0) return undefined;
   return (
     `${config.name} has lost ${countOf(lostJobs, 'job')} that had reached max_deliver, because the user may not update the stream. ` +
     `To keep such jobs, restore the stream again as a user with the permission for STREAM.UPDATE.${config.name}.`

@@ -63,7 +63,7 @@ export class UploadAttempts {
     const isAtRisk =
       this.followsDeletion || (api.clustered && canTryInCluster && listDurableConsumers(upload).length > 0);
     // A copy would get the temporary retention that this user cannot set back.
-    if (!isAtRisk || upload.method?.conditions.isUpdateDenied || !hasEquivalentV1(planned)) return planned;
+    if (!isAtRisk || upload.conditions?.isUpdateDenied || !hasEquivalentV1(planned)) return planned;
     return (await this.convertIfFitting(v1Variants.slice(0, 1))) ?? planned;
   }
 
