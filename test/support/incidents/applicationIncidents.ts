@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { DeliverPolicy, RetentionPolicy, StorageType } from 'nats';
-import { assertNeedsNoRepair, repairAll, type Incident } from './incident';
+import { assertAsksToConfirm, assertNeedsNoRepair, repairAll, type Incident } from './incident';
 import type { IncidentSite } from './incidentSite';
 
 const interest = { retention: RetentionPolicy.Interest };
@@ -73,10 +73,11 @@ export const applicationIncidents: Incident[] = [
     async arrange(site) {
       await recreateDrainedStream(site, 3);
       await site.backUp();
+      await assertAsksToConfirm(site, 'NEWS');
     },
-    start: 'repair --yes',
-    exits: 3,
-    paste: [{ exits: 0 }],
+    start: repairAll,
+    exits: 0,
+    paste: [],
     contents: { NEWS: '' },
     check: assertKeepsNews,
   },
@@ -206,11 +207,11 @@ export const applicationIncidents: Incident[] = [
     title: 'a second wipe in a script that confirms no merge',
     async arrange(site) {
       await wipeAfterMerge(site);
-      assert.equal((await site.run('repair --yes')).exitCode, 3);
+      await assertAsksToConfirm(site, 'ORDERS');
     },
-    start: 'repair --yes',
-    exits: 3,
-    paste: [{ exits: 0 }],
+    start: 'repair --yes --confirm ORDERS',
+    exits: 0,
+    paste: [],
     contents: { ORDERS: '1-50' },
     check: assertNeedsNoRepair,
   },

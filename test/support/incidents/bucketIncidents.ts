@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { assertNeedsNoRepair, repairAll, type Incident } from './incident';
+import { StorageType } from 'nats';
+import { assertAsksToConfirm, assertNeedsNoRepair, repairAll, type Incident } from './incident';
 import type { IncidentSite } from './incidentSite';
 
 /** Returns the revisions of the first key. */
@@ -48,23 +49,26 @@ export const bucketIncidents: Incident[] = [
   },
   {
     title: 'a recreated bucket in a script that confirms no merge',
-    arrange: (site) => recreateBucket(site, [1, 1]),
-    start: 'repair --yes --json --quiet',
+    async arrange(site) {
+      await recreateBucket(site, [1, 1]);
+      await assertAsksToConfirm(site, 'KV_CONFIG');
+    },
+    start: 'repair --yes --confirm KV_CONFIG',
     exits: 0,
     paste: [],
     contents: { KV_CONFIG: '2-25 99-99' },
-    prints: [/KV_CONFIG: The recreated bucket gets its keys back without their history/],
-    check: async (site) => assert.deepEqual(await readRevisions(site), [1]),
+    check: async (site) => assert.deepEqual(await readRevisions(site), [26]),
   },
   {
     title: 'a recreated bucket that is merged in place, and lacks a setting and a consumer',
-    setup: ['encrypted'],
+    // Before 2.15, a memory stream cannot be merged like a stream.
+    setup: ['encrypted', 'oldest'],
     async arrange(site) {
-      await site.create('KV_CONFIG', 25, { max_msgs_per_subject: 5 });
+      await site.create('KV_CONFIG', 25, { storage: StorageType.Memory, max_msgs_per_subject: 5 });
       await site.consume(20, 'KV_CONFIG');
-      await site.backUp();
+      await site.backUp('--memory-streams');
       await site.wipe();
-      await site.create('KV_CONFIG', 1);
+      await site.create('KV_CONFIG', 1, { storage: StorageType.Memory });
     },
     start: 'repair --yes',
     exits: 0,
@@ -73,7 +77,10 @@ export const bucketIncidents: Incident[] = [
       { matching: 'apply', isFromStart: true, exits: 0 },
     ],
     contents: { KV_CONFIG: '1-26' },
-    prints: [/KV_CONFIG: It keeps its current settings.*max_msgs_per_subject/],
+    prints: [
+      /The recreated bucket gets its keys back without their history/,
+      /KV_CONFIG: It keeps its current settings.*max_msgs_per_subject/,
+    ],
     async check(site) {
       const { config } = await site.connect((jsm) => jsm.streams.info('KV_CONFIG'));
       const consumer = await site.connect((jsm) => jsm.consumers.info('KV_CONFIG', 'billing'));

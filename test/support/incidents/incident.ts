@@ -34,3 +34,11 @@ export async function assertNeedsNoRepair(site: IncidentSite): Promise<void> {
     assert.doesNotMatch(output, /^ +jetstream-backup /m);
   }
 }
+
+/** Checks that an unattended repair asks for the confirmation of a stream, and changes nothing without it. */
+export async function assertAsksToConfirm(site: IncidentSite, stream: string): Promise<void> {
+  const before = await site.readContents();
+  const { exitCode, output } = await site.run('repair --yes');
+  assert.deepEqual([exitCode, await site.readContents()], [2, before], output);
+  assert.match(output, new RegExp(`add --confirm ${stream}$`, 'm'));
+}

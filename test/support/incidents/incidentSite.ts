@@ -4,7 +4,14 @@ import { once } from 'node:events';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { AckPolicy, type ConsumerConfig, type JetStreamManager, type NatsConnection, type StreamConfig } from 'nats';
+import {
+  AckPolicy,
+  StorageType,
+  type ConsumerConfig,
+  type JetStreamManager,
+  type NatsConnection,
+  type StreamConfig,
+} from 'nats';
 import type { BackupResult } from '../../../src/engine';
 import { testKey } from '../encryption/testKeys';
 import { compileCacheEnv, toolFile } from '../engine/useTool';
@@ -102,9 +109,9 @@ export class IncidentSite {
 
   async create(name: string, count = 0, fields: Partial<StreamConfig> = {}): Promise<void> {
     const replicas = this.options.isClustered ? 3 : 1;
+    const { max_msgs_per_subject: history = 1, storage = StorageType.File } = fields;
     await this.connect(async (jsm, connection) => {
-      if (name.startsWith('KV_'))
-        await connection.jetstream().views.kv(name.slice(3), { replicas, history: fields.max_msgs_per_subject ?? 1 });
+      if (name.startsWith('KV_')) await connection.jetstream().views.kv(name.slice(3), { replicas, history, storage });
       else
         await jsm.streams.add({
           name,
