@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type * as ListTests from '../../../scripts/testRun/listTests.mjs';
 import { isServerVersionAtLeast, minorVersionOf } from '../../../src/engine/util/serverVersion';
+import { knownRaces } from '../../compare/knownRaces';
 import { scriptModule } from '../../support/scriptModule';
 import { findRepeats, groupByCase, serverFileNameOf } from '../../support/serverMatrix';
 import { repositoryRoot } from '../../support/servers/tools';
@@ -38,13 +39,14 @@ const read = (path: string) => readFileSync(join(repositoryRoot, path), 'utf8');
 describe('the documentation of NATS faults', () => {
   const faultTests = JSON.parse(read('test/unit/docs/knownFaults.json')) as Record<string, FaultTest>;
 
-  it('lists the same faults as knownFaults.json', () => {
+  it('lists the same faults as knownFaults.json and the races that the comparison excuses', () => {
     const names = pages
       .flatMap((page) => read(page).split('\n'))
       .filter((line) => line.startsWith('|') && !/^\| (Fault|-+) +\|/.test(line))
       .map((row) => /^\| \*\*(.+?)\.\*\*/.exec(row)?.[1] ?? row);
     assert.ok(names.length > 0);
-    assert.deepEqual(names.sort(), Object.keys(faultTests).sort());
+    const races = knownRaces.map(({ row }) => row.replace(/\.$/, ''));
+    assert.deepEqual(names.sort(), [...Object.keys(faultTests), ...races].sort());
   });
 
   it('has an existing test for every fault @full', async () => {

@@ -62,22 +62,40 @@ describe('a restore that a cluster assigns to a crashed server', () => {
         const cluster = cleanUp(await InterestCluster.start(version), (each) => each.stop());
         const { accounts } = cluster;
         writeContextFiles(folder(), cluster.contexts);
-        // Each request has a chance of one in three.
-        const names = range(1, state === 'lost' ? 4 : 8).map((number) => `S${number}`);
+        // Each request has a chance of one in three, so the chance that none of these has to be repeated is five in a million.
+        const names = range(1, 30).map((number) => `S${number}`);
         for (const name of names) await accounts.createStream(name, ['n3']);
         await run(0, 'backup', ...prod);
         if (state === 'missing') for (const name of names) await cluster.request(`STREAM.DELETE.${name}`);
         await cluster.server('n3').stop();
         await cluster.request('STREAM.NAMES');
 
-        const approvals = names.flatMap((name) => ['--assume-lost', name, '--confirm', name]);
-        const flags = state === 'lost' ? ['--existing', 'replace', ...approvals] : [];
-        await run(0, 'restore', 'latest', ...prod, '--replicas', '3', '--yes', ...flags);
+        const restored: string[] = [];
+        let isRepeated = false;
+        for (const name of names) {
+          const flags = state === 'lost' ? ['--existing', 'replace', '--assume-lost', name, '--confirm', name] : [];
+          const { log } = await run(
+            0,
+            'restore',
+            'latest',
+            ...prod,
+            '--stream',
+            name,
+            '--replicas',
+            '3',
+            '--yes',
+            ...flags,
+          );
+          restored.push(name);
+          isRepeated = retryPattern.test(log);
+          if (isRepeated) break;
+        }
+        assert.ok(isRepeated, 'No restore was repeated.');
         await cluster.restart('n3');
-        await cluster.awaitReplicas(3, names);
+        await cluster.awaitReplicas(3, restored);
         await eventually(async () => {
           const replicas = await cluster.readReplicas('n3');
-          for (const name of names) assert.equal(replicas.get(name)?.messages, messagesPerStream, name);
+          for (const name of restored) assert.equal(replicas.get(name)?.messages, messagesPerStream, name);
         });
       });
 });
