@@ -142,6 +142,9 @@ async function* pieces(bytes: Buffer, start: number, end: number): AsyncGenerato
     else if (byte === closeObject || byte === closeList) depth--;
     else if (byte === comma && (depth === 0 || at === end)) {
       if (at - from > sliceBytes && lastComma > from) {
+        // A blank piece would be parsed as an empty array or object.
+        if (skipSpace(bytes, from, lastComma) === lastComma)
+          throw new SyntaxError(`Unexpected comma at byte ${lastComma}`);
         yield { from, to: lastComma };
         await setImmediate();
         from = lastComma + 1;
