@@ -40,10 +40,7 @@ export function editKeepingComments(text: string, edit: (json: string) => string
     return to === undefined ? [] : { from, to };
   });
   const findPosition = ({ offset, hasOwnLines }: Comment) => {
-    if (hasOwnLines) {
-      const next = anchors.find(({ from }) => from >= offset);
-      return next === undefined ? edited.length : edited.lastIndexOf('\n', next.to) + 1;
-    }
+    if (hasOwnLines) return edited.lastIndexOf('\n', anchors.find(({ from }) => from >= offset)?.to) + 1;
     const previous = anchors.findLast(({ from }) => from < offset)?.to ?? 0;
     return previous + edited.slice(previous).search(/\r?\n|$/);
   };

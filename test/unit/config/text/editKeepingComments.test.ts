@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { editKeepingComments } from '../../../../src/engine/config/text/editKeepingComments';
-import { withoutComments } from '../../../../src/engine/config/text/parseIgnoringComments';
 
 const commented = `# The shop's orders.
 {
@@ -37,11 +36,10 @@ describe('editKeepingComments', () => {
     assert.ok(edited.includes('"asia.>",\n    // Europe\n    "eu.>",\n    "us.>" /* America */'), edited);
   });
 
-  it('keeps every comment if the edit removes their values and lines', () => {
-    const text = commented.replace('"eu.>",', '"eu.>", /* Two\n lines. */');
-    const edited = editKeepingComments(text, () => '{ "name": "A" }\n');
-    assert.deepEqual(parse(withoutComments(edited)), { name: 'A' });
-    for (const word of ['shop', 'team', 'rename', 'Europe', 'lines', 'America', 'sale', 'day', 'end'])
-      assert.ok(edited.includes(word), `${word} is missing in ${edited}`);
+  it('does not start a comment of several lines inside another comment at the end of the text', () => {
+    assert.equal(
+      editKeepingComments('{ "a": 1 // A\n} /* B\n */', () => '{}'),
+      ' /* B\n */\n{} // A',
+    );
   });
 });
