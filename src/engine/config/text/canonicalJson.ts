@@ -50,7 +50,8 @@ export function sortByFieldOrder(value: JsonValue, order: FieldOrder): JsonValue
   const unknown = Object.keys(value).filter((key) => !Object.hasOwn(order, key));
   const entries = [...known, ...unknown.sort()].flatMap((key): [string, JsonValue][] => {
     const member = value[key];
-    return member === undefined ? [] : [[key, sortByFieldOrder(member, order[key] ?? {})]];
+    const memberOrder = Object.hasOwn(order, key) ? order[key] : undefined;
+    return member === undefined ? [] : [[key, sortByFieldOrder(member, memberOrder ?? {})]];
   });
   return Object.fromEntries(entries);
 }

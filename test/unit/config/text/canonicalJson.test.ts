@@ -66,9 +66,9 @@ describe('canonicalJson', () => {
     );
   });
 
-  it('preserves integers beyond 2^53, empty and false values, null, and a property named __proto__', () => {
+  it('preserves integers beyond 2^53, empty and false values, null, and the names of built-in properties', () => {
     const text =
-      '{"name":"A","max_bytes":9223372036854775807,"sealed":false,"consumer_limits":{},"metadata":{"__proto__":"x"},"n":null}';
+      '{"name":"A","max_bytes":9223372036854775807,"sealed":false,"consumer_limits":{},"metadata":{"__proto__":"x"},"constructor":{"name":1},"n":null}';
     assert.equal(canonicalizeStream(text).replace(/\s+/g, ''), text);
   });
 
