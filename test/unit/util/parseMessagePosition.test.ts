@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
+import * as fc from 'fast-check';
 import { parseMessagePosition } from '../../../src/engine/util/parseMessagePosition';
+import { toUtcTime } from '../../../src/engine/util/parseUserTime';
+import { formatNanosecondTime, parseTimeToNanoseconds } from '../../../src/engine/util/serverTime';
+import { assertProperty } from '../../support/properties';
 
 const utc = (year: number, month: number, ...rest: number[]) =>
   new Date(year, month, ...rest).toISOString().replace('.000', '');
@@ -11,6 +15,20 @@ describe('parsing a message position', () => {
     assert.deepEqual(parseMessagePosition('2026-12-23 10:05'), { time: utc(2026, 11, 23, 10, 5) });
     assert.deepEqual(parseMessagePosition('2026-12-23 10:05+01:00'), { time: '2026-12-23T10:05:00+01:00' });
   });
+
+  const zones = { Z: 0n, ' UTC': 0n, '+01:00': 60n, '-0330': -210n, ' +0545 NPT': 345n, ' GMT-8': -480n };
+  const format = { separator: fc.constantFrom('T', ' '), zone: fc.constantFrom(...Object.entries(zones)) };
+  it('reads any time in any zone to the nanosecond', () =>
+    assertProperty(
+      { time: fc.bigInt(-(2n ** 63n), 2n ** 63n), ...format },
+      ({ time, separator, zone: [zone, minutes] }) => {
+        const text = formatNanosecondTime(time + minutes * 60_000_000_000n)
+          .replace('T', separator)
+          .replace('Z', zone);
+        const { time: read } = parseMessagePosition(text) as { time: string };
+        assert.deepEqual([read, toUtcTime(read)].map(parseTimeToNanoseconds), [time, time]);
+      },
+    ));
 
   it('reads a time without a date as today', () => {
     assert.deepEqual(parseMessagePosition('00:30', new Date(2026, 11, 23, 23, 59)), { time: utc(2026, 11, 23, 0, 30) });
@@ -25,8 +43,6 @@ describe('parsing a message position', () => {
     '2026/12/23 10:05:07': utc(2026, 11, 23, 10, 5, 7),
     '[41] 2026/12/23 10:05:07.123456 [INF] Server is ready': utc(2026, 11, 23, 10, 5, 7).replace('Z', '.123456Z'),
     '2026-12-23 10:05:07.5 +0000 UTC': '2026-12-23T10:05:07.5+00:00',
-    '2026-12-23 10:05:07 +0100 CET': '2026-12-23T10:05:07+01:00',
-    '2026-12-23T10:05:07-0330': '2026-12-23T10:05:07-03:30',
     '2026-12-23 9:05 UTC': '2026-12-23T09:05:00Z',
     '2026-12-23T10-05-07Z': '2026-12-23T10:05:07Z',
     '0:30 +02': '2026-12-24T00:30:00+02:00',

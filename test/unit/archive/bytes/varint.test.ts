@@ -1,41 +1,23 @@
 import assert from 'node:assert/strict';
+import * as fc from 'fast-check';
 import { VarintReader } from '../../../../src/engine/archive/bytes/integers';
+import { assertProperty } from '../../../support/properties';
 import { uvarint, varint } from '../makeArchive';
 
 describe('varint', () => {
-  const values = [0n, 1n, 127n, 128n, 300n, (1n << 32n) - 1n, 1n << 32n, (1n << 53n) - 1n, 1n << 60n, (1n << 64n) - 1n];
-  for (let bit = 0n; bit < 64n; bit++) values.push(1n << bit, (1n << bit) + 1n);
+  const number = fc.tuple(fc.bigInt(0n, 2n ** 64n - 1n), fc.bigInt(0n, 63n)).map(([bits, shift]) => bits >> shift);
 
-  it('reads 64-bit values at a nonzero offset', () => {
-    for (const value of values) {
-      const bytes = Uint8Array.from([255, ...uvarint(value), 255]);
-      const reader = new VarintReader().setInput(bytes, 1, bytes.length);
-      assert.equal(reader.read(), true);
-      assert.equal(reader.bigint, value);
-      assert.equal(reader.position, bytes.length - 1);
-      if (value <= BigInt(Number.MAX_SAFE_INTEGER)) assert.equal(reader.number, Number(value));
-    }
-  });
-
-  it('reads signed values', () => {
-    for (const value of [0n, -1n, 1n, -(1n << 63n), (1n << 63n) - 1n, -1795479819656503148n]) {
-      const bytes = Uint8Array.from(varint(value));
-      const reader = new VarintReader().setInput(bytes, 0, bytes.length);
-      assert.equal(reader.read(), true);
-      assert.equal(reader.signed, value);
-    }
-  });
-
-  it('does not advance the read position if the input ends inside a varint', () => {
-    for (const value of values) {
-      const bytes = Uint8Array.from(uvarint(value));
-      for (let end = 0; end < bytes.length; end++) {
-        const reader = new VarintReader().setInput(bytes, 0, end);
-        assert.equal(reader.read(), false);
-        assert.equal(reader.position, 0);
-      }
-    }
-  });
+  it('reads any 64-bit value at an offset, and does not advance if the input ends inside it', () =>
+    assertProperty({ value: number }, ({ value }) => {
+      const bytes = Uint8Array.from([255, ...uvarint(value), ...varint(BigInt.asIntN(64, -value)), 255]);
+      const end = 1 + uvarint(value).length;
+      const reader = new VarintReader().setInput(bytes, 1, end - 1);
+      assert.deepEqual([reader.read(), reader.position], [false, 1]);
+      reader.setInput(bytes, 1, bytes.length);
+      assert.deepEqual([reader.read(), reader.bigint, reader.position], [true, value, end]);
+      if (value < 2n ** 53n) assert.equal(reader.number, Number(value));
+      assert.deepEqual([reader.read(), reader.signed], [true, BigInt.asIntN(64, -value)]);
+    }));
 
   it('rejects a value that exceeds 64 bits', () => {
     const continuationBytes = new Array<number>(9).fill(0xff);

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
+import * as fc from 'fast-check';
 import { indexByFilter } from '../../../../src/engine/archive/messages/indexByFilter';
 import { MessageRecord } from '../../../../src/engine/archive/messages/messageSource';
 import { filtersOverlap } from '../../../../src/engine/config/names/subjects';
-import { SeededRandom } from '../../../support/mutation/seededRandom';
+import { assertProperty, joinedFrom, subjectFilter } from '../../../support/properties';
 
 const messageOn = (subject: string) =>
   MessageRecord.from({
@@ -14,26 +15,17 @@ const messageOn = (subject: string) =>
   });
 
 describe('indexByFilter', () => {
-  it('finds each item whose filters match exactly once, for random filters and subjects', () => {
-    // A leading zero byte does not change the hash of a token.
-    const literals = ['a', '\0a', 'ab', 'ü', 'a*'];
-    for (let seed = 1; seed <= 200; seed++) {
-      const random = new SeededRandom(seed);
-      const several = <T>(min: number, create: () => T) => Array.from({ length: min + random.intBelow(3) }, create);
-      const createFilter = () =>
-        [...several(0, () => random.pick([...literals, '*'])), random.pick([...literals, '*', '>'])].join('.');
-      const items = several(10, () => several(0, createFilter));
-      const find = indexByFilter([...items.keys()], (position) => items[position]!);
-      for (const subject of several(20, () => several(1, () => random.pick(literals)).join('.'))) {
-        const expected = items.flatMap((filters, position) => (filtersOverlap(filters, [subject]) ? position : []));
-        assert.deepEqual(
-          find(messageOn(subject)).toSorted((a, b) => a - b),
-          expected,
-          `seed ${seed}, ${subject}`,
-        );
-      }
-    }
-  });
+  const items = fc.array(fc.array(subjectFilter, { maxLength: 2 }), { minLength: 10 });
+
+  it('finds each item whose filters match exactly once', () =>
+    assertProperty({ items, subject: joinedFrom(['a', '\0a', 'a*', 'ü'], '.') }, ({ items, subject }) => {
+      const found = indexByFilter([...items.keys()], (position) => items[position]!)(messageOn(subject));
+      const expected = items.flatMap((filters, position) => (filtersOverlap(filters, [subject]) ? position : []));
+      assert.deepEqual(
+        found.toSorted((a, b) => a - b),
+        expected,
+      );
+    }));
 
   it('reads a message no more often for thousands of other filters', () => {
     const countReads = (length: number) => {

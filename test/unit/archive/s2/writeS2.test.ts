@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import * as fc from 'fast-check';
 import { S2Decoder } from '../../../../src/engine/archive/s2/s2Stream';
 import { encodeSmallestS2Chunk, s2Header } from '../../../../src/engine/archive/s2/writeS2';
+import { assertProperty } from '../../../support/properties';
 import { SeededRandom } from '../../../support/mutation/seededRandom';
 
 /** Compresses bytes, asserts that they decode unchanged, and returns the size of the chunk. */
@@ -13,14 +15,10 @@ function assertRoundTrip(plain: Buffer, label: string): number {
   return chunk.length;
 }
 
-function createNoise(random: SeededRandom, size: number): Buffer {
-  return Buffer.from(Uint8Array.from({ length: size }, () => random.between(0, 255)));
-}
-
 describe('encodeSmallestS2Chunk', () => {
+  const noise = new SeededRandom(1).bytes(70_000);
+
   it('preserves literals and matches at every boundary between their encodings', () => {
-    const random = new SeededRandom(1);
-    const noise = createNoise(random, 70_000);
     const around = (...sizes: number[]) => sizes.flatMap((size) => [size - 1, size, size + 1]);
     for (const offset of around(2, 60, 256, 2048, 65_536)) {
       for (const length of around(6, 12, 64, 57 + 264, 57 + 65_796)) {
@@ -30,17 +28,14 @@ describe('encodeSmallestS2Chunk', () => {
     }
   });
 
-  it('preserves random mixtures of new and repeated bytes', () => {
-    for (let seed = 1; seed <= 200; seed += 1) {
-      const random = new SeededRandom(seed);
-      const plain = createNoise(random, random.between(0, seed * seed));
-      for (let at = random.between(1, 50); at < plain.length; at += random.between(0, seed)) {
-        const from = random.between(0, at - 1);
-        at += plain.copy(plain, at, from, from + random.between(1, 100));
-      }
-      assertRoundTrip(plain, `seed ${seed}`);
-    }
-  });
+  const slices = fc.array(fc.tuple(fc.nat(40_000), fc.nat(400)), { maxLength: 200, size: 'max' });
+  it('preserves mixtures of new and repeated bytes', () =>
+    assertProperty(
+      { slices },
+      ({ slices }) =>
+        assertRoundTrip(Buffer.concat(slices.map(([at, length]) => noise.subarray(at, at + length))), 'a mixture'),
+      100,
+    ));
 
   it('compresses similar messages to less than a quarter, and a run to a few bytes', () => {
     const orders = Array.from({ length: 10_000 }, (_, id) => `orders.new{"id":${id},"state":"open","currency":"EUR"}`);

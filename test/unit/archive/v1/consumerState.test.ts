@@ -1,8 +1,18 @@
 import assert from 'node:assert/strict';
-import { readConsumerState } from '../../../../src/engine/archive/v1/consumerStateFile';
+import * as fc from 'fast-check';
+import {
+  decodeConsumerState,
+  encodeConsumerState,
+  readConsumerState,
+} from '../../../../src/engine/archive/v1/consumerStateFile';
+import * as v2 from '../../../../src/engine/archive/v2/consumerStateJson';
+import type { JsonObject } from '../../../../src/engine/model';
+import { parseJson, stringifyJson } from '../../../../src/engine/util/json/losslessJson';
+import { assertProperty } from '../../../support/properties';
 import { uvarint, varint } from '../makeArchive';
 
 const read = (...bytes: number[]) => readConsumerState(Uint8Array.from(bytes));
+const toUnordered = (value: object) => (Array.isArray(value) ? new Set(value) : value);
 const damagedError = { code: 'archiveDamaged' };
 
 /** Ack floor 10/20, delivered 13/24, two pending, one redelivered. */
@@ -42,14 +52,26 @@ describe('consumerState', () => {
     assert.deepEqual(read(22, 1, 1, 1, 4, 5, 0, 0).delivered, { consumer: 4n, stream: 5n });
   });
 
-  it('keeps sequences beyond 2^53 exact', () => {
-    const large = (1n << 62n) + 1n;
-    const floor = uvarint(large);
-    assert.deepEqual(read(22, 2, ...floor, ...floor, ...floor, ...floor, 0, 0).ackFloor, {
-      consumer: large,
-      stream: large,
-    });
+  const number = fc.bigInt(1n, 2n ** 61n);
+  const pair = fc.record({ consumer: number, stream: number }, { noNullPrototype: true });
+  const entries = fc.uniqueArray(fc.tuple(number, number, fc.bigInt(0n, 2n ** 33n)), {
+    selector: ([offset]) => offset,
   });
+  it('is written and read back in V1 and V2', () =>
+    assertProperty({ ackFloor: pair, entries }, ({ ackFloor, entries }) => {
+      const pending = entries.map(([offset, consumerSeq, seconds]) => ({
+        seq: ackFloor.stream + offset,
+        consumerSeq,
+        nanoseconds: seconds * 10n ** 9n,
+      }));
+      const redelivered = entries.slice(1).map(([seq, count]) => ({ seq, count }));
+      const state = { ackFloor, delivered: { consumer: 2n ** 61n, stream: 2n ** 62n + 1n }, pending, redelivered };
+      assert.deepEqual(decodeConsumerState(encodeConsumerState(state)), state);
+      const json = parseJson(stringifyJson(v2.encodeConsumerStateJson(state))) as JsonObject;
+      const read = v2.decodeConsumerStateJson(json, v2.readPosition(json, 'C'));
+      // JSON objects do not keep the order of numeric names.
+      assert.deepEqual(Object.values(read).map(toUnordered), Object.values({ ...read, ...state }).map(toUnordered));
+    }));
 
   it('rejects a state that is truncated or has trailing bytes', () => {
     for (let size = 0; size < busyStateBytes.length; size++) {

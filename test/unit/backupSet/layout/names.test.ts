@@ -1,11 +1,16 @@
 import assert from 'node:assert/strict';
+import * as fc from 'fast-check';
 import {
   assignConsumerFileNameParts,
   assignStreamFileNameParts,
   consumerFileName,
   contextFolderName,
+  isConsumerPart,
+  isStreamFileName,
+  parseConfigurationFileName,
   streamFileName,
 } from '../../../../src/engine/backupSet/layout/names';
+import { assertProperty, joinedFrom } from '../../../support/properties';
 
 const encodeStreamName = (name: string) => assignStreamFileNameParts([name]).get(name);
 
@@ -45,7 +50,6 @@ describe('file and folder naming', () => {
     assert.match(names.get('ORDERS') ?? '', /^ORDERS~[0-9a-f]{8}$/);
     assert.match(names.get('orders') ?? '', /^orders~[0-9a-f]{8}$/);
     assert.equal(names.get('OTHER'), 'OTHER');
-    assertDistinct([...names.values()]);
     assert.deepEqual(assignStreamFileNameParts(['orders', 'Orders', 'ORDERS']).get('ORDERS'), names.get('ORDERS'));
   });
 
@@ -66,44 +70,29 @@ describe('file and folder naming', () => {
     }
   });
 
-  it('shortens long names to distinct names without splitting a character or an escape', () => {
-    const longNames = [...'ab:é注😀'].map((character) => character.repeat(255));
-    const longerNames = longNames.map((name) => `${name}x`);
-    const names = assignStreamFileNameParts([...longNames, ...longerNames]);
-    for (const part of names.values()) {
-      assert.match(part, /^(?:[^%]|%[0-9A-F]{2})*~[0-9a-f]{8}$/u);
-      assert.equal(Buffer.from(part).toString(), part);
-      assert.ok(Buffer.byteLength(consumerFileName(part, part)) <= 255);
-    }
-    assertDistinct([...names.values()]);
+  const pieces = ['a', 'A', '_consumer', '_CONSUMER_', '_', '.', '/', '%2F', '~', '\u00e9', 'e\u0301', 'nul', '\ud800'];
+  const names = fc.array(joinedFrom([...pieces, ...[...'a:注😀'].map((character) => character.repeat(120))]), {
+    minLength: 1,
   });
-
-  it('never gives a consumer the same file name as a stream or another consumer', () => {
-    const parts = [
-      'A',
-      'B',
-      'A_consumer',
-      'consumer',
-      'consumer_B',
-      '_consumer_B',
-      'A_CONSUMER_B',
-      'A_consumer_consumer',
-    ];
-    const names = [...parts, ...parts.flatMap((a) => parts.map((b) => `${a}_consumer_${b}`))];
-    const streams = assignStreamFileNameParts(names);
-    const consumers = assignConsumerFileNameParts(names);
-    const files = [...streams.values()].flatMap((stream) => [
-      streamFileName(stream),
-      ...[...consumers.values()].map((consumer) => consumerFileName(stream, consumer)),
-    ]);
-    assertDistinct(files);
-    for (const stream of streams.values()) {
-      for (const consumer of consumers.values()) {
-        const file = consumerFileName(stream, consumer);
-        assert.equal(/^(stream_.+?)_consumer_/i.exec(file)?.[1], `stream_${stream}`);
-      }
-    }
-  });
+  it('gives all streams and consumers distinct, portable file names that identify them', () =>
+    assertProperty(
+      { names },
+      ({ names }) => {
+        const files = [...assignStreamFileNameParts(names)].flatMap(([name, stream]) => {
+          assert.ok(isStreamFileName(streamFileName(stream), name));
+          const consumerFiles = [...assignConsumerFileNameParts(names)].map(([consumerName, consumer]) => {
+            const file = consumerFileName(stream, consumer);
+            assert.deepEqual(parseConfigurationFileName(file), { stream, consumer });
+            assert.ok(isConsumerPart(consumer, consumerName) && Buffer.byteLength(file) <= 255);
+            assert.match(file, /^(?:[^%:/\p{Cs}]|%[0-9A-F]{2}|%uD800)*$/u);
+            return file;
+          });
+          return [streamFileName(stream), ...consumerFiles];
+        });
+        assert.equal(new Set(files.map((file) => file.toUpperCase().normalize())).size, files.length);
+      },
+      100,
+    ));
 
   it('maps any context name to a single folder name', () => {
     assert.equal(contextFolderName('prod eu'), 'prod eu');
@@ -111,8 +100,3 @@ describe('file and folder naming', () => {
     assert.ok(Buffer.byteLength(contextFolderName('x'.repeat(300))) < 200);
   });
 });
-
-/** Asserts that the names are distinct, ignoring case and Unicode form. */
-function assertDistinct(names: string[]): void {
-  assert.equal(new Set(names.map((name) => name.toUpperCase().normalize('NFC'))).size, names.length);
-}

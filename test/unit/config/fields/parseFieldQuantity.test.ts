@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
+import * as fc from 'fast-check';
 import { parseFieldQuantity } from '../../../../src/engine/config/fields/parseFieldQuantity';
+import { formatDuration } from '../../../../src/engine/util/text/format';
+import { assertProperty } from '../../../support/properties';
 
 const second = 1_000_000_000n;
 const day = 86_400n * second;
@@ -7,15 +10,12 @@ const day = 86_400n * second;
 describe('parseFieldQuantity', () => {
   const cases: Record<string, Record<string, bigint | undefined>> = {
     max_age: {
-      '7d': 7n * day,
       '2w': 14n * day,
       '1m': 60n * second,
       '1M': 30n * day,
       '1y': 365n * day,
       '1h30m': 5400n * second,
       '1.5h': 5400n * second,
-      '1 min 30 s': 90n * second,
-      '250ms': 250_000_000n,
       '0': 0n,
       unlimited: 0n,
       '3600': undefined,
@@ -45,6 +45,12 @@ describe('parseFieldQuantity', () => {
     max_msgs: { '1000': 1000n, '1k': undefined },
     description: { '7d': undefined, '1': undefined },
   };
+  it('reads back every duration that a plan shows', () =>
+    assertProperty({ digits: fc.bigInt(0n, 9_000_000n), power: fc.bigInt(0n, 12n) }, ({ digits, power }) => {
+      const duration = digits * 10n ** power;
+      assert.equal(parseFieldQuantity('stream', ['max_age'], formatDuration(duration)), duration);
+    }));
+
   for (const [field, values] of Object.entries(cases)) {
     it(`converts text for ${field} only if it is unambiguous and fits the field`, () => {
       for (const [text, value] of Object.entries(values))

@@ -1,27 +1,26 @@
 import assert from 'node:assert/strict';
-import { effectiveSubjects, subjectsOverlap } from '../../../../src/engine/config/names/subjects';
+import { effectiveSubjects, intersectFilters, subjectsOverlap } from '../../../../src/engine/config/names/subjects';
+import { createSubjectMatcher } from '../../../../src/engine/util/subjectFilter';
+import { assertProperty, subjectFilter } from '../../../support/properties';
 
-describe('subjectsOverlap', () => {
-  const cases: [string, string, boolean][] = [
-    ['orders', 'orders', true],
-    ['orders', 'order', false],
-    ['orders.*', 'orders.new', true],
-    ['orders.*', 'orders.new.eu', false],
-    ['orders.>', 'orders', false],
-    ['orders.>', 'orders.new.eu', true],
-    ['orders.>', '*.new', true],
-    ['*.new', 'orders.*', true],
-    ['*.new', 'orders.old', false],
-    ['>', 'anything.at.all', true],
-    ['a.*.c', 'a.b.>', true],
-    ['a.*.c.d', 'a.b.c', false],
-  ];
-  for (const [a, b, expected] of cases) {
-    it(`${a} and ${b} ${expected ? 'overlap' : 'do not overlap'}`, () => {
-      assert.equal(subjectsOverlap(a, b), expected);
-      assert.equal(subjectsOverlap(b, a), expected);
-    });
-  }
+/** Lists all subjects of up to `length` tokens. */
+const listSubjects = (length: number): string[] =>
+  length === 0
+    ? []
+    : ['', ...listSubjects(length - 1).map((rest) => `${rest}.`)].flatMap((start) =>
+        ['a', '\0a', 'a*'].map((token) => start + token),
+      );
+
+describe('two subject filters', () => {
+  const subjects = listSubjects(5);
+  const select = (filter: string) => subjects.filter(createSubjectMatcher(filter));
+
+  it('overlap and intersect in exactly the subjects that match both', () =>
+    assertProperty({ a: subjectFilter, b: subjectFilter }, ({ a, b }) => {
+      const common = select(a).filter(createSubjectMatcher(b));
+      assert.equal(subjectsOverlap(a, b), common.length > 0);
+      assert.deepEqual(intersectFilters([a], [b]).flatMap(select), common);
+    }));
 });
 
 describe('effectiveSubjects', () => {

@@ -1,29 +1,37 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
+import * as fc from 'fast-check';
 import { encodeFrame, FrameDecoder, opcodes } from '../../../../src/engine/nats/connection/webSocketFrames';
+import { assertProperty, sizeNear, splitBytes } from '../../../support/properties';
+
+const size = sizeNear(0, 126, 65_536);
+const createPayload = (length: number) => Buffer.alloc(length, 'payload');
+
+/** Builds the header of an unmasked frame, as RFC 6455 defines it. */
+function buildHeader(firstByte: number, length: number): Buffer {
+  const [code, digits] = length < 126 ? [length, 0] : length < 65_536 ? [126, 4] : [127, 16];
+  return Buffer.from([firstByte, code, ...Buffer.from(digits ? length.toString(16).padStart(digits, '0') : '', 'hex')]);
+}
 
 describe('FrameDecoder', () => {
-  const medium = randomBytes(256);
-  const large = randomBytes(65_536);
-  const frames = Buffer.concat([
-    Buffer.from('\x01\x03Hel\x89\x02hi\x80\x02lo\x82\x00\x82\x7e\x01\x00', 'latin1'),
-    medium,
-    Buffer.from([0x82, 127, 0, 0, 0, 0, 0, 1, 0, 0]),
-    large,
-    Buffer.from([0x88, 0]),
-  ]);
+  const data = fc.tuple(fc.constantFrom(0x01, 0x80, 0x82), size);
+  const frames = fc.array(fc.oneof(data, fc.tuple(fc.constantFrom(0x88, 0x89, 0x8a), fc.nat(125))));
+  const reads = fc.array(fc.integer({ min: 1, max: 12 }), { size: 'medium' }).map((sizes) => [...sizes, 60_000]);
 
-  it('returns the same payload and control frames wherever the input is split', () => {
-    for (const size of [1, 2, 3, 5, 7, 100, 4096, frames.length]) {
-      const controls: string[] = [];
-      const decoder = new FrameDecoder((opcode, payload) => controls.push(`${opcode} ${payload.toString()}`));
-      const input = Buffer.from(frames);
-      const output: Buffer[] = [];
-      for (let at = 0; at < input.length; at += size) output.push(decoder.decode(input.subarray(at, at + size)));
-      assert.ok(Buffer.concat(output).equals(Buffer.concat([Buffer.from('Hello'), medium, large])), `size ${size}`);
-      assert.deepEqual(controls, ['9 hi', '8 ']);
-    }
-  });
+  it('returns the same payload and control frames wherever the input is split', () =>
+    assertProperty({ frames, reads }, ({ frames, reads }) => {
+      const input = Buffer.concat(
+        frames.flatMap(([first, length]) => [buildHeader(first, length), createPayload(length)]),
+      );
+      const controls: unknown[] = [];
+      const decoder = new FrameDecoder((opcode, payload) => controls.push([0x80 + opcode, Buffer.from(payload)]));
+      const output = Buffer.concat(splitBytes(input, reads).map((piece) => decoder.decode(piece)));
+      const sent = frames.map(([first, length]) => [first, createPayload(length)] as const);
+      assert.ok(output.equals(Buffer.concat(sent.flatMap(([first, payload]) => (first < 0x88 ? [payload] : [])))));
+      assert.deepEqual(
+        controls,
+        sent.filter(([first]) => first >= 0x88),
+      );
+    }));
 
   it('returns the start of a frame before the rest has arrived', () => {
     const start = Buffer.from('\x82\x7f\0\0\0\0\x01\0\0\0MSG', 'latin1');
@@ -38,21 +46,17 @@ describe('FrameDecoder', () => {
 });
 
 describe('encodeFrame', () => {
-  const headers: [size: number, header: string][] = [
-    [0, '8280'],
-    [125, '82fd'],
-    [126, '82fe007e'],
-    [65_535, '82feffff'],
-    [65_537, '82ff0000000000010001'],
-  ];
-  for (const [size, header] of headers) {
-    it(`masks ${size} bytes without modifying them`, () => {
-      const payload = randomBytes(size);
-      const frame = encodeFrame(opcodes.binary, [payload.subarray(0, 3), payload.subarray(3)]);
-      const keyAt = header.length / 2;
-      assert.equal(frame.toString('hex', 0, keyAt), header);
-      const unmasked = frame.subarray(keyAt + 4).map((byte, index) => byte ^ frame.readUInt8(keyAt + (index % 4)));
-      assert.ok(payload.equals(unmasked));
-    });
-  }
+  it('masks the parts without modifying them', () =>
+    assertProperty(
+      { size, cut: fc.nat(5) },
+      ({ size, cut }) => {
+        const payload = createPayload(size);
+        const frame = encodeFrame(opcodes.binary, [payload.subarray(0, cut), payload.subarray(cut)]);
+        const keyAt = frame.length - size - 4;
+        frame[1]! ^= 0x80;
+        assert.deepEqual(frame.subarray(0, keyAt), buildHeader(0x82, size));
+        assert.ok(payload.equals(frame.subarray(keyAt + 4).map((byte, index) => byte ^ frame[keyAt + (index % 4)]!)));
+      },
+      100,
+    ));
 });
