@@ -24,6 +24,7 @@ import { withConsumerDefaults, predictStoredConsumer } from './consumers/storedC
 import { withStreamDefaults, predictStoredStream, type StoredConfiguration } from './streams/storedStream';
 import { streamCreateRules, streamRules } from './streams/streamRules';
 import { streamUpdateRules } from './streams/streamUpdateRules';
+import { validatedStreamRules } from './streams/validatedStreamRules';
 
 export type { RuleContext, ServerValidation } from './server/ruleContext';
 
@@ -174,9 +175,8 @@ function findViolations(
 }
 
 /**
- * Returns the rules to check locally. For streams, these are only the rules that server validation does not cover. For
- * consumers, the remaining rules are included if the server did not validate the configuration, or rejected it against
- * a stream that the plan changes first.
+ * Returns the rules to check locally. Those that server validation covers are included if the server did not validate the
+ * configuration or, for a consumer, rejected it against a stream that the plan changes first.
  */
 function selectRules(
   kind: ConfigurationKind,
@@ -186,7 +186,9 @@ function selectRules(
   if (kind === 'stream') {
     const createRules = restores === true ? accountCreateRules : [...streamCreateRules, ...accountCreateRules];
     const operationRules = isCreate ? createRules : streamUpdateRules;
-    return [...streamRules, ...accountRules, ...operationRules];
+    // A restore has an archive that a server has already accepted, and adapts it to the target itself.
+    const validatedRules = answer === undefined && restores !== true ? validatedStreamRules : [];
+    return [...streamRules, ...accountRules, ...operationRules, ...validatedRules];
   }
   const operationRules = isCreate ? consumerCreateRules : consumerUpdateRules;
   const isUndecided = answer === undefined || (!answer.valid && answer.changing === true);
