@@ -28,6 +28,14 @@ interface PlanToApprove {
 const effectTexts: Readonly<
   Record<ConfirmationKind, { clause: (effect: Confirmation) => string; total?: (streams: string) => string }>
 > = {
+  deletesStream: {
+    clause: ({ stream }) => `Stream ${stream} will be deleted`,
+    total: (streams) => `The plan deletes ${streams}.`,
+  },
+  deletesConsumer: {
+    clause: ({ stream, consumer }) => `Stream ${stream} will lose its consumer ${consumer}`,
+    total: (streams) => `The plan deletes consumers of ${streams}.`,
+  },
   deletesMessages: {
     clause: ({ stream }) => `Messages of ${stream} will be deleted`,
     total: (streams) => `The plan deletes messages of ${streams}.`,
@@ -37,7 +45,7 @@ const effectTexts: Readonly<
     total: (streams) => `The plan seals ${streams}, which cannot be undone.`,
   },
   skipsMessages: {
-    clause: ({ stream, consumer }) => `Consumer ${consumer} will skip messages of ${stream}`,
+    clause: ({ stream, consumer }) => `Stream ${stream} has messages that consumer ${consumer} will skip`,
     total: (streams) => `New consumers would skip messages of ${streams}, unless you restore them instead.`,
   },
   movesUnsafely: {

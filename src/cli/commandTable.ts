@@ -306,12 +306,13 @@ export const commandTable = {
     arguments: ['[source]'],
     summary: 'Create or update streams and consumers from configuration',
     description:
-      'Applies configuration files, or the configuration in a backup. Restores no messages. The default source is <directory>/<name>/config. Configurations are saved before they change.',
+      'Applies configuration files, or the configuration in a backup. Restores no messages. The default source is <directory>/<name>/config. Configurations are saved before they change, and streams before anything is deleted from them. Only the streams and consumers that --delete names are deleted.',
     connects: true,
     flags: [
       ...fileSelection,
       'update-streams',
       'recreate',
+      'delete',
       ...placement,
       ...approval,
       'check',
@@ -320,10 +321,14 @@ export const commandTable = {
       ...safety,
       'identity',
     ],
-    flagHelp: { check: 'With --dry-run, exit with 2 if a --confirm is missing or a safety backup is impossible' },
+    flagHelp: {
+      confirm: 'Allow a deletion from this stream, its recreation or sealing, or a consumer that skips its messages',
+      check: 'With --dry-run, exit with 2 if a --confirm is missing or a safety backup is impossible',
+    },
     examples: [
       'apply nats/config --context prod --update-streams --dry-run',
       'apply nats/config --context staging --yes',
+      'apply nats/config --context prod --directory /mnt/backups --delete ORDERS/billing',
     ],
   },
   assess: {

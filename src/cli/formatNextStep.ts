@@ -340,7 +340,11 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
           'apply',
           step.source,
           ...repeatFlags(invocation.flags, [...fileSelection, 'recreate', ...placement]),
-          '--update-streams',
+          ...formatFlag('update-streams', !step.skipsUpdates),
+          ...formatFlag(
+            'delete',
+            invocation.flags.delete?.filter((name) => !step.exclude?.includes(name.split('/')[0] ?? '')),
+          ),
           ...formatFlag('exclude', step.exclude),
           ...formatFlag('no-backup-first', step.withoutBackup),
           ...formatFlag('confirm', step.confirm),
@@ -353,7 +357,7 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
       const { command, source, flags } = invocation;
       const own = commandTable[command].flags.filter((name) => !flagsOfSafetyBackups.includes(name));
       return {
-        goal: 'delete the messages without a safety backup',
+        goal: 'proceed without a safety backup',
         words: [command, ...(source === undefined ? [] : [source]), ...repeatFlags(flags, own), '--no-backup-first'],
         // A recreation always takes a safety backup, and a restore reads its source.
         ...((flags.recreate === true || flags.identity !== undefined) && { archives: 'reads' }),
@@ -366,7 +370,7 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
         words: [
           'apply',
           step.source,
-          ...repeatFlags(invocation.flags, [...fileSelection, ...placement]),
+          ...repeatFlags(invocation.flags, [...fileSelection, 'delete', ...placement]),
           '--update-streams',
           '--recreate',
         ],

@@ -139,6 +139,7 @@ export {
   type ConfirmationKind,
 } from './jobs/configuration/plan/confirmations';
 export {
+  countChanges,
   createsEmptyStream,
   isSent,
   withUpdateStreams,
@@ -409,6 +410,7 @@ export type {
 } from './results/bucketResults';
 export type {
   AppliedChange,
+  AppliedDeletion,
   BackupConfigurationResult,
   BackupState,
   CompareBackupsResult,
@@ -424,6 +426,7 @@ export type {
   PlainValue,
   PlanAction,
   PlannedChange,
+  PlannedDeletion,
   RestoreConfigurationResult,
   StreamChoice,
 } from './results/configurationResults';

@@ -57,7 +57,15 @@ type StepAction =
       added?: { stream: string; consumer?: string }[];
     }
   /** Applies the plan that a dry run has shown. `backsUp` means that it takes a safety backup. */
-  | { kind: 'applyPlan'; source: string; confirm: string[]; exclude?: string[]; backsUp?: true; withoutBackup?: true }
+  | {
+      kind: 'applyPlan';
+      source: string;
+      confirm: string[];
+      exclude?: string[];
+      skipsUpdates?: true;
+      backsUp?: true;
+      withoutBackup?: true;
+    }
   /** Repeats an apply, or a restore of configurations, without the safety backups that have prevented it. */
   | { kind: 'repeatWithoutBackup' }
   /** Plans a source again, with the recreation of the streams whose updates the server refuses. */

@@ -64,6 +64,7 @@ export type {
   StreamReset,
   AccountBackup,
   AppliedChange,
+  AppliedDeletion,
   BackupConfigurationResult,
   BackupResult,
   CleanedUpStream,
@@ -82,6 +83,7 @@ export type {
   GoneFile,
   MessagesAtStake,
   PlannedChange,
+  PlannedDeletion,
   PruneBackupsResult,
   PrunedSet,
   RecoveryReport,
@@ -391,6 +393,11 @@ export interface RestoreConfigurationOptions extends Cancellable, BackingUpFirst
    * This pauses its publishers, and needs `updateStreams` and the stream's name in `confirm`. Default: false.
    */
   recreate?: boolean;
+  /**
+   * Streams and consumers to delete, as `STREAM` or `STREAM/CONSUMER`. The source must be a whole folder that has no file for them.
+   * Each needs its stream's name in `confirm`, and one that no longer exists is no error. Default: none.
+   */
+  delete?: string | string[];
   /** Whether to return the plan without applying it. Default: false. */
   dryRun?: boolean;
   /**

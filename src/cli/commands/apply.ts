@@ -6,6 +6,7 @@ import {
   collectSteps,
   configRoot,
   ContextStore,
+  countChanges,
   describeKnownServer,
   describePlan,
   expandStreamSelection,
@@ -60,10 +61,13 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
     recreate: flags.recreate === true,
     backups: createKnownBackups(invocation),
     safetyFolder: location,
+    delete: flags.delete,
+    selection: { streams: invocation.streams, exclude: invocation.exclude },
   };
   const plan = await planConfiguration(request, ctx);
 
   const toApply = plan.items.filter(isSent).map(({ change }) => change);
+  const changeCount = countChanges(plan);
   const destroyed = listNamesToConfirm(plan);
   const dryRun = assessDryRun(plan, source, backUpFirst);
   const lines = [
@@ -81,8 +85,8 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
     const failure = flags.check && (findUnconfirmed(invocation, destroyed) ?? (await findObstacle(checkSafety)));
     return { ...dryRun, details: lines, ...failure, result: toDryRunResult(plan) };
   }
-  if (toApply.length > 0) {
-    const question = `Apply ${countOf(toApply.length, 'change')} to ${plan.context}?`;
+  if (changeCount > 0) {
+    const question = `Apply ${countOf(changeCount, 'change')} to ${plan.context}?`;
     const alternatives = await describeNextSteps(invocation, collectSteps(toApply), ctx.signal);
     const confirmations = listConfirmations(plan);
     await approvePlan(
@@ -110,10 +114,11 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
     : report.details;
   // Without changes, no plan was printed. The report has the reasons for refused items.
   const items = plan.items.filter(({ change }) => change.action !== 'refused');
-  const remarks = toApply.length > 0 ? [] : describePlan({ ...plan, items }, false, isBrief(invocation));
+  const deletions = (plan.deletions ?? []).filter(({ deletion }) => deletion.action !== 'refused');
+  const remarks = changeCount > 0 ? [] : describePlan({ ...plan, items, deletions }, false, isBrief(invocation));
   // A JSON result is read without the plan, so it keeps the plan's warnings.
   const printed = new Set(
-    toApply.length === 0 || flags.json
+    changeCount === 0 || flags.json
       ? []
       : [...toApply.flatMap(({ warnings }) => warnings), ...(plan.warnings ?? []).map(({ text }) => text)],
   );

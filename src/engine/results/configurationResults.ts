@@ -97,6 +97,36 @@ export interface PlannedChange {
   file?: string;
 }
 
+/** A stream or consumer without a file that the caller has named for deletion. */
+export interface PlannedDeletion {
+  stream: string;
+  consumer?: string;
+  /** `absent` if it no longer exists, and `refused` if another change of the plan cannot be applied. */
+  action: 'delete' | 'absent' | 'refused';
+  /** Present if it is deleted before the other changes, because one of them needs its subjects or its capacity. */
+  isFirst?: true;
+  /** Messages that are deleted with it. */
+  deletes?: MessagesAtStake;
+  /** Warnings to review before the deletion. */
+  warnings: string[];
+}
+
+/** The outcome of a planned deletion. */
+export interface AppliedDeletion {
+  stream: string;
+  consumer?: string;
+  /** Messages that were deleted with it. They were counted at the deletion, so they can differ from those of the plan. */
+  deleted?: MessagesAtStake;
+  /** Folder of the safety backup. */
+  savedIn?: string;
+  /** The actions that bring it back from that backup. */
+  steps?: NextStep[];
+  /** Reasons why a message that arrived just before the deletion may be lost. */
+  warnings: string[];
+  /** Present if it was not deleted, or if that is unknown. */
+  error?: PlainError;
+}
+
 /** A source file that could not be used. The other files are still processed. */
 export interface SourceProblem extends PlainError {
   /** Absolute path of the file. */
@@ -158,10 +188,14 @@ export interface RestoreConfigurationResult {
   warnings?: Advice[];
   /** Streams and consumers that a folder has no file for. They are kept. Absent if there are none. */
   onlyOnServer?: { stream: string; consumer?: string }[];
+  /** The deletions of the plan. Absent if none was requested. */
+  deletions?: PlannedDeletion[];
   applied: AppliedChange[];
   failed: FailedChange[];
   /** The streams that were recreated, or were to be. Absent if there are none. */
   recreated?: RecreatedStream[];
+  /** The streams and consumers that were deleted, or were to be. Absent if there are none. */
+  deleted?: AppliedDeletion[];
   /** Folder with the previous configurations of the affected streams and consumers. Applying it undoes the updates. */
   saved?: string;
 }

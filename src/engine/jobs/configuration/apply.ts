@@ -43,6 +43,7 @@ import { indexReceivers } from './plan/subjectHandover';
  * deleted except for its recreation, and the current configuration of everything to be updated is saved first. If a
  * file or a configuration has changed since the plan was created, nothing is sent or saved.
  *
+ * @param beforeChanges Runs after all checks and safety backups, and returns the identity that the server then has.
  * @throws BackupError if the run cannot start (for example `readOnlyContext`, or `changedMeanwhile` if the settings
  * point to a different server than the plan), or if a safety backup or the current configuration cannot be saved.
  */
@@ -51,6 +52,7 @@ export async function applyConfiguration(
   plan: ConfigurationPlan,
   ctx: OperationContext,
   recreate?: RunRecreation,
+  beforeChanges?: () => Promise<ConfigurationPlan['server']>,
 ): Promise<RestoreConfigurationResult> {
   assertWritable(request.settings);
   const applied = new Map<PlannedConfiguration, AppliedChange>();
@@ -76,7 +78,8 @@ export async function applyConfiguration(
       const updates = toApply.filter(({ change }) => change.action === 'update');
       const undo = collectUndoConfigurations(updates);
       if (undo.streams.length > 0) savedFolder = await saveConfigurations(request.undoFolder, undo);
-      const { results, outcomes } = await applyRecreations(api, request, plan, recreate);
+      const server = (await beforeChanges?.()) ?? plan.server;
+      const { results, outcomes } = await applyRecreations(api, request, { ...plan, server }, recreate);
       recreated.push(...results);
       const meter = new StreamCountMeter('apply', toApply.length, (progress) => reportProgress(ctx, progress));
       const isDeclared = (stream: string) => toApply.some(({ change }) => change.stream === stream);

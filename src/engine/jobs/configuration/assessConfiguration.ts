@@ -15,9 +15,11 @@ import { optionName } from '../../util/userTerms';
 import { createAssessment, toFindings, type Assessment, type Finding, type RunReport } from '../run/assessment';
 import { describeKnownServer } from '../server/knownServer';
 import { listUnsavableStreams } from './backUpLosingStreams';
+import { describeAppliedDeletion, describePlannedDeletions, formatMessageCount } from './describeDeletions';
 import { describeUndo } from './describeUndo';
 import { listLosingStreams, listNamesToConfirm } from './plan/confirmations';
-import { isSent, withUpdateStreams, type ConfigurationPlan } from './plan/plan';
+import { countChanges, isSent, withUpdateStreams, type ConfigurationPlan } from './plan/plan';
+import { describeName } from './plan/requestedDeletions';
 
 type NamedItem = Pick<PlannedChange, 'stream' | 'consumer'>;
 
@@ -35,10 +37,6 @@ const streamChoiceNotes: Readonly<Record<StreamChoice, string>> = {
   selected: 'Its file names no stream, so the selected stream is used.',
 };
 
-function labelOf({ stream, consumer }: NamedItem): string {
-  return consumer === undefined ? `stream ${stream}` : `consumer ${consumer} of ${stream}`;
-}
-
 /** Returns the lines of a configuration plan. Omits the unchanged streams and consumers that need no remark. */
 export function describePlannedChanges(changes: readonly PlannedChange[]): string[] {
   return changes.filter(needsMention).flatMap((change) => {
@@ -48,7 +46,7 @@ export function describePlannedChanges(changes: readonly PlannedChange[]): strin
       ...listFields(change),
       ...listCautions(change),
     ];
-    return [`  ${verbOf(change)} ${labelOf(change)}`, ...notes.map((note) => `    ${note}`)];
+    return [`  ${verbOf(change)} ${describeName(change)}`, ...notes.map((note) => `    ${note}`)];
   });
 }
 
@@ -57,7 +55,7 @@ function outlineChanges({ items, context, server }: ConfigurationPlan): string[]
   const changes = items.map(({ change }) => change).filter(needsMention);
   const nameAll = (group: readonly NamedItem[]) =>
     formatFirstNames(
-      group.map((each) => (each.consumer === undefined ? each.stream : labelOf(each))),
+      group.map((each) => (each.consumer === undefined ? each.stream : describeName(each))),
       6,
     );
   const byVerb = [...groupBy(changes, verbOf)];
@@ -107,8 +105,7 @@ function listFields({ kind, values = [], changes }: PlannedChange): string[] {
 }
 
 function listCautions({ deletes, error, warnings }: PlannedChange): string[] {
-  const deletion =
-    deletes && `Deletes ${deletes.exact ? '' : 'up to '}${countOf(deletes.messages, 'message')}: ${deletes.reason}`;
+  const deletion = deletes && `Deletes ${formatMessageCount(deletes)}: ${deletes.reason}`;
   return [deletion ?? [], error?.message ?? [], warnings].flat();
 }
 
@@ -125,9 +122,10 @@ function describeFieldChange(kind: PlannedChange['kind'], change: FieldChange): 
 export function describePlan(plan: ConfigurationPlan, backsUpFirst: boolean, isBrief = false): string[] {
   const { items, onlyOnServer = [], asked } = plan;
   const lines = isBrief ? outlineChanges(plan) : describePlannedChanges(items.map(({ change }) => change));
+  lines.push(...describePlannedDeletions((plan.deletions ?? []).map(({ deletion }) => deletion)));
   if (onlyOnServer.length > 0)
     lines.push(
-      `  only on the server, and kept: ${formatFirstNames(onlyOnServer.map(labelOf), isBrief ? 3 : maxListedNames)}`,
+      `  only on the server, and kept: ${formatFirstNames(onlyOnServer.map(describeName), isBrief ? 3 : maxListedNames)}`,
     );
   const unvalidated = items.filter((item) => isSent(item) && item.change.judgedBy === 'unknown');
   if (unvalidated.length > 0 && asked.unasked.length > 0) {
@@ -140,9 +138,9 @@ export function describePlan(plan: ConfigurationPlan, backsUpFirst: boolean, isB
 /** States whether the messages that a plan deletes can be brought back. */
 export function describeSafetyBackups(plan: ConfigurationPlan, backsUpFirst: boolean): string[] {
   if (listLosingStreams(plan).length === 0) return [];
-  if (!backsUpFirst) return ['No safety backup is taken, so the deleted messages cannot be brought back.'];
+  if (!backsUpFirst) return ['No safety backup is taken, so the deleted data cannot be brought back.'];
   const unsavable = formatFirstNames(listUnsavableStreams(plan), maxListedNames);
-  if (unsavable === '') return ['The streams that lose messages are backed up first.'];
+  if (unsavable === '') return [`A safety backup of ${formatFirstNames(listLosingStreams(plan), 3)} is taken first.`];
   return [`This server cannot back up memory streams, so the changes to ${unsavable} need --no-backup-first.`];
 }
 
@@ -152,6 +150,7 @@ export function toDryRunResult({
   problems,
   warnings,
   onlyOnServer,
+  deletions,
 }: ConfigurationPlan): RestoreConfigurationResult {
   const plan = items.map(({ change }) => change);
   return {
@@ -159,6 +158,7 @@ export function toDryRunResult({
     problems,
     ...(warnings && { warnings }),
     ...(onlyOnServer && { onlyOnServer }),
+    ...(deletions && { deletions: deletions.map(({ deletion }) => deletion) }),
     applied: [],
     failed: [],
   };
@@ -179,12 +179,16 @@ export function assessDryRun(plan: ConfigurationPlan, source: string, backsUpFir
       ...problems.map(({ message }) => `  cannot read: ${message}`),
       ...warnings.map(({ text }) => `  Warning: ${text}`),
     ],
-    summary: `Dry run: ${countOf(plan.items.filter(isSent).length, 'change')} would be applied. Nothing was changed.`,
+    summary: `Dry run: ${countOf(countChanges(plan), 'change')} would be applied. Nothing was changed.`,
     steps: [
       ...offerRecreation(plan, source),
       // The restore of a position is the safe alternative to confirming that messages are skipped.
       ...collectSteps(changes.filter(({ skipsMessages }) => skipsMessages)),
-      ...listApplySteps(withUpdateStreams(plan, true), source, backsUpFirst),
+      ...listApplySteps(
+        listNamesToConfirm(plan).length > 0 ? plan : withUpdateStreams(plan, true),
+        source,
+        backsUpFirst,
+      ),
       ...collectSteps([...changes, ...changes.map(({ error }) => error), ...problems, ...warnings]),
     ],
   };
@@ -202,14 +206,19 @@ function listApplySteps(plan: ConfigurationPlan, source: string, backsUpFirst: b
   const goal =
     (saved.length > 0 ? `back up ${formatFirstNames(saved, 3)} and apply all changes` : 'apply all changes') +
     (atRisk.length > 0 ? ` although messages of ${formatFirstNames(atRisk, 3)} can be lost` : '');
+  const skipped = !plan.updateStreams && { skipsUpdates: true as const };
   const steps: NextStep[] = [];
   if (confirm.length > 0) {
-    const options = { ...(exclude.length > 0 && { exclude }), ...(!backsUpFirst && { withoutBackup: true as const }) };
+    const options = {
+      ...skipped,
+      ...(exclude.length > 0 && { exclude }),
+      ...(!backsUpFirst && { withoutBackup: true as const }),
+    };
     steps.push({ kind: 'applyPlan', source, confirm, ...options, ...(saved.length > 0 && { backsUp: true }), goal });
   }
   if (exclude.length > 0) {
-    const goal = `delete the messages of ${formatFirstNames(exclude, 3)} without a backup`;
-    steps.push({ kind: 'applyPlan', source, confirm: exclude, withoutBackup: true, goal });
+    const goal = `apply the changes to ${formatFirstNames(exclude, 3)} without a backup`;
+    steps.push({ kind: 'applyPlan', source, confirm: exclude, ...skipped, withoutBackup: true, goal });
   }
   return steps;
 }
@@ -219,15 +228,20 @@ function listApplySteps(plan: ConfigurationPlan, source: string, backsUpFirst: b
  * streams or consumers still differ because updates were not requested.
  */
 export function assessApply(result: RestoreConfigurationResult): Assessment {
-  const { plan, problems, warnings = [], applied, failed, recreated = [] } = result;
+  const { plan, problems, warnings = [], applied, failed, recreated = [], deletions = [], deleted = [] } = result;
   const altered = applied.flatMap((item) =>
     item.differences.map(
       ({ field, sent, returned }) =>
-        `The server stored ${JSON.stringify(returned)} instead of ${JSON.stringify(sent)} for ${field} of ${labelOf(item)}.`,
+        `The server stored ${JSON.stringify(returned)} instead of ${JSON.stringify(sent)} for ${field} of ${describeName(item)}.`,
     ),
   );
   // A failed recreation comes first, because a notification shows only the first error, and the stream may be gone.
-  const errors = [...recreated.flatMap(({ error }) => error ?? []), ...problems, ...failed.map(({ error }) => error)];
+  const errors = [
+    ...recreated.flatMap(({ error }) => error ?? []),
+    ...problems,
+    ...failed.map(({ error }) => error),
+    ...deleted.flatMap(({ error }) => error ?? []),
+  ];
   const gaps = [...errors.map(({ message }) => message), ...altered];
   const findings = [
     ...toFindings('error', [...new Set(gaps)], stepsFieldOf(errors)),
@@ -237,16 +251,18 @@ export function assessApply(result: RestoreConfigurationResult): Assessment {
       applied.map(({ warning }) => warning),
     ),
     ...describeUndo(result),
+    ...deleted.flatMap(describeAppliedDeletion),
     ...warnings.map((advice) => ({ severity: 'warning' as const, ...advice })),
   ];
   const count = (items: readonly { action: string }[], action: string) =>
     items.filter((each) => each.action === action).length;
   const unchanged = count(plan, 'unchanged');
   const different = count(plan, 'differs');
-  const totals = `Created ${count(applied, 'create')} and updated ${count(applied, 'update')} of ${countOf(plan.length, 'configuration')}; ${unchanged} unchanged.`;
-  if (failed.some(({ error }) => error.code === 'cancelled'))
+  const removed = deleted.filter(({ error }) => error === undefined).length;
+  const totals = `Created ${count(applied, 'create')} and updated ${count(applied, 'update')} of ${countOf(plan.length, 'configuration')}; ${unchanged} unchanged${removed > 0 ? `; ${removed} deleted` : ''}.`;
+  if (errors.some(({ code }) => code === 'cancelled'))
     return createAssessment('cancelled', `The run was canceled. ${totals}`, findings);
-  if (applied.length + recreated.length + unchanged + different === 0)
+  if (applied.length + recreated.length + unchanged + different + removed + count(deletions, 'absent') === 0)
     return createAssessment('failed', 'Nothing was applied.', findings);
   if (gaps.length > 0) return createAssessment('incomplete', `Not everything was applied. ${totals}`, findings);
   if (different === 0) return createAssessment('ok', totals, findings);

@@ -1,6 +1,6 @@
 import { removeSet } from '../../backupSet/write/removeSet';
 import { BackupError, isBackupError, isCancelled, toPlainError } from '../../errors';
-import type { ConnectionSettings } from '../../model';
+import type { ConnectionSettings, JsonObject } from '../../model';
 import { assertMaySnapshot, dryRunStream } from '../../nats/api/dryRun';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
@@ -65,8 +65,12 @@ export async function assertCanBackUpFirst(
 /** Returns the streams that lose messages and cannot be backed up first: memory streams before 2.15. */
 export function listUnsavableStreams(plan: ConfigurationPlan): string[] {
   if (serverRules(plan.serverVersion).supportsMemorySnapshots) return [];
-  const items = plan.items.filter(({ live, liveStream = live }) => liveStream?.['storage'] === 'memory');
-  return listLosingStreams({ ...plan, items });
+  const isInMemory = ({ live, liveStream = live }: Partial<Record<'live' | 'liveStream', JsonObject | undefined>>) =>
+    liveStream?.['storage'] === 'memory';
+  return listLosingStreams({
+    items: plan.items.filter(isInMemory),
+    deletions: (plan.deletions ?? []).filter(isInMemory),
+  });
 }
 
 /** Adds the way to proceed without a safety backup to the error that prevents one. Leaves a cancellation without advice. */

@@ -104,7 +104,7 @@ function listRecoverySteps(previous: StreamConfig, current: StreamConfig, source
 }
 
 /** Returns the step that restores a copy which neither follows an origin nor takes the subjects of its original. */
-function createStaticCopyStep(previous: StreamConfig, source: string): NextStep {
+export function createStaticCopyStep(previous: StreamConfig, source: string): NextStep {
   const { name } = previous;
   const renameTo = `${name}_restored`;
   const inputs = ['mirror', 'mirror_direct', 'sources', 'subject_transform'].filter((field) => previous[field]);

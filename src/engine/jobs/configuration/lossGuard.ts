@@ -7,7 +7,7 @@ import type { OperationContext } from '../run/operationContext';
 import { assertCanBackUpFirst, backUpLosingStreams } from './backUpLosingStreams';
 import type { Consent } from './plan/assertStillAsPlanned';
 import { listLosingStreams } from './plan/confirmations';
-import { recountMessagesAtRisk } from './plan/messagesAtRisk';
+import { readStreams, recountMessagesAtRisk } from './plan/messagesAtRisk';
 import { isSent, type ApplyRequest, type ConfigurationPlan, type PlannedConfiguration } from './plan/plan';
 
 type LossFields = Pick<AppliedChange, 'deleted' | 'savedIn' | 'unsaved'>;
@@ -37,11 +37,12 @@ export class LossGuard {
     const { settings, confirmed, backUpFirst = true } = request;
     const planned = plan.items.filter((item) => isSent(item) && confirmed.includes(item.change.stream));
     const streams = [...new Set(planned.map(({ change }) => change.stream))];
-    const recount = () => recountMessagesAtRisk(api, planned, streams, ctx.signal);
+    const recount = async () => await recountMessagesAtRisk(api, planned, await readStreams(api, streams), ctx.signal);
     let items = await recount();
     let backups = new Map<string, string>();
     if (backUpFirst) {
-      const losing = { ...plan, items: [...planned, ...items] };
+      // A deletion takes its own safety backup.
+      const losing = { ...plan, items: [...planned, ...items], deletions: [] };
       await assertCanBackUpFirst(settings, losing, ctx);
       backups = await backUpLosingStreams(request, listLosingStreams(losing), ctx);
       if (backups.size > 0) items = await recount();

@@ -1,9 +1,13 @@
+import type { ConnectionSettings } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { inParallel } from '../../util/async/inParallel';
+import { listNamesToConfirm } from '../configuration/plan/confirmations';
+import type { ConfigurationPlan } from '../configuration/plan/plan';
 import { findOperationWarnings } from '../journal/operationWarnings';
 import { describeMqttDeletion } from '../restore/plan/effects/mqttWarnings';
 import { planIntakeWarnings } from '../safety/intakeWarnings';
 import { identifyServer, type KnownServer } from '../server/knownServer';
+import { withApi } from '../server/withApi';
 import type { RemoveRequest } from './removeFromStreams';
 import { textOfWarning } from '../run/planNotes';
 
@@ -36,4 +40,22 @@ export async function planRemoval(
     return [config.name, [...unfinished, ...mqttWarnings, ...intakeWarnings.map(textOfWarning)]];
   });
   return { server: identifyServer(api, live), warnings: new Map(warnings) };
+}
+
+/** Warns of each stream that a configuration plan deletes and that cannot be stopped from receiving messages. Changes nothing. */
+export async function addRemovalWarnings(
+  settings: ConnectionSettings,
+  plan: ConfigurationPlan,
+  signal: AbortSignal,
+): Promise<ConfigurationPlan> {
+  const streams = listNamesToConfirm(plan, ['deletesStream']);
+  if (streams.length === 0) return plan;
+  const deletions = await withApi({ settings }, signal, (api) =>
+    inParallel(plan.deletions ?? [], maxConcurrentApiRequests, async (item) => {
+      if (item.liveStream === undefined || !streams.includes(item.deletion.stream)) return item;
+      const warnings = (await planIntakeWarnings(api, item.liveStream, 'delete')).map(textOfWarning);
+      return { ...item, deletion: { ...item.deletion, warnings } };
+    }),
+  );
+  return { ...plan, deletions };
 }

@@ -30,7 +30,7 @@ export interface RemoveRequest extends SafetyBackupRequest {
 }
 
 /**
- * Deletes streams, or data in them, one stream at a time. Keeps messages that arrive after the safety backup, and keeps
+ * Deletes streams, or data in them, one stream at a time. A purge keeps messages that arrive after the safety backup. Keeps
  * a stream that changes during every backup attempt. A failure in one stream does not stop the others.
  */
 export async function removeFromStreams(request: RemoveRequest, ctx: OperationContext): Promise<RemoveResult> {
@@ -153,7 +153,7 @@ async function removeWithinStream(
     if (before !== undefined && stamp !== before.stamp) {
       const text =
         `Stream ${stream} changed during its safety backup, so the backup may not contain the data to be deleted. ` +
-        `Stop the clients that publish to it or change it, then try again.`;
+        `Stop the clients that change it, then try again.`;
       throw new BackupError('changedMeanwhile', text);
     }
     throwIfAborted(ctx.signal, `Deleting from stream ${stream}`);
@@ -183,7 +183,7 @@ async function removeWithinStream(
  */
 async function readRemovalState(api: JetStreamApi, stream: string, removal: InStreamRemoval): Promise<RemovalState> {
   const info = await api.streamInfo(stream);
-  const { created, config, state } = info;
+  const { created, state } = info;
   const buildState = (...parts: unknown[]) => ({ info, stamp: stringifyJson([created, ...parts]) });
   if (removal.kind === 'messages') return buildState();
   if (removal.kind === 'consumer') {
@@ -192,8 +192,9 @@ async function readRemovalState(api: JetStreamApi, stream: string, removal: InSt
       const text = `Stream ${stream} has no consumer ${removal.consumer}.`;
       throw new BackupError('invalidOption', text, { option: 'consumer' });
     }
-    // Deleting a consumer of an interest stream also deletes the messages that only this consumer was waiting for.
-    return buildState(consumer.created, consumer.config, config.retention === 'interest' ? state.lastSeq : 0);
+    // An interest stream also drops the messages that arrive during the backup and that no other consumer needs. It would do the
+    // same if they were published after the deletion, so they are no reason to keep the consumer.
+    return buildState(consumer.created, consumer.config);
   }
   const { seq, time } = removal;
   if (seq <= state.lastSeq) {

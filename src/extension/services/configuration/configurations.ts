@@ -172,8 +172,9 @@ export class Configurations {
       const safety = { ...target, safetyFolder: backupFolder ?? target.safetyFolder };
       return applyConfiguration({ settings, confirmed, undoFolder, safety, backUpFirst }, plan, ctx);
     });
-    this.requests.request({ context, ...(result.recreated && { hasChangedMessages: true }) });
-    if (result.applied.some(({ savedIn }) => savedIn) || result.recreated) this.requests.request();
+    const hasChangedMessages = (result.recreated ?? result.deleted) !== undefined;
+    this.requests.request({ context, ...(hasChangedMessages && { hasChangedMessages }) });
+    if (hasChangedMessages || result.applied.some(({ savedIn }) => savedIn)) this.requests.request();
     return result;
   }
 

@@ -14,6 +14,24 @@ interface ConfirmationTexts {
 }
 
 export const confirmationTexts: Readonly<Record<ConfirmationKind, ConfirmationTexts>> = {
+  deletesStream: {
+    headline: (names) => t('⚠ DELETES stream {0}.', names),
+    dialog: {
+      question: (context) => t('Applying this plan will delete streams in {0}.', context),
+      button: t('Back Up and Delete…'),
+    },
+    title: (context) => t('Delete streams in {0}', context),
+    describe: (names, loss) => t('{0} will be deleted, with {1}.', names, loss),
+  },
+  deletesConsumer: {
+    headline: (names) => t('⚠ DELETES consumer {0}.', names),
+    dialog: {
+      question: (context) => t('Applying this plan will delete consumers in {0}.', context),
+      button: t('Back Up and Delete…'),
+    },
+    title: (context) => t('Delete consumers in {0}', context),
+    describe: (names, loss) => t('Consumer {0} will be deleted, with {1}.', names, loss),
+  },
   deletesMessages: {
     dialog: {
       question: (context) => t('Applying this plan will delete messages in {0}.', context),

@@ -29,7 +29,7 @@ describe('applying an edit that deletes messages', () => {
   it('prints commands that back up, apply and bring the messages back @quick', async () => {
     await fill();
     const { out: dryRun } = await run(0, 'apply', 'nats', '--dry-run', '--directory', 'backups');
-    assert.match(await plan(0), /are backed up first/);
+    assert.match(await plan(0), /safety backup of ORDERS is taken first/);
     assert.match(dryRun, /--update-streams --confirm ORDERS/);
     const applied = await runInShell(findPrintedCommand(dryRun));
     assert.doesNotMatch(applied, /cannot be brought back/);

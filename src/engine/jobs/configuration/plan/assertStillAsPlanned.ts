@@ -1,6 +1,7 @@
 import { readConfigurationFile } from '../../../backupSet/configuration/readConfigurationFile';
 import { toUserConfiguration } from '../../../config/text/canonicalJson';
 import { diffConfigurations } from '../../../config/fields/differences';
+import type { EntityName } from '../../../config/names/entityKey';
 import { BackupError, isBackupError } from '../../../errors';
 import type { JsonObject } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
@@ -8,7 +9,7 @@ import { traitsOf } from '../../../storage/address';
 import { inParallel } from '../../../util/async/inParallel';
 import { optionName } from '../../../util/userTerms';
 import { interestMoveWarning } from '../../server/interestAdvice';
-import { confirmationsOf, type ConfirmationKind } from './confirmations';
+import { confirmationsOf, type ChangeEffect } from './confirmations';
 import { isSent, type PlannedConfiguration } from './plan';
 import { countConsumerMessagesAtRisk, countMessagesAtRisk } from './messagesAtRisk';
 
@@ -88,13 +89,17 @@ async function readLiveConfig(
 }
 
 /** Returns the label of a planned stream or consumer for use in messages. */
-export function formatItemLabel({ change }: PlannedConfiguration): string {
+export function formatItemLabel({ change }: { change: EntityName }): string {
   return change.consumer === undefined
     ? `Stream ${change.stream}`
     : `Consumer ${change.consumer} of stream ${change.stream}`;
 }
 
-function assertLiveConfigUnchanged(item: PlannedConfiguration, current: JsonObject | undefined): void {
+/** @throws BackupError `changedMeanwhile` if the server's configuration is not the one that was planned with. */
+export function assertLiveConfigUnchanged(
+  item: { change: EntityName; live?: JsonObject | undefined },
+  current: JsonObject | undefined,
+): void {
   const { live } = item;
   const isUnchanged =
     current === undefined || live === undefined
@@ -115,7 +120,7 @@ async function assertFileUnchanged(item: PlannedConfiguration): Promise<void> {
   throw new BackupError('changedMeanwhile', text);
 }
 
-function confirmationRequiredError(item: PlannedConfiguration, kind: ConfirmationKind): BackupError {
+function confirmationRequiredError(item: PlannedConfiguration, kind: ChangeEffect): BackupError {
   const { stream, deletes, steps } = item.change;
   if (kind === 'deletesMessages') return unconfirmedLossError(item, deletes?.reason ?? '');
   const label = formatItemLabel(item);

@@ -1,9 +1,14 @@
 import { entityNameOf, type EntityName } from '../../../config/names/entityKey';
 import type { MessagesAtStake, PlannedChange } from '../../../results/configurationResults';
-import { isSent, type ConfigurationPlan } from './plan';
+import { isSent, listPendingDeletions, type ConfigurationPlan } from './plan';
 
-/** The effects that the user must confirm with the name of their stream, gravest first. */
-const confirmationKinds = ['deletesMessages', 'seals', 'skipsMessages', 'movesUnsafely', 'recreates'] as const;
+type PlanContents = Pick<ConfigurationPlan, 'items' | 'deletions'>;
+
+/** The effects of a creation or update that the user must confirm with the name of their stream, gravest first. */
+const changeEffects = ['deletesMessages', 'seals', 'skipsMessages', 'movesUnsafely', 'recreates'] as const;
+export type ChangeEffect = (typeof changeEffects)[number];
+
+const confirmationKinds = ['deletesStream', 'deletesConsumer', ...changeEffects] as const;
 export type ConfirmationKind = (typeof confirmationKinds)[number];
 
 /** One effect of a change that needs a confirmation. Front ends only word it. */
@@ -13,7 +18,7 @@ export interface Confirmation extends EntityName {
   deletes?: MessagesAtStake;
 }
 
-const hasEffect: Readonly<Record<ConfirmationKind, (change: PlannedChange) => boolean>> = {
+const hasEffect: Readonly<Record<ChangeEffect, (change: PlannedChange) => boolean>> = {
   deletesMessages: ({ deletes }) => deletes !== undefined,
   seals: ({ changes }) => changes.some(({ field, to }) => field === 'sealed' && to === true),
   skipsMessages: ({ skipsMessages }) => skipsMessages === true,
@@ -22,8 +27,8 @@ const hasEffect: Readonly<Record<ConfirmationKind, (change: PlannedChange) => bo
 };
 
 /** Returns the confirmations that a change needs if it is sent, gravest first. */
-export function confirmationsOf(change: PlannedChange): Confirmation[] {
-  return confirmationKinds
+export function confirmationsOf(change: PlannedChange): (Confirmation & { kind: ChangeEffect })[] {
+  return changeEffects
     .filter((kind) => hasEffect[kind](change))
     .map((kind) => ({
       kind,
@@ -33,23 +38,28 @@ export function confirmationsOf(change: PlannedChange): Confirmation[] {
 }
 
 /** Returns the confirmations that a plan needs, gravest first. */
-export function listConfirmations({ items }: Pick<ConfigurationPlan, 'items'>): Confirmation[] {
-  return items
-    .filter(isSent)
-    .flatMap(({ change }) => confirmationsOf(change))
-    .sort((a, b) => confirmationKinds.indexOf(a.kind) - confirmationKinds.indexOf(b.kind));
+export function listConfirmations(plan: PlanContents): Confirmation[] {
+  const deletions = listPendingDeletions(plan).map(({ deletion }): Confirmation => ({
+    kind: deletion.consumer === undefined ? 'deletesStream' : 'deletesConsumer',
+    ...entityNameOf(deletion),
+    ...(deletion.deletes && { deletes: deletion.deletes }),
+  }));
+  return [...deletions, ...plan.items.filter(isSent).flatMap(({ change }) => confirmationsOf(change))].sort(
+    (a, b) => confirmationKinds.indexOf(a.kind) - confirmationKinds.indexOf(b.kind),
+  );
 }
 
 /** Returns the names of the streams that need a confirmation of one of the given kinds. Default: any kind. */
 export function listNamesToConfirm(
-  plan: Pick<ConfigurationPlan, 'items'>,
+  plan: PlanContents,
   kinds: readonly ConfirmationKind[] = confirmationKinds,
 ): string[] {
   return [...new Set(listConfirmations(plan).flatMap(({ kind, stream }) => (kinds.includes(kind) ? stream : [])))];
 }
 
 /** Returns the streams that get a safety backup unless the user declines it. A recreated stream always gets its own. */
-export function listLosingStreams(plan: Pick<ConfigurationPlan, 'items'>): string[] {
+export function listLosingStreams(plan: PlanContents): string[] {
   const recreated = listNamesToConfirm(plan, ['recreates']);
-  return listNamesToConfirm(plan, ['deletesMessages']).filter((stream) => !recreated.includes(stream));
+  const updated = listNamesToConfirm(plan, ['deletesMessages']).filter((stream) => !recreated.includes(stream));
+  return [...new Set([...listNamesToConfirm(plan, ['deletesStream', 'deletesConsumer']), ...updated])];
 }

@@ -62,7 +62,9 @@ export class ConsumerStarts {
     const gap = skips ? ' That skips messages which the consumer may not have processed.' : '';
     return {
       warnings: [`${start}${gap} To continue at its position in the backup ${backup}, restore the consumer instead.`],
-      steps: [{ kind: 'restoreConsumer', stream: item.change.stream, consumer, source: backup }],
+      steps: [
+        { kind: 'restoreConsumer', stream: item.change.stream, consumer, source: backup, needsStartSequence: true },
+      ],
       ...(skips && { skipsMessages: true }),
     };
   }

@@ -1,4 +1,5 @@
 import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
+import { filtersOverlap } from '../../../config/names/subjects';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { integerField, objectField, stringField } from '../../../config/verdict/server/normalForm';
 import { findUncoveredSubjects } from '../../../config/verdict/server/subjectChecks';
@@ -15,7 +16,7 @@ import { maxBigint, minBigint } from '../../../util/bigintBounds';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { countOf, formatBytes, formatDuration, groupDigits } from '../../../util/text/format';
 import { countPassedJobs } from './countPassedJobs';
-import { differsFromLive, type PlannedConfiguration } from './plan';
+import { differsFromLive, type DeletionItem, type PlannedConfiguration } from './plan';
 import { findInterestLoss, hasLastingInterest, needsAllMessages, StreamInterest } from './streamInterest';
 
 /** Maximum number of streams queried for details concurrently. */
@@ -24,6 +25,8 @@ const maxConcurrentStreams = 4;
 const maxDeletedSequences = 100_000;
 /** Size in bytes that the server counts for an empty message with a subject of one character. */
 const minMessageBytes = { file: 31, memory: 17 };
+
+export const wholeStreamReason = 'the stream is deleted with all its messages';
 
 /**
  * Annotates each update with the messages that the server would remove immediately or later. A stream is queried only
@@ -53,22 +56,23 @@ export async function annotateMessagesAtRisk(
   return await annotateInterestLosses(api, counted, streams, signal);
 }
 
+/** Reads the current state of streams for a recount. Omits those that do not respond, so that they keep their planned counts. */
+export async function readStreams(api: JetStreamApi, names: readonly string[]): Promise<Map<string, StreamInfo>> {
+  const found = await inParallel(names, maxConcurrentStreams, (name) => api.findStream(name).catch(skipUnlessCanceled));
+  return new Map(found.flatMap((info) => (info ? [[info.config.name, info]] : [])));
+}
+
 /**
- * Counts the messages that the updates of the given streams remove again, because a plan may be minutes old. A stream that
- * does not respond keeps its planned counts.
+ * Counts the messages that the updates of the `current` streams remove again, because a plan may be minutes old.
  *
  * @throws BackupError `cancelled`
  */
 export async function recountMessagesAtRisk(
   api: JetStreamApi,
   items: readonly PlannedConfiguration[],
-  streams: readonly string[],
+  current: ReadonlyMap<string, StreamInfo>,
   signal: AbortSignal,
 ): Promise<PlannedConfiguration[]> {
-  const found = await inParallel(streams, maxConcurrentStreams, (name) =>
-    api.findStream(name).catch(skipUnlessCanceled),
-  );
-  const current = new Map(found.flatMap((info) => (info ? [[info.config.name, info]] : [])));
   const uncounted = items.map((item) => {
     const { deletes, ...change } = item.change;
     return deletes && current.has(change.stream) ? { ...item, change } : item;
@@ -148,6 +152,38 @@ export async function countConsumerMessagesAtRisk(
     const interest = interestCache.get(config.name) ?? StreamInterest.read(api, info, throwIfCanceled);
     interestCache.set(config.name, interest);
     return await (await interest).applyLoss(consumer, loss);
+  });
+}
+
+/**
+ * Counts the messages that the deletion of a stream removes, or that of its consumer. Only an interest stream loses any with a consumer.
+ *
+ * @param interestCache Interest data already read, by stream. Deletions evaluated with it are treated as done.
+ * @throws BackupError `cancelled`
+ */
+export async function countMessagesOfDeletion(
+  api: JetStreamApi,
+  info: StreamInfo,
+  { deletion: { consumer }, live = {} }: DeletionItem,
+  signal: AbortSignal,
+  interestCache = new Map<string, Promise<StreamInterest>>(),
+): Promise<MessagesAtStake | undefined> {
+  const { config, state } = info;
+  if (state.messages === 0) return undefined;
+  if (consumer === undefined) return { messages: state.messages, exact: true, reason: wholeStreamReason };
+  if (config.retention !== 'interest') return undefined;
+  const throwIfCanceled = () => throwIfAborted(signal, `Counting messages in stream ${config.name}`);
+  const filters = effectiveFiltersOf(live);
+  return await countOrAssumeAll(state.messages, async () => {
+    const interest = interestCache.get(config.name) ?? StreamInterest.read(api, info, throwIfCanceled);
+    interestCache.set(config.name, interest);
+    return await (
+      await interest
+    ).applyLoss(consumer, {
+      losesSubject: (subject) => filtersOverlap(filters, [subject]),
+      remainingFilters: [],
+      reason: 'an interest stream keeps only the messages that another consumer needs',
+    });
   });
 }
 

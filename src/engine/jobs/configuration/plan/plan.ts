@@ -4,7 +4,8 @@ import type { KnownBackups } from '../../../catalog/queries/findConsumerBackups'
 import type { ServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { PlainError } from '../../../errors';
 import type { ConnectionSettings, ConsumerConfig, StreamConfig } from '../../../model';
-import type { PlannedChange, RestoreConfigurationResult } from '../../../results/configurationResults';
+import type { PlannedChange, PlannedDeletion, RestoreConfigurationResult } from '../../../results/configurationResults';
+import type { StreamSelection } from '../../../util/streamSelection';
 import type { KnownServer } from '../../server/knownServer';
 import type { ConfigurationSourceRequest } from '../read/readSource';
 import type { OutgoingConfiguration } from './sendingOrder';
@@ -28,6 +29,10 @@ export interface ConfigurationRequest extends ConfigurationSourceRequest {
   backups?: KnownBackups;
   /** Absolute path of the folder with the records of unfinished operations. Default: only the server is checked for them. */
   safetyFolder?: string | undefined;
+  /** Streams and consumers without a file to delete, as `STREAM` or `STREAM/CONSUMER`. Default: none. */
+  delete?: readonly string[] | undefined;
+  /** The patterns from which `streams` was selected. Only a stream that they match can be in `delete`. Default: `streams`. */
+  selection?: StreamSelection;
 }
 
 /** The inputs needed to apply a plan, other than the plan itself. */
@@ -56,6 +61,15 @@ export interface PlannedConfiguration {
   wanted: StreamConfig | ConsumerConfig;
   /** The server whose defaults were applied. The same defaults are used to check its response. */
   server: ServerDefaults;
+}
+
+/** A deletion in a plan, with the inputs that it was planned from. */
+export interface DeletionItem {
+  deletion: PlannedDeletion;
+  /** Current configuration on the server. Undefined if the stream or consumer does not exist. */
+  live?: StreamConfig | ConsumerConfig | undefined;
+  /** Current configuration of the stream, or of the consumer's stream. */
+  liveStream?: StreamConfig | undefined;
 }
 
 /** A backup or configuration path that a plan was created from, with the streams requested from it. */
@@ -96,6 +110,8 @@ export interface ConfigurationPlan extends Pick<RestoreConfigurationResult, 'pro
   items: PlannedConfiguration[];
   /** The items that the plan would have with the opposite value of `updateStreams`. */
   switched: PlannedConfiguration[];
+  /** The requested deletions. Absent if there are none. */
+  deletions?: DeletionItem[];
   /** Summary of the server validation, including why any of it was skipped. */
   asked: ValidationSummary;
 }
@@ -124,6 +140,16 @@ export function differsFromLive({ change }: PlannedConfiguration): boolean {
 /** Returns whether applying the plan sends an item to the server. */
 export function isSent({ change }: PlannedConfiguration): boolean {
   return change.action === 'create' || change.action === 'update';
+}
+
+/** Returns the deletions that applying a plan carries out. */
+export function listPendingDeletions({ deletions = [] }: Pick<ConfigurationPlan, 'deletions'>): DeletionItem[] {
+  return deletions.filter(({ deletion }) => deletion.action === 'delete');
+}
+
+/** Returns the number of creations, updates and deletions that applying a plan carries out. */
+export function countChanges(plan: ConfigurationPlan): number {
+  return plan.items.filter(isSent).length + listPendingDeletions(plan).length;
 }
 
 export function toOutgoingConfiguration({

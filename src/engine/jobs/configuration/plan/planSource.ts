@@ -7,7 +7,7 @@ import { selectBackup, type Catalog } from '../../../catalog/catalog';
 import type { KnownBackups } from '../../../catalog/queries/findConsumerBackups';
 import { isSameValue } from '../../../config/fields/differences';
 import { withoutNullFields } from '../../../config/fields/withoutNullFields';
-import { entityNameOf, type EntityName } from '../../../config/names/entityKey';
+import { entityKey, entityNameOf, type EntityName } from '../../../config/names/entityKey';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { toNormalForm } from '../../../config/verdict/server/normalForm';
 import { BackupError, skipUnlessCanceled } from '../../../errors';
@@ -31,10 +31,12 @@ import {
   type ConfigurationRequest,
   type PlannedConfiguration,
 } from './plan';
-import { createRejectedItem, type PlannedServer } from './planner';
+import { createRejectedItem, Planner, type PlannedServer } from './planner';
 import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
-import { readPlanAccount } from './readPlanAccount';
+import { planWithDeletions } from './planWithDeletions';
+import { readPlanAccount, type PlanAccount } from './readPlanAccount';
 import type { CheckRecreation } from './recreations';
+import { readRequestedDeletions } from './requestedDeletions';
 
 /**
  * Compares a source's configurations with the server and plans the changes needed to apply them. Changes nothing.
@@ -52,16 +54,24 @@ export async function planConfiguration(
   const source = await readConfigurationSource(request, ctx);
   assertNotServerOwned(source.serverOwned, request);
   const selected = selectConfigurations(source.configurations, request);
+  const isFolder = isWholeFolder(source, request);
+  const retired = readRequestedDeletions(request, source, isFolder);
   const watch = await ServerWatch.connect(request, signal);
   try {
     const api = await JetStreamApi.open(watch.connection);
     const [account, listing] = await Promise.all([tryReadAccount(api), api.listStreams()]);
     await api.detectLeaderVersions(listing.streams);
-    const isFolder = isWholeFolder(source, request);
-    const live = await readPlanAccount(api, listing, selected, request, ctx, isFolder);
-    const onlyOnServer = isFolder ? listOnlyOnServer(live, source, request) : [];
-    const createServer = async (): Promise<PlannedServer> => ({
-      ...(await buildPlannedServer(api, live.assigned, account)),
+    const live = await readPlanAccount(
+      api,
+      listing,
+      [...selected, ...retired.map(toPlaceholder)],
+      request,
+      ctx,
+      isFolder,
+    );
+    const onlyOnServer = isFolder ? listOnlyOnServer(live, source, request, retired) : [];
+    const createServer = async ({ assigned }: PlanAccount): Promise<PlannedServer> => ({
+      ...(await buildPlannedServer(api, assigned, account)),
       recreation: checkRecreation && (request.recreate ? 'planned' : 'offered'),
     });
     const placed = request.keepsPlacement
@@ -72,8 +82,23 @@ export async function planConfiguration(
       ? placed.map((each) => keepIrreversibleFields(each, live, request.recreate === true))
       : placed;
     const options = { ...request, checkRecreation, invalidFile: findInvalidStreamFile(source, request) };
-    const planned = await planWithAndWithoutUpdates(api, live, createServer, desired, options, signal);
-    const absent = planMissingStreams(source.configurations, request);
+    const absent = planMissingStreams([...source.configurations, ...retired], request);
+    const planners = {
+      draft: async (state: PlanAccount) =>
+        await new Planner(state, await createServer(state)).planAll(desired, request.updateStreams, signal),
+      plan: async (state: PlanAccount) => {
+        const planned = await planWithAndWithoutUpdates(
+          api,
+          state,
+          () => createServer(state),
+          desired,
+          options,
+          signal,
+        );
+        return { ...planned, items: [...planned.items, ...absent], switched: [...planned.switched, ...absent] };
+      },
+    };
+    const planned = await planWithDeletions(api, live, retired, planners, signal);
     const sources = await Promise.all(
       sourceSelectionsOf(request).map(async ({ source, ...requested }) => ({
         ...(await identifySource(source)),
@@ -84,7 +109,6 @@ export async function planConfiguration(
     const starts = new ConsumerStarts(api, live.streams, sources, backups, signal);
     const annotate = async (items: readonly PlannedConfiguration[]) => [
       ...(await warnOfEmptyStreams(await starts.annotate(items), sources, backups, signal)),
-      ...absent,
     ];
     return {
       context: request.settings.context,
@@ -95,6 +119,7 @@ export async function planConfiguration(
       updateStreams: request.updateStreams,
       items: await annotate(planned.items),
       switched: await annotate(planned.switched),
+      ...(retired.length > 0 && { deletions: planned.deletions }),
       asked: planned.asked,
       problems: toSourceProblems(source),
       ...(source.warnings && { warnings: source.warnings }),
@@ -118,11 +143,22 @@ function isUndoFolder(path: string): boolean {
   return basename(dirname(path)) === undoFolderName;
 }
 
-function listOnlyOnServer(live: LiveAccount, source: ConfigurationSource, request: ConfigurationRequest): EntityName[] {
+function listOnlyOnServer(
+  live: LiveAccount,
+  source: ConfigurationSource,
+  request: ConfigurationRequest,
+  retired: readonly EntityName[],
+): EntityName[] {
   const requested = new Set(requestedStreams(request) ?? live.streams.keys());
+  const deleted = new Set(retired.map(entityKey));
   return findOnlyOnServer(live, source, request)
-    .filter(({ stream }) => requested.has(stream))
+    .filter((each) => requested.has(each.stream) && !deleted.has(each.stream) && !deleted.has(entityKey(each)))
     .map(entityNameOf);
+}
+
+/** Returns a configuration that has the plan read the stream of a deletion and its consumers. */
+function toPlaceholder({ stream, consumer = '' }: EntityName): SourceConfiguration {
+  return { kind: 'consumer', stream, consumer, config: {}, file: '', form: 'change' };
 }
 
 /** Gives a configuration the replicas and placement that it has on the server. Returns it unchanged if they are equal. */
@@ -205,10 +241,7 @@ function selectConfigurations(all: SourceConfiguration[], request: Configuration
 }
 
 /** Returns a rejected item for each requested stream that is not in the source. */
-function planMissingStreams(
-  all: readonly SourceConfiguration[],
-  request: ConfigurationRequest,
-): PlannedConfiguration[] {
+function planMissingStreams(all: readonly EntityName[], request: ConfigurationRequest): PlannedConfiguration[] {
   const handled = new Set(all.map(({ stream }) => stream));
   return sourceSelectionsOf(request).flatMap(({ source, streams }) => {
     const absent = [...new Set(streams)].filter((stream) => !handled.has(stream));

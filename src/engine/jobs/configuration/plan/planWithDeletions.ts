@@ -1,0 +1,114 @@
+import { entityKey, type EntityName } from '../../../config/names/entityKey';
+import type { StreamInfo } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { countMessagesOfDeletion } from './messagesAtRisk';
+import { isSent, listPendingDeletions, type DeletionItem, type PlannedConfiguration } from './plan';
+import type { PlanAccount } from './readPlanAccount';
+import { findDeletionItem } from './requestedDeletions';
+import type { StreamInterest } from './streamInterest';
+
+/** The two ways to plan a source's configurations against a state of the account. */
+interface Planners<Planned> {
+  /** Uses only local rules, and sends no request. */
+  draft(account: PlanAccount): Promise<PlannedConfiguration[]>;
+  plan(account: PlanAccount): Promise<Planned>;
+}
+
+/**
+ * Plans configurations together with the named deletions. A deletion comes last, unless a change would be rejected while its stream or
+ * consumer exists. If any change is rejected nevertheless, nothing is deleted.
+ *
+ * @throws BackupError as {@link findDeletionItem}
+ */
+export async function planWithDeletions<Planned extends { items: PlannedConfiguration[] }>(
+  api: JetStreamApi,
+  account: PlanAccount,
+  names: readonly EntityName[],
+  planners: Planners<Planned>,
+  signal: AbortSignal,
+): Promise<Planned & { deletions: DeletionItem[] }> {
+  const found = names.map((name) => findDeletionItem(name, account));
+  const first = await findObstacles(account, listPendingDeletions({ deletions: found }), planners);
+  const planned = await planners.plan(withoutItems(account, first));
+  if (planned.items.some(({ change }) => change.action === 'refused')) {
+    const deletions = found.map((item) =>
+      item.live === undefined ? item : { ...item, deletion: { ...item.deletion, action: 'refused' as const } },
+    );
+    return { ...(first.length === 0 ? planned : await planners.plan(account)), deletions };
+  }
+  const ordered = found.map((item) =>
+    first.includes(item) ? { ...item, deletion: { ...item.deletion, isFirst: true as const } } : item,
+  );
+  return { ...planned, deletions: await annotateDeletions(api, ordered, planned.items, account.streams, signal) };
+}
+
+/**
+ * Annotates each deletion with the messages that it removes. Evaluates them sequentially, because two consumers can share messages.
+ *
+ * @param streams The streams whose deletions are counted, by name.
+ */
+export async function annotateDeletions(
+  api: JetStreamApi,
+  deletions: readonly DeletionItem[],
+  items: readonly PlannedConfiguration[],
+  streams: ReadonlyMap<string, StreamInfo>,
+  signal: AbortSignal,
+): Promise<DeletionItem[]> {
+  const changed = new Map(items.filter(isSent).map((item) => [entityKey(item.change), item]));
+  const changedStreams = new Set([...changed.values()].map(({ change }) => change.stream));
+  const interestCache = new Map<string, Promise<StreamInterest>>();
+  const annotated: DeletionItem[] = [];
+  for (const item of deletions) {
+    const { deletes: planned, ...deletion } = item.deletion;
+    const info = deletion.action === 'delete' ? streams.get(deletion.stream) : undefined;
+    // A consumer is deleted after its stream has got a new retention.
+    const config = { ...info?.config, ...changed.get(deletion.stream)?.wanted, name: deletion.stream };
+    const counted = info
+      ? await countMessagesOfDeletion(api, { ...info, config }, item, signal, interestCache)
+      : planned;
+    // A consumer that the plan creates or widens may keep the messages.
+    const deletes = counted && { ...counted, exact: counted.exact && !changedStreams.has(deletion.stream) };
+    annotated.push({ ...item, deletion: { ...deletion, ...(deletes && { deletes }) } });
+  }
+  return annotated;
+}
+
+/** Returns the fewest deletions without which more changes would be rejected. */
+async function findObstacles(
+  account: PlanAccount,
+  deletions: readonly DeletionItem[],
+  planners: Pick<Planners<unknown>, 'draft'>,
+): Promise<DeletionItem[]> {
+  const countRejections = async (deleted: readonly DeletionItem[]) =>
+    (await planners.draft(withoutItems(account, deleted))).filter(
+      ({ change: { action, changes } }) =>
+        action === 'refused' || changes.some(({ verdict }) => verdict === 'probablyRefused'),
+    ).length;
+  // An interest stream would drop the messages of a consumer before its successor exists.
+  let obstacles = deletions.filter(
+    ({ deletion, liveStream }) => deletion.consumer === undefined || liveStream?.retention !== 'interest',
+  );
+  if (obstacles.length === 0) return [];
+  const fewest = await countRejections(obstacles);
+  if ((await countRejections([])) <= fewest) return [];
+  for (const candidate of obstacles) {
+    const others = obstacles.filter((each) => each !== candidate);
+    if ((await countRejections(others)) <= fewest) obstacles = others;
+  }
+  return obstacles;
+}
+
+function withoutItems(account: PlanAccount, items: readonly DeletionItem[]): PlanAccount {
+  if (items.length === 0) return account;
+  const deleted = new Set(items.map(({ deletion }) => entityKey(deletion)));
+  const consumers = [...account.consumers].map(
+    ([stream, all]) =>
+      [stream, new Map([...all].filter(([consumer]) => !deleted.has(entityKey({ stream, consumer }))))] as const,
+  );
+  return {
+    ...account,
+    streams: new Map([...account.streams].filter(([stream]) => !deleted.has(stream))),
+    consumers: new Map(consumers),
+    assigned: account.assigned.filter(({ config }) => !deleted.has(config.name)),
+  };
+}

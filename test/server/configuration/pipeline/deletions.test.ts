@@ -1,0 +1,251 @@
+import assert from 'node:assert/strict';
+import { existsSync, rmSync } from 'node:fs';
+import { AckPolicy, type JetStreamManager } from 'nats';
+import type { RestoreConfigurationResult } from '../../../../src/engine';
+import { answerOnTerminal } from '../../../support/cli/answerOnTerminal';
+import { findPrintedCommand, listPrintedCommands, useToolWithServer } from '../../../support/cli/useConfigurationTool';
+import { newestV1Version, newestVersion } from '../../../support/servers/tools';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+const orders = { name: 'ORDERS', subjects: ['orders.*'] };
+const other = { name: 'OTHER', subjects: ['other'] };
+const consumer = (name: string, fields: object = {}) => ({
+  stream_name: 'ORDERS',
+  durable_name: name,
+  ack_policy: 'explicit',
+  ...fields,
+});
+
+/** Provides a server with the files of ORDERS, its consumer `old` and OTHER. Call this inside a `describe`. */
+function useRetirement(version: string) {
+  const tool = useToolWithServer(version);
+  const manage = <T>(body: (jsm: JetStreamManager) => Promise<T>) => withClient(tool.url(), (_, jsm) => body(jsm));
+  const remove = (...files: string[]) => files.forEach((file) => rmSync(tool.folder('nats', file)));
+  return {
+    ...tool,
+    manage,
+    remove,
+    async setUp(streamFields: object = {}) {
+      tool.write({ 'orders.json': { ...orders, ...streamFields }, 'old.json': consumer('old'), 'other.json': other });
+      await tool.apply(0);
+      await withClient(tool.url(), async (nc) => {
+        for (let id = 0; id < 20; id += 1) await nc.jetstream().publish('orders.new', `${id}`);
+      });
+    },
+    /** Applies the folder with one confirmed deletion. */
+    retire: (exitCode: number, name: string, ...args: string[]) =>
+      tool.apply(exitCode, '--delete', name, '--confirm', 'ORDERS', '--directory', 'backups', ...args),
+    listStreams: () => manage((jsm) => jsm.streams.names().next()),
+    listConsumers: () => manage(async (jsm) => (await jsm.consumers.list('ORDERS').next()).map(({ name }) => name)),
+    count: (stream = 'ORDERS') => manage(async (jsm) => (await jsm.streams.info(stream)).state.messages),
+    async runPrintedCommands(output: string) {
+      for (const command of listPrintedCommands(output)) await tool.runInShell(`${command} --yes --confirm ORDERS`);
+    },
+  };
+}
+
+for (const version of [newestV1Version, newestVersion]) {
+  describe(`apply --delete on nats-server ${version}${version === newestVersion ? '' : ' @full'}`, () => {
+    const tool = useRetirement(version);
+    const { setUp, write, remove, retire, run, count, listStreams, listConsumers, runPrintedCommands } = tool;
+
+    it('ends the drift of a consumer without a file, and succeeds again @quick', async () => {
+      await setUp();
+      remove('old.json');
+      await run(5, 'drift', 'nats');
+      assert.match(await retire(0, 'ORDERS/old'), /Deleted consumer old of ORDERS\. Its safety backup is/);
+      await run(0, 'drift', 'nats');
+      assert.match(await tool.apply(0, '--delete', 'ORDERS/old'), /already deleted: consumer old of ORDERS/);
+    });
+
+    it('deletes a stream, and prints the command that brings it back @quick', async () => {
+      await setUp();
+      remove('old.json', 'orders.json');
+      const output = await retire(0, 'ORDERS');
+      assert.match(output, /Deleted stream ORDERS, with 20 messages/);
+      assert.deepEqual(await listStreams(), ['OTHER']);
+      await runPrintedCommands(output);
+      assert.deepEqual([await count(), await listConsumers()], [20, ['old']]);
+    });
+
+    it('prints the commands that bring back a consumer of an interest stream and its messages', async () => {
+      await setUp({ retention: 'interest' });
+      remove('old.json');
+      const output = await retire(0, 'ORDERS/old');
+      assert.match(output, /Deletes 20 messages[^]*Deleted consumer old of ORDERS, with 20 messages/);
+      assert.equal(await count(), 0);
+      await runPrintedCommands(output);
+      assert.equal((await tool.manage((jsm) => jsm.consumers.info('ORDERS', 'old'))).num_pending, 20);
+    });
+
+    it('creates the successor in an interest stream first, so that it keeps the messages @quick', async () => {
+      await setUp({ retention: 'interest' });
+      remove('old.json');
+      write({ 'new.json': consumer('new') });
+      assert.match(await retire(0, 'ORDERS/old'), /Deleted consumer old of ORDERS\. /);
+      assert.deepEqual([await count(), await listConsumers()], [20, ['new']]);
+    });
+
+    it('deletes the consumer of an interest stream whose publisher keeps running @quick', async () => {
+      await setUp({ retention: 'interest' });
+      remove('old.json');
+      await withClient(tool.url(), async (nc) => {
+        const done = new AbortController();
+        const publishing = (async () => {
+          while (!done.signal.aborted) await nc.jetstream().publish('orders.new');
+        })();
+        await retire(0, 'ORDERS/old').finally(() => done.abort());
+        await publishing;
+      });
+      assert.deepEqual(await listConsumers(), []);
+    });
+
+    for (const [need, fields] of Object.entries({
+      'its subjects in a work queue': { retention: 'workqueue' },
+      'its place below max_consumers': { max_consumers: 1 },
+    })) {
+      it(`deletes a consumer first if its successor needs ${need} @quick`, async () => {
+        await setUp(fields);
+        remove('old.json');
+        write({ 'new.json': consumer('new') });
+        assert.match(await retire(0, 'ORDERS/old'), /It is deleted first/);
+        assert.deepEqual([await count(), await listConsumers()], [20, ['new']]);
+      });
+    }
+
+    it('deletes a stream first if its successor needs its subjects, and prints the restore of a copy', async () => {
+      await setUp();
+      remove('old.json', 'orders.json');
+      write({ 'sales.json': { ...orders, name: 'SALES' } });
+      const output = await retire(0, 'ORDERS');
+      assert.deepEqual(await listStreams(), ['OTHER', 'SALES']);
+      await runPrintedCommands(output);
+      assert.equal(await count('ORDERS_restored'), 20);
+    });
+  });
+}
+
+describe('the guards of apply --delete', () => {
+  const tool = useRetirement(newestVersion);
+  const { setUp, write, remove, retire, run, count, listStreams, listConsumers } = tool;
+
+  it('keeps what is not named, and needs a confirmation for what is @quick', async () => {
+    await setUp();
+    remove('old.json', 'other.json');
+    const { log } = await run(2, 'apply', 'nats', '--delete', 'ORDERS/old', '--yes', '--directory', 'backups');
+    assert.match(log, /deletes consumers of 1 stream\. To proceed, add --confirm ORDERS/);
+    const dryRun = await tool.plan(2, '--delete', 'ORDERS/old', '--check', '--directory', 'backups');
+    assert.deepEqual(await listConsumers(), ['old']);
+    await tool.runInShell(findPrintedCommand(dryRun));
+    assert.deepEqual([await listStreams(), await listConsumers()], [['ORDERS', 'OTHER'], []]);
+  });
+
+  it('prints a command without updates after a dry run without them', async () => {
+    await setUp();
+    remove('old.json');
+    const { out } = await run(0, 'apply', 'nats', '--delete', 'ORDERS/old', '--dry-run', '--directory', 'backups');
+    assert.doesNotMatch(findPrintedCommand(out), /--update-streams/);
+  });
+
+  it('refuses an item that may have a file, is excluded or is not durable, and changes nothing @quick', async () => {
+    await setUp();
+    await tool.manage((jsm) =>
+      jsm.consumers.add('ORDERS', { name: 'pod', ack_policy: AckPolicy.None, inactive_threshold: 600e9 }),
+    );
+    write({ 'added.json': { name: 'ADDED' } });
+    const assertRefused = async (reason: RegExp, source: string, name: string, ...args: string[]) => {
+      const approval = ['--yes', '--confirm', 'ORDERS', '--directory', 'backups'];
+      assert.match((await run(2, 'apply', source, '--delete', name, ...approval, ...args)).log, reason);
+    };
+    await assertRefused(/old\.json still needs it/, 'nats', 'ORDERS/old');
+    remove('orders.json');
+    await assertRefused(/old\.json still needs it/, 'nats', 'ORDERS');
+    remove('old.json');
+    await assertRefused(/not a whole configuration folder/, 'nats/other.json', 'ORDERS');
+    await assertRefused(/pattern of --exclude-consumer/, 'nats', 'ORDERS/old', '--exclude-consumer', 'o*');
+    await assertRefused(/selection of streams omits ORDERS/, 'nats', 'ORDERS', '--exclude', 'ORD*');
+    await assertRefused(/the server manages it/, 'nats', 'ORDERS/pod');
+    await assertRefused(/the server manages it/, 'nats', '$MQTT_sess');
+    await assertRefused(/must be STREAM or STREAM\/CONSUMER/, 'nats', 'ORDERS/');
+    await assertRefused(/is invalid/, 'nats', 'ORDERS/*');
+    write({ 'broken.json': '{ "name": "ORDERS", "subjects": [' });
+    await assertRefused(/broken\.json cannot be read/, 'nats', 'ORDERS');
+    assert.deepEqual(
+      [await listStreams(), await listConsumers()],
+      [
+        ['ORDERS', 'OTHER'],
+        ['old', 'pod'],
+      ],
+    );
+  });
+
+  it('deletes a stream that --stream names although it has no file', async () => {
+    await setUp();
+    remove('old.json', 'orders.json');
+    await retire(0, 'ORDERS', '--stream', 'ORDERS');
+    assert.deepEqual(await listStreams(), ['OTHER']);
+  });
+
+  it('deletes nothing if the plan rejects another change @quick', async () => {
+    await setUp({ retention: 'workqueue' });
+    remove('old.json');
+    write({ 'new.json': consumer('new'), 'other.json': { ...other, max_age: 1 } });
+    assert.match(await retire(3, 'ORDERS/old'), /Did not delete consumer old of ORDERS, because another change/);
+    assert.deepEqual(await listConsumers(), ['old']);
+  });
+
+  it('deletes nothing if another change fails when it is sent @quick', async () => {
+    await setUp();
+    remove('old.json');
+    write({ 'huge.json': { name: 'HUGE', max_bytes: 2 ** 52 } });
+    assert.match(await retire(3, 'ORDERS/old'), /Did not delete consumer old of ORDERS, because another change/);
+    assert.deepEqual(await listConsumers(), ['old']);
+  });
+
+  it('does not make room for a successor in an interest stream, which would drop its messages', async () => {
+    await setUp({ retention: 'interest', max_consumers: 1 });
+    remove('old.json');
+    write({ 'new.json': consumer('new') });
+    await retire(3, 'ORDERS/old');
+    assert.deepEqual([await count(), await listConsumers()], [20, ['old']]);
+  });
+
+  it('changes nothing without a folder for the safety backup, and prints a command that needs none @quick', async () => {
+    await setUp();
+    remove('old.json', 'orders.json');
+    rmSync(tool.folder('jetstream-backups'), { recursive: true, force: true });
+    const { log } = await run(2, 'apply', 'nats', '--delete', 'ORDERS', '--yes', '--confirm', 'ORDERS');
+    assert.deepEqual(await listStreams(), ['ORDERS', 'OTHER']);
+    assert.match(
+      await tool.runInShell(findPrintedCommand(log)),
+      /Deleted stream ORDERS, with 20 messages\. That cannot be undone/,
+    );
+    assert.deepEqual([await listStreams(), existsSync(tool.folder('backups'))], [['OTHER'], false]);
+  });
+
+  it('asks for the name of the stream on a terminal', async function () {
+    if (process.platform !== 'linux') this.skip();
+    await setUp();
+    remove('old.json');
+    const args = ['apply', 'nats', '--delete', 'ORDERS/old', '--directory', 'backups'];
+    const { screen } = await answerOnTerminal(tool, args, { '[y/N]': 'y', 'Type its name': 'ORDERS' });
+    assert.match(screen, /Stream ORDERS will lose its consumer old[^]*1 deleted/);
+  });
+
+  it('reports the plan and the outcome as JSON', async () => {
+    await setUp();
+    remove('old.json', 'orders.json');
+    const names = ['ORDERS', 'ORDERS/old', 'GONE'].flatMap((name) => ['--delete', name]);
+    const args = ['apply', 'nats', ...names, '--yes', '--confirm', 'ORDERS', '--directory', 'backups'];
+    const {
+      deletions = [],
+      deleted = [],
+      onlyOnServer,
+    } = (await tool.runWithJson<RestoreConfigurationResult>(0, ...args)).result;
+    assert.deepEqual(
+      deletions.map(({ stream, action }) => `${action} ${stream}`),
+      ['delete ORDERS', 'absent GONE'],
+    );
+    assert.deepEqual([deleted.map((each) => each.deleted?.messages), onlyOnServer], [[20], undefined]);
+  });
+});
