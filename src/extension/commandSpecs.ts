@@ -105,6 +105,7 @@ const specs = {
   applyPlanCreations: { group: 'plan', effect: 'writes', selection: 'required' },
   cancelPlan: { group: 'plan', effect: 'local', selection: 'required' },
   showPlanDifferences: { group: 'plan', effect: 'local', selection: 'required' },
+  planDeletions: { group: 'plan', effect: 'local', selection: 'required' },
   planRecreation: { group: 'plan', effect: 'local', selection: 'required' },
   togglePlanUpdates: { group: 'plan', effect: 'local', selection: 'required' },
   undoPlan: { group: 'plan', effect: 'destroys', selection: 'required' },

@@ -123,6 +123,8 @@ export interface AppliedDeletion {
   steps?: NextStep[];
   /** Reasons why a message that arrived just before the deletion may be lost. */
   warnings: string[];
+  /** Present if the deletion was not attempted, because another change was not applied. */
+  isWithheld?: true;
   /** Present if it was not deleted, or if that is unknown. */
   error?: PlainError;
 }

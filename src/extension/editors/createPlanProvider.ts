@@ -2,6 +2,8 @@ import { workspace } from 'vscode';
 import {
   canUndo,
   collectSteps,
+  countChanges,
+  isSent,
   listConfirmations,
   type ConfigurationPlan,
   type PlanAction,
@@ -16,6 +18,7 @@ import { createCommandTarget } from '../ui/commandTarget';
 import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
 import { toStepButtons } from '../ui/stepButtons';
+import { formatUndoTitle } from '../ui/texts/formatUndoTitle';
 import type { PageButton } from './page/pageLine';
 import type { PageProvider } from './page/pageTexts';
 import { renderPlan } from './planText';
@@ -42,22 +45,20 @@ export function createPlanProvider(pages: PlanPages): PageProvider {
 /** Builds the buttons that apply, cancel or undo a plan. */
 function buildDecisionButtons(page: PlanPage): PageButton[] {
   const { plan, state, result } = page;
-  if (state === 'applied' && result !== undefined && canUndo(result)) {
-    const hasCreations = result.applied.some(({ action }) => action === 'create');
-    return [createButton(page, hasCreations ? t('Undo Updates') : t('Undo'), 'undoPlan')];
-  }
+  if (state === 'applied' && result !== undefined && canUndo(result))
+    return [createButton(page, formatUndoTitle(result), 'undoPlan')];
   if (state !== 'open') return [];
   const updates = listChanges(plan, 'update');
   const changes = [...listChanges(plan, 'create'), ...updates];
   const apply: PageButton = {
-    ...createButton(page, t('Apply ({0})', changes.length), 'applyPlan'),
+    ...createButton(page, t('Apply ({0})', countChanges(plan)), 'applyPlan'),
     isPrimary: true,
     // The effects that need a typed name have their own, stricter confirmation.
     ...(listConfirmations(plan).some(({ kind }) => kind !== 'recreates') ? {} : buildClickConfirmation(page, changes)),
   };
   const canRecreate = plan.items.some(({ change }) => change.recreation === 'offered');
   return [
-    ...(changes.length > 0 ? [apply] : []),
+    ...(hasChanges(page) ? [apply] : []),
     ...(canRecreate ? [createButton(page, t('Recreate…'), 'planRecreation')] : []),
     createButton(page, t('Cancel'), 'cancelPlan'),
   ];
@@ -85,19 +86,27 @@ function buildClickConfirmation(
 /** Builds the buttons that change what the plan shows. */
 function buildReviewButtons(page: PlanPage): PageButton[] {
   const { plan, state } = page;
-  const canToggle = state === 'open' && listChanges(plan, 'update', 'differs').length > 0;
+  const canToggle = state === 'open' && !plan.deletions && listChanges(plan, 'update', 'differs').length > 0;
   const toggleTitle = plan.updateStreams ? t('Skip Updates') : t('Include Updates');
   return [
     ...(canToggle ? [createButton(page, toggleTitle, 'togglePlanUpdates')] : []),
-    ...(hasChanges(page) ? [createButton(page, t('Diff'), 'showPlanDifferences')] : []),
+    ...(plan.items.some(isSent) ? [createButton(page, t('Diff'), 'showPlanDifferences')] : []),
   ];
 }
 
-/** Builds the buttons for the first steps that the plan's warnings and problems advise. */
-function buildAdviceButtons({ plan, state }: PlanPage): PageButton[] {
+/** Builds the buttons for the first steps that the plan advises, or that bring back the streams and consumers that it has deleted. */
+function buildAdviceButtons(page: PlanPage): PageButton[] {
+  const { plan, state, result } = page;
+  const toButtons = (holders: Parameters<typeof collectSteps>[0]) =>
+    toStepButtons(collectSteps(holders).slice(0, maxAdviceButtons), plan.context);
+  if (state === 'applied') return toButtons(result?.deleted ?? []);
   if (state !== 'open') return [];
-  const steps = collectSteps([...listChanges(plan, 'create'), ...plan.problems, ...(plan.warnings ?? [])]);
-  return toStepButtons(steps.slice(0, maxAdviceButtons), plan.context);
+  return [
+    ...toButtons([...listChanges(plan, 'create'), ...plan.problems, ...(plan.warnings ?? [])]),
+    ...((plan.onlyOnServer ?? plan.deletions)
+      ? [createButton(page, t('Delete Items Without Files…'), 'planDeletions')]
+      : []),
+  ];
 }
 
 function createButton({ uri }: PlanPage, title: string, commandName: CommandNameIn<'plan'>): PageButton {

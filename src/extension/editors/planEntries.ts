@@ -24,12 +24,16 @@ export type PlanSection =
   | 'updated'
   | 'create'
   | 'created'
+  | 'delete'
+  | 'deleted'
+  | 'absent'
   | 'notSent'
   | 'differs'
   | 'unchanged';
 
 export interface PlanEntry {
   part: PlanSection;
+  /** For a deletion, a change without fields. */
   change: PlannedChange;
   /** The error, if applying the change failed. */
   error?: PlainError;
@@ -94,9 +98,9 @@ const streamChoiceNotes: Readonly<Record<StreamChoice, string>> = {
 
 function renderEntryDetails({ part, change, error, deleted, differences }: PlanEntry): PageLine[] {
   const { warnings, changes, streamChosenBy } = change;
-  const deletes = part === 'updated' ? deleted : change.deletes;
+  const deletes = part === 'updated' || part === 'deleted' ? deleted : change.deletes;
   const explanation = error ?? change.error;
-  const deletionStyle = part === 'update' || part === 'updated' ? 'error' : 'warning';
+  const deletionStyle = ['update', 'updated', 'delete', 'deleted'].includes(part) ? 'error' : 'warning';
   return [
     ...(streamChosenBy === undefined ? [] : [styled('detail', `      ${streamChoiceNotes[streamChosenBy]}`)]),
     ...(part === 'update' && change.recreation
@@ -126,8 +130,8 @@ function measureFieldColumn(rows: readonly { field: string }[]): number {
 function describeDeletion(part: PlanSection, { messages, exact, reason }: MessagesAtStake): string {
   const count = countOf(messages, 'message');
   const countText = exact ? count : t('up to {0}', count);
-  if (part === 'update') return t('DELETES {0}: {1}', countText, reason);
-  if (part !== 'updated') return t('Would delete {0}: {1}', countText, reason);
+  if (part === 'update' || part === 'delete') return t('DELETES {0}: {1}', countText, reason);
+  if (part !== 'updated' && part !== 'deleted') return t('Would delete {0}: {1}', countText, reason);
   return exact ? t('Deleted {0}: {1}', countText, reason) : t('Deletes {0}: {1}', countText, reason);
 }
 

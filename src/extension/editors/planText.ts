@@ -2,6 +2,7 @@ import {
   confirmationsOf,
   createsEmptyStream,
   describeKnownServer,
+  listConfirmations,
   type PlannedChange,
   type RestoreConfigurationResult,
 } from '../../engine';
@@ -13,6 +14,7 @@ import { describeSources } from '../ui/texts/describeSource';
 import { countOf, formatFirstNames, formatItemName, joinWithAnd } from '../ui/format';
 import { t } from '../ui/l10n';
 import { sumLossesByStream } from '../ui/texts/sumLossesByStream';
+import { buildDeletionEntries } from './buildDeletionEntries';
 import { arrangeButtons, escapeLine, styled, type LineStyle, type PageButton, type PageLine } from './page/pageLine';
 import { renderPlanEntries, type PlanEntry, type PlanSection } from './planEntries';
 
@@ -27,6 +29,8 @@ interface SectionLabels {
 const sectionLabels: Readonly<Record<PlanSection, SectionLabels>> = {
   failed: { title: t('Failed'), countLabel: t('failed') },
   refused: { title: t('Rejected by the server: not sent'), countLabel: t('rejected') },
+  delete: { title: t('Delete'), countLabel: t('to delete') },
+  deleted: { title: t('Deleted'), countLabel: t('deleted') },
   update: { title: t('Update'), countLabel: t('to update') },
   updated: { title: t('Updated'), countLabel: t('updated') },
   create: { title: t('Create'), countLabel: t('to create') },
@@ -36,14 +40,15 @@ const sectionLabels: Readonly<Record<PlanSection, SectionLabels>> = {
     title: t('Skipped because updates are off'),
     countLabel: t('different but skipped'),
   },
+  absent: { title: t('Already deleted'), countLabel: t('already deleted') },
   unchanged: { title: t('Unchanged, with remarks'), countLabel: t('unchanged') },
 };
 
 const sectionOrder = Object.keys(sectionLabels) as PlanSection[];
 /** Order of the counts in the summary sentence: changes that are applied come before those that are not. */
 const summaryOrder: readonly PlanSection[] = [
-  ...(['created', 'create', 'updated', 'update', 'failed', 'refused'] as const),
-  ...(['notSent', 'differs', 'unchanged'] as const),
+  ...(['created', 'create', 'updated', 'update', 'deleted', 'delete', 'failed', 'refused'] as const),
+  ...(['notSent', 'differs', 'absent', 'unchanged'] as const),
 ];
 
 /**
@@ -61,7 +66,7 @@ export function renderPlan(
 ): PageLine[] {
   const page = withoutEarlierAttempt(shown);
   const { plan, result } = page;
-  const entries = buildPlanEntries(page);
+  const entries = [...buildPlanEntries(page), ...buildDeletionEntries(page)];
   const unchanged = entries.filter(needsNoRemark).map(({ change }) => formatItemName(change));
   const notes = [
     ...(unchanged.length === 0 ? [] : [t('Unchanged: {0}.', formatFirstNames(unchanged, 3))]),
@@ -80,7 +85,7 @@ export function renderPlan(
       : t('From an edit of {0}', plan.changed.join(', ')),
     '',
     styled(selectSummaryStyle(page, entries), describePlanState(page, entries)),
-    ...renderDeletionWarning(page, entries).map((text) => styled('error', text)),
+    ...renderDeletionWarning(page).map((text) => styled('error', text)),
     ...renderPlanWarning(page),
     ...(result?.saved === undefined
       ? []
@@ -165,7 +170,7 @@ function describePlanState({ state, result }: PlanPage, entries: readonly PlanEn
     case 'cancelled':
       return result === undefined ? t('Canceled. Nothing was sent.') : t('Canceled. Nothing was changed.');
     case 'applied':
-      return result?.applied.length === 0
+      return result?.applied.length === 0 && !entries.some(({ part }) => part === 'deleted')
         ? t('Not applied: {0}.', formatCounts(entries))
         : t('Applied: {0}.', formatCounts(entries));
   }
@@ -184,12 +189,10 @@ function formatCounts(entries: readonly PlanEntry[]): string {
  * Renders the warnings about the effects that need a confirmation, which come first because they cannot be undone. They are also shown
  * after a failed attempt that can be retried.
  */
-function renderDeletionWarning({ state }: PlanPage, entries: readonly PlanEntry[]): string[] {
-  if (state === 'cancelled') return [];
-  const pending = entries.flatMap(({ part, change }) =>
-    ['create', 'update'].includes(state === 'open' ? change.action : part) ? confirmationsOf(change) : [],
-  );
-  const lossesByStream = sumLossesByStream(pending);
+function renderDeletionWarning({ state, plan }: PlanPage): string[] {
+  if (state === 'cancelled' || state === 'applied') return [];
+  const pending = listConfirmations(plan);
+  const lossesByStream = sumLossesByStream(pending.filter(({ kind }) => kind !== 'deletesStream'));
   const effects = [...groupBy(pending, ({ kind }) => kind)].flatMap(
     ([kind, all]) => confirmationTexts[kind].headline?.(formatFirstNames(all.map(formatItemName), 5)) ?? [],
   );
@@ -210,10 +213,10 @@ function renderSafetyBackups(
   entries: readonly PlanEntry[],
   toRelativePath: (path: string) => string,
 ): PageLine[] {
-  const saved = [...(result?.applied ?? []), ...(result?.recreated ?? [])];
+  const saved = [...(result?.applied ?? []), ...(result?.recreated ?? []), ...(result?.deleted ?? [])];
   const backups = new Map(saved.flatMap(({ stream, savedIn }) => (savedIn ? [[stream, savedIn]] : [])));
   const lines = [
-    ...[...backups].map(([stream, path]) => t('The messages of {0} are saved in {1}.', stream, toRelativePath(path))),
+    ...[...backups].map(([stream, path]) => t('The safety backup of {0} is in {1}.', stream, toRelativePath(path))),
     ...(result?.applied ?? []).flatMap(({ stream, unsaved }) =>
       unsaved === undefined
         ? []

@@ -32,6 +32,34 @@ describe('the configuration file commands', () => {
       ...options,
     });
 
+  it('back up a stream before a change deletes from it, unless "backupFirst" is false @quick', async () => {
+    const source = mkdtempSync(join(tmpdir(), 'retired-'));
+    writeFileSync(join(source, 'kept.json'), JSON.stringify({ name: 'KEPT' }));
+    await withClient(server.url, async (nc, jsm) => {
+      await jsm.streams.add({ name: 'RETIRED' });
+      for (let count = 0; count < 3; count += 1) await nc.jetstream().publish('RETIRED');
+    });
+    const lower = async (limit: number, options: object = {}) => {
+      const request = {
+        context: 'files',
+        streams: 'RETIRED',
+        change: { max_msgs: limit },
+        confirm: 'RETIRED',
+        ...options,
+      };
+      const { applied } = await commands.executeCommand<RestoreConfigurationResult>('jetstream.changeStreams', request);
+      return [applied[0]?.deleted?.messages, applied[0]?.savedIn !== undefined];
+    };
+    assert.deepEqual(await lower(2), [1, true]);
+    assert.deepEqual(await lower(1, { backupFirst: false }), [1, false]);
+
+    await assert.rejects(restore({ source, delete: 'RETIRED' }) as Promise<unknown>, { code: 'confirmationRequired' });
+    const { deleted = [] } = await restore({ source, delete: 'RETIRED', confirm: 'RETIRED' });
+    assert.ok(existsSync(join(deleted[0]?.savedIn ?? '', 'manifest.json')));
+    await deleteStream(server.url, 'KEPT');
+    rmSync(source, { recursive: true });
+  });
+
   it('recreate missing streams from the files, and update existing streams only if "updateStreams" is true @quick', async () => {
     const { directory, written } = await backUp();
     assert.equal(written.length, 5);

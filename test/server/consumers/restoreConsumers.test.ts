@@ -390,7 +390,9 @@ eachServerTiered('restoring consumers', (server, version) => {
       createContext(),
     );
     assert.deepEqual(items.at(-1)?.change.warnings, [expected]);
-    assert.deepEqual(items.at(-1)?.change.steps, [{ kind: 'restoreConsumer', stream, consumer: 'worker', source }]);
+    assert.deepEqual(items.at(-1)?.change.steps, [
+      { kind: 'restoreConsumer', stream, consumer: 'worker', source, needsStartSequence: true },
+    ]);
     const update = await planRestore(
       restoreRequest(plainSettings(url), source, { existing: 'update' }),
       createContext(),

@@ -149,5 +149,10 @@ function listRecoverySteps(
 
 function toWithheldDeletion({ deletion }: DeletionItem): AppliedDeletion {
   const text = `Did not delete ${describeName(deletion)}, because another change was not applied.`;
-  return { ...entityNameOf(deletion), warnings: [], error: toPlainError(new BackupError('notSupported', text)) };
+  return {
+    ...entityNameOf(deletion),
+    warnings: [],
+    isWithheld: true,
+    error: toPlainError(new BackupError('notSupported', text)),
+  };
 }

@@ -5,6 +5,7 @@ import {
   BackupError,
   canUndo,
   isSent,
+  listNamesToConfirm,
   withUpdateStreams,
   type ConfigurationPlan,
   type RestoreConfigurationResult,
@@ -24,16 +25,21 @@ import { createStepActions, type NotificationAction } from '../../ui/notify';
 import { pickOne } from '../../ui/questions/ask';
 import { chooseFolder } from '../../ui/questions/dialogs';
 import { describeOnlyOnServer } from '../../ui/texts/describeOnlyOnServer';
+import { formatUndoTitle } from '../../ui/texts/formatUndoTitle';
 import { describeSources } from '../../ui/texts/describeSource';
 import { offerToRecordStreams, withConsumerStreams } from '../configurationFiles/withConsumerStreams';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { emptySelection, type Selection } from '../options/selection';
+import { chooseDeletions } from './chooseDeletions';
 import { confirmEffects } from './confirmEffects';
 import type { FilePurpose, FileRequests, FileScope } from './fileRequests';
 import { PlanRefresher } from './planRefresher';
 
 /** Prompts the user while configuration files are applied to a server, and reports the result. */
 export class ConfigurationPrompts {
+  /** The files and the target of each plan that has any. */
+  private readonly scopes = new WeakMap<PlanPage, FileScope>();
+
   constructor(
     private readonly services: Pick<
       Services,
@@ -80,6 +86,7 @@ export class ConfigurationPrompts {
       const result = await this.showAndApplyPlan(
         plan.items.some(isSent) ? plan : withUpdateStreams(plan, true),
         refresher,
+        request,
       );
       if (result === undefined) return undefined;
       await this.services.comparisons.closeAppliedDiffs(request, result);
@@ -129,6 +136,19 @@ export class ConfigurationPrompts {
     });
   }
 
+  /** Replaces a plan with one that also deletes the streams and consumers without a file that the user selects. */
+  async planDeletions(page: PlanPage): Promise<void> {
+    const scope = this.scopes.get(page);
+    if (scope !== undefined && page.state === 'open') await this.reviewDeletions(scope, page.plan);
+  }
+
+  private async reviewDeletions(scope: FileScope, plan: ConfigurationPlan): Promise<void> {
+    const names = await chooseDeletions(plan);
+    const recreate = listNamesToConfirm(plan, ['recreates']).length > 0;
+    if (names !== undefined)
+      await this.review({ ...scope, recreate, delete: names }, scope.keepsPlacement ? 'promote' : 'apply');
+  }
+
   /** Offers to save the changed streams in the target's own files, which would otherwise revert the change. */
   private offerToUpdateFiles({ context, source }: FileScope, { applied }: RestoreConfigurationResult): void {
     const folders = this.services.configurationFolders.of(context).filter((folder) => existsSync(folder));
@@ -143,10 +163,11 @@ export class ConfigurationPrompts {
   private async showAndApplyPlan(
     plan: ConfigurationPlan,
     refresher: PlanRefresher,
+    scope?: FileScope,
   ): Promise<RestoreConfigurationResult | undefined> {
     const { context } = plan;
     const source = describePlanSource(plan);
-    const hasRemarks = plan.problems.length > 0 || plan.warnings !== undefined;
+    const hasRemarks = plan.problems.length > 0 || (plan.warnings ?? plan.deletions) !== undefined;
     if (!hasRemarks && plan.items.every(({ change }) => change.action === 'unchanged' && change.changes.length === 0)) {
       const count = countOf(plan.items.length, 'configuration');
       if (plan.items.length > 0)
@@ -155,6 +176,9 @@ export class ConfigurationPrompts {
             t('Nothing to apply: {0} already matches {2} ({1}).', context, count, source),
             ...describeOnlyOnServer(plan),
           ].join(' '),
+          ...(scope && plan.onlyOnServer
+            ? [{ title: t('Delete…'), run: () => this.reviewDeletions(scope, plan) }]
+            : []),
         );
       else
         this.services.notifier.warn(
@@ -164,6 +188,7 @@ export class ConfigurationPrompts {
     }
     const warning = await this.services.fileContexts.findPlanWarning(plan);
     const { page, decision } = await this.services.plans.open(plan, warning);
+    if (scope !== undefined) this.scopes.set(page, scope);
     refresher.follow(page);
     let currentDecision = await decision;
     while (currentDecision !== 'cancel') {
@@ -259,7 +284,7 @@ export class ConfigurationPrompts {
 
   private reportResult(context: string, result: RestoreConfigurationResult, page: PlanPage): void {
     const actions: NotificationAction[] = [
-      ...createStepActions(result.failed, context),
+      ...createStepActions([...result.failed, ...(result.deleted ?? [])], context),
       ...(canUndo(result) ? [{ title: formatUndoTitle(result), run: () => this.undo(page) }] : []),
       ...(tabsOf(page.uri).some(({ isActive }) => isActive)
         ? []
@@ -269,9 +294,9 @@ export class ConfigurationPrompts {
   }
 }
 
-/** A failed recreation applies nothing, but may have paused, rolled back or deleted its stream. */
-function mayHaveChangedServer({ applied, recreated }: RestoreConfigurationResult): boolean {
-  return applied.length > 0 || recreated !== undefined;
+/** A failed recreation or deletion applies nothing, but may have paused, rolled back or deleted its stream. */
+function mayHaveChangedServer({ applied, recreated, deleted = [] }: RestoreConfigurationResult): boolean {
+  return applied.length > 0 || recreated !== undefined || deleted.some(({ isWithheld }) => !isWithheld);
 }
 
 /** Returns whether nothing was changed and the same plan would fail again, for example because it now deletes messages. */
@@ -299,14 +324,10 @@ function describePlanSource({ sources, changed }: ConfigurationPlan): string {
   return describeSources(sources, (path) => workspace.asRelativePath(path));
 }
 
-/** Returns the title of the undo action. Undo never deletes anything, so created streams and consumers are kept. */
-function formatUndoTitle({ applied }: RestoreConfigurationResult): string {
-  return applied.some(({ action }) => action === 'create') ? t('Undo Updates') : t('Undo');
-}
-
 /** Summarizes what was created and updated, which fields the server stored differently, and the causes of failures. */
 function summarizeAppliedPlan(context: string, result: RestoreConfigurationResult): Summary {
   const { applied, recreated = [] } = result;
+  const deleted = (result.deleted ?? []).filter(({ error }) => error === undefined).length;
   const unfinished = recreated.flatMap(({ stream, error }) => (error === undefined ? [] : stream));
   const created = applied.filter(({ action }) => action === 'create').length;
   const updated = applied.length - created;
@@ -314,12 +335,14 @@ function summarizeAppliedPlan(context: string, result: RestoreConfigurationResul
   const countTexts = [
     created > 0 ? t('{0} created', created) : '',
     updated > 0 ? t('{0} updated', updated) : '',
+    deleted > 0 ? t('{0} deleted', deleted) : '',
     skipped > 0 ? t('{0} left different because updates are off', skipped) : '',
   ];
   return summarizeJudgement(
     assessApply(result),
     unfinished.length > 0 && t('The recreation of {0} in {1} failed.', formatFirstNames(unfinished, 3), context),
     !mayHaveChangedServer(result) && t('Nothing was changed in {0}.', context),
-    applied.length > 0 && t('Configuration of {0}: {1}.', context, countTexts.filter((part) => part !== '').join(', ')),
+    applied.length + deleted > 0 &&
+      t('Configuration of {0}: {1}.', context, countTexts.filter((part) => part !== '').join(', ')),
   );
 }

@@ -59,12 +59,12 @@ async function showEffects(
 ): Promise<boolean | undefined> {
   const losing = listLosingStreams(plan);
   // A recreated stream always gets a safety backup, so its messages need no choice.
-  const shown = effects.filter(({ kind, stream, deletes }) =>
-    deletes ? losing.includes(stream) : confirmationTexts[kind].dialog,
+  const shown = effects.filter(({ kind, stream }) =>
+    kind === 'deletesMessages' ? losing.includes(stream) : confirmationTexts[kind].dialog,
   );
   const dialog = shown[0] && confirmationTexts[shown[0].kind].dialog;
   if (dialog === undefined) return true;
-  const backupNote = backupObstacle ?? t('Without a backup, the deleted messages cannot be brought back.');
+  const backupNote = backupObstacle ?? t('Without a backup, the deletion cannot be undone.');
   const detail = [
     ...(warning === undefined ? [] : [escapeInvisible(warning), '']),
     t('From {0}:', source),
@@ -86,7 +86,8 @@ function describeEffects(effects: readonly Confirmation[]): string[] {
   return [...groupBy(effects, ({ kind }) => kind)].map(([kind, all]) => {
     // Messages belong to the stream, even if the change of a consumer deletes them.
     const names = [...new Set(all.map((each) => (kind === 'deletesMessages' ? each.stream : formatItemName(each))))];
-    const loss = describeLoss(sumLosses(sumLossesByStream(all)));
+    const losses = sumLossesByStream(all);
+    const loss = losses.length === 0 ? '' : describeLoss(sumLosses(losses));
     return escapeInvisible(confirmationTexts[kind].describe(formatFirstNames(names, 3), loss));
   });
 }

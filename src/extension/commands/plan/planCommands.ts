@@ -19,6 +19,7 @@ export function createPlanCommands(
   return {
     applyPlan: createPageCommand((page) => pages.decide(page, 'apply')),
     applyPlanCreations: createPageCommand((page) => pages.applyCreations(page)),
+    planDeletions: createPageCommand((page) => prompts.planDeletions(page)),
     planRecreation: createPageCommand((page) => pages.decide(page, 'recreate')),
     cancelPlan: createPageCommand((page) => pages.decide(page, 'cancel')),
     showPlanDifferences: createPageCommand((page) => pages.showWithDiffs(page)),

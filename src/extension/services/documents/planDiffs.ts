@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import { commands, window, type Tab, type Uri } from 'vscode';
 import {
   configurationFileName,
+  countChanges,
   formatConfiguration,
   isSent,
   type ConfigurationPlan,
@@ -49,9 +50,9 @@ export function haveSameDiffs(one: ConfigurationPlan, other: ConfigurationPlan):
   return keyOf(one) === keyOf(other);
 }
 
-/** Returns whether the plan sends anything. */
+/** Returns whether the plan creates, updates or deletes anything. */
 export function hasChanges({ plan }: ShownPlan): boolean {
-  return plan.items.some(isSent);
+  return countChanges(plan) > 0;
 }
 
 /** The right side is not the file itself, which can be edited after the plan has read it. */

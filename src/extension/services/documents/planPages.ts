@@ -135,9 +135,9 @@ export class PlanPages implements Disposable {
     this.setState(page, page.state);
   }
 
-  /** Turns updates to existing streams on or off for this plan only. */
+  /** Turns updates to existing streams on or off for this plan only. The order of its deletions would depend on that choice. */
   async setUpdateStreams(page: PlanPage, updateStreams: boolean): Promise<void> {
-    if (page.state !== 'open') return;
+    if (page.state !== 'open' || page.plan.deletions) return;
     page.plan = withUpdateStreams(page.plan, updateStreams);
     delete page.result;
     this.setState(page, 'open');
@@ -149,7 +149,7 @@ export class PlanPages implements Disposable {
     const showing = this.setUpdateStreams(page, false);
     const { plan } = page;
     await showing;
-    if (page.plan === plan) this.decide(page, 'apply');
+    if (page.plan === plan && !plan.deletions) this.decide(page, 'apply');
   }
 
   /**

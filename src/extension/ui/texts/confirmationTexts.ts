@@ -1,7 +1,7 @@
 import { interestMoveWarning, type ConfirmationKind } from '../../../engine';
 import { t } from '../l10n';
 
-/** The wording of an effect that needs a confirmation. `names` lists its streams or consumers, and `loss` counts its messages. */
+/** The wording of an effect that needs a confirmation. `names` lists its streams or consumers, and `loss` counts its messages or is empty. */
 interface ConfirmationTexts {
   /** The warning at the top of a plan. Absent if the plan has its own. */
   headline?: (names: string) => string;
@@ -21,7 +21,8 @@ export const confirmationTexts: Readonly<Record<ConfirmationKind, ConfirmationTe
       button: t('Back Up and Delete…'),
     },
     title: (context) => t('Delete streams in {0}', context),
-    describe: (names, loss) => t('{0} will be deleted, with {1}.', names, loss),
+    describe: (names, loss) =>
+      loss ? t('{0} will be deleted, with {1}.', names, loss) : t('{0} will be deleted.', names),
   },
   deletesConsumer: {
     headline: (names) => t('⚠ DELETES consumer {0}.', names),
@@ -30,7 +31,8 @@ export const confirmationTexts: Readonly<Record<ConfirmationKind, ConfirmationTe
       button: t('Back Up and Delete…'),
     },
     title: (context) => t('Delete consumers in {0}', context),
-    describe: (names, loss) => t('Consumer {0} will be deleted, with {1}.', names, loss),
+    describe: (names, loss) =>
+      loss ? t('Consumer {0} will be deleted, with {1}.', names, loss) : t('Consumer {0} will be deleted.', names),
   },
   deletesMessages: {
     dialog: {
@@ -53,7 +55,7 @@ export const confirmationTexts: Readonly<Record<ConfirmationKind, ConfirmationTe
       button: t('Skip Messages…'),
     },
     title: (context) => t('Create consumers that skip messages in {0}', context),
-    describe: (names) => t('{0} will skip messages. Restoring the backed-up position would deliver them.', names),
+    describe: (names) => t('Consumer {0} will skip messages. Restoring the backed-up position would deliver them.', names),
   },
   movesUnsafely: {
     headline: (names) => t('⚠ CAN LOSE messages by moving {0}.', names),

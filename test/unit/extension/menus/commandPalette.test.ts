@@ -47,7 +47,7 @@ describe('the Command Palette', () => {
       .flat()
       .flatMap(({ command, group }) => (group?.startsWith('inline') ? [] : (command ?? [])))
       .map((command) => command.split('.')[1]);
-    const planButtons = ['applyPlanCreations', 'planRecreation', 'togglePlanUpdates', 'undoPlan'];
+    const planButtons = ['applyPlanCreations', 'planDeletions', 'planRecreation', 'togglePlanUpdates', 'undoPlan'];
     const rowClicks = ['showMoreEntries'];
     // Without options, this is Restore Lost Streams.
     const apiAliases = ['repair'];
