@@ -120,7 +120,7 @@ describe('the confirmation of a plan', () => {
   it('deletes a stream without a file from the notification of a folder that has nothing else to apply', async () => {
     await createOrders();
     await withClient(url, (_, jsm) => jsm.streams.add({ name: 'KEPT' }));
-    await applyFiles({ 'kept.json': { name: 'KEPT' } });
+    await applyFiles({ 'kept.json': { name: 'KEPT', subjects: ['KEPT'] } });
     await vscode.clickNotification(/Nothing to apply/, 'Delete…');
     await vscode.pickMany(['ORDERS']);
     await locatePageButton(vscode, 'Apply (1)').click();

@@ -34,7 +34,7 @@ describe('the configuration file commands', () => {
 
   it('back up a stream before a change deletes from it, unless "backupFirst" is false @quick', async () => {
     const source = mkdtempSync(join(tmpdir(), 'retired-'));
-    writeFileSync(join(source, 'kept.json'), JSON.stringify({ name: 'KEPT' }));
+    writeFileSync(join(source, 'kept.json'), JSON.stringify({ name: 'KEPT', subjects: ['kept'] }));
     await withClient(server.url, async (nc, jsm) => {
       await jsm.streams.add({ name: 'RETIRED' });
       for (let count = 0; count < 3; count += 1) await nc.jetstream().publish('RETIRED');

@@ -259,6 +259,11 @@ describe('the shell examples of the task pages', () => {
       exitCodes: [5],
     },
     'Apply a change': { check: () => assertOrders(400) },
+    'Delete a stream or consumer': {
+      prepare: () =>
+        withClient(prod.url, async (_, jsm) => void (await jsm.consumers.add('ORDERS', { durable_name: 'audit' }))),
+      check: () => withClient(prod.url, (_, jsm) => assert.rejects(jsm.consumers.info('ORDERS', 'audit'), /not found/)),
+    },
     'Undo a change': { check: () => publishOrders(501, 501).then(() => assertOrders(401)) },
     // Troubleshoot
     'Read the whole error': { exitCodes: [1] },

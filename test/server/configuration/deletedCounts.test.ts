@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { assessApply } from '../../../src/engine/jobs/configuration/assessConfiguration';
 import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
 import { recountPlan } from '../../../src/engine/jobs/configuration/recountPlan';
-import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import type { StreamConfig } from '../../../src/engine/model';
 import { useTempDir } from '../../support/disk/tempDir';
 import { useConfigurationRuns } from '../../support/engine/configurationRun';
@@ -31,7 +31,7 @@ eachServerTiered('the count of deleted messages', (server) => {
   async function apply(plan: ConfigurationPlan, stream: string) {
     const safety = { safetyFolder: temp('safety'), parallel: 1, toolVersion: '0.0.0' };
     const request = { settings: settings(), confirmed: [stream], undoFolder: temp('undo'), safety };
-    return (await finishRun((ctx: OperationContext) => applyConfiguration(request, plan, ctx))).result;
+    return (await finishRun((ctx) => applyConfiguration(request, plan, ctx))).result;
   }
 
   it('includes the messages that arrive after the plan, in the confirmation and in the result @quick', async () => {
@@ -65,6 +65,13 @@ eachServerTiered('the count of deleted messages', (server) => {
     const plan = await planAfter(15, { name: 'PURGED', max_msgs: 10 });
     await withClient(server().url, (_, jsm) => jsm.streams.purge('PURGED'));
     assert.doesNotMatch(assessApply(await apply(plan, 'PURGED')).details.join('\n'), /delete/i);
+  });
+
+  it('is zero if the safety backup cannot be written, and the error has the step without one @quick', async () => {
+    const plan = await planAfter(15, { name: 'UNSAVED', max_msgs: 10 });
+    writeFileSync(temp('safety'), 'a file in place of the folder');
+    await assert.rejects(apply(plan, 'UNSAVED'), { option: 'backupFirst', steps: [{ kind: 'repeatWithoutBackup' }] });
+    assert.equal(await countMessages('UNSAVED'), 15);
   });
 
   it('names the deleted messages that arrived after the safety backup', async () => {

@@ -55,7 +55,8 @@ export const confirmationTexts: Readonly<Record<ConfirmationKind, ConfirmationTe
       button: t('Skip Messages…'),
     },
     title: (context) => t('Create consumers that skip messages in {0}', context),
-    describe: (names) => t('Consumer {0} will skip messages. Restoring the backed-up position would deliver them.', names),
+    describe: (names) =>
+      t('Consumer {0} will skip messages. Restoring the backed-up position would deliver them.', names),
   },
   movesUnsafely: {
     headline: (names) => t('⚠ CAN LOSE messages by moving {0}.', names),

@@ -1,9 +1,18 @@
 import assert from 'node:assert/strict';
 import { existsSync, rmSync } from 'node:fs';
-import { AckPolicy, type JetStreamManager } from 'nats';
+import { AckPolicy, type JetStreamManager, type NatsConnection } from 'nats';
 import type { RestoreConfigurationResult } from '../../../../src/engine';
+import { applyConfiguration, planConfiguration } from '../../../../src/engine/jobs/recreate/configurationOperations';
 import { answerOnTerminal } from '../../../support/cli/answerOnTerminal';
-import { findPrintedCommand, listPrintedCommands, useToolWithServer } from '../../../support/cli/useConfigurationTool';
+import {
+  findPrintedCommand,
+  listPrintedCommands,
+  useConfigurationTool,
+  useToolWithServer,
+} from '../../../support/cli/useConfigurationTool';
+import { finishRun, plainSettings } from '../../../support/engine/engineRun';
+import { eventually } from '../../../support/eventually';
+import { eachCluster } from '../../../support/servers/cluster';
 import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
@@ -15,6 +24,18 @@ const consumer = (name: string, fields: object = {}) => ({
   ack_policy: 'explicit',
   ...fields,
 });
+
+/** Runs `work` while a client publishes to ORDERS, and returns the number of acknowledged messages. */
+async function whilePublishing(nc: NatsConnection, work: () => Promise<unknown>): Promise<number> {
+  const done = new AbortController();
+  const publish = async () => {
+    let count = 0;
+    for (; !done.signal.aborted; count += 1) await nc.jetstream().publish('orders.new');
+    return count;
+  };
+  const [count] = await Promise.all([publish(), work().finally(() => done.abort())]);
+  return count;
+}
 
 /** Provides a server with the files of ORDERS, its consumer `old` and OTHER. Call this inside a `describe`. */
 function useRetirement(version: string) {
@@ -89,14 +110,7 @@ for (const version of [newestV1Version, newestVersion]) {
     it('deletes the consumer of an interest stream whose publisher keeps running @quick', async () => {
       await setUp({ retention: 'interest' });
       remove('old.json');
-      await withClient(tool.url(), async (nc) => {
-        const done = new AbortController();
-        const publishing = (async () => {
-          while (!done.signal.aborted) await nc.jetstream().publish('orders.new');
-        })();
-        await retire(0, 'ORDERS/old').finally(() => done.abort());
-        await publishing;
-      });
+      await withClient(tool.url(), (nc) => whilePublishing(nc, () => retire(0, 'ORDERS/old')));
       assert.deepEqual(await listConsumers(), []);
     });
 
@@ -152,7 +166,7 @@ describe('the guards of apply --delete', () => {
     await tool.manage((jsm) =>
       jsm.consumers.add('ORDERS', { name: 'pod', ack_policy: AckPolicy.None, inactive_threshold: 600e9 }),
     );
-    write({ 'added.json': { name: 'ADDED' } });
+    write({ 'added.json': { name: 'ADDED', subjects: ['added'] } });
     const assertRefused = async (reason: RegExp, source: string, name: string, ...args: string[]) => {
       const approval = ['--yes', '--confirm', 'ORDERS', '--directory', 'backups'];
       assert.match((await run(2, 'apply', source, '--delete', name, ...approval, ...args)).log, reason);
@@ -247,5 +261,43 @@ describe('the guards of apply --delete', () => {
       ['delete ORDERS', 'absent GONE'],
     );
     assert.deepEqual([deleted.map((each) => each.deleted?.messages), onlyOnServer], [[20], undefined]);
+  });
+});
+
+describe('a planned deletion', () => {
+  const tool = useRetirement(newestVersion);
+
+  it('keeps a consumer that another client has changed since the plan @quick', async () => {
+    await tool.setUp();
+    tool.remove('old.json');
+    const settings = plainSettings(tool.url());
+    const request = { settings, source: tool.folder('nats'), updateStreams: true, delete: ['ORDERS/old'] };
+    const { result: plan } = await finishRun((ctx) => planConfiguration(request, ctx));
+    await tool.manage((jsm) => jsm.consumers.update('ORDERS', 'old', { description: 'in use again' }));
+    const safety = { safetyFolder: tool.folder('safety'), parallel: 1, toolVersion: '0.0.0' };
+    const applyRequest = { settings, safety, confirmed: ['ORDERS'], undoFolder: tool.folder('undo') };
+    const { result } = await finishRun((ctx) => applyConfiguration(applyRequest, plan, ctx));
+    assert.deepEqual([result.deleted?.[0]?.error?.code, await tool.listConsumers()], ['changedMeanwhile', ['old']]);
+  });
+});
+
+eachCluster('apply in a cluster', (cluster) => {
+  const { select, folder, write, apply } = useConfigurationTool();
+  const confirmation = ['--confirm', 'ORDERS', '--directory', 'backups'];
+
+  it('loses no message of a running publisher when it renames the consumer of an interest stream, and counts a lower limit', async () => {
+    select(cluster().url);
+    const stream = { ...orders, retention: 'interest', num_replicas: 3 };
+    write({ 'orders.json': stream, 'old.json': consumer('old') });
+    await apply(0);
+    rmSync(folder('nats', 'old.json'));
+    write({ 'new.json': consumer('new') });
+    await withClient(cluster().url, async (nc, jsm) => {
+      const published = await whilePublishing(nc, () => apply(0, '--delete', 'ORDERS/old', ...confirmation));
+      await eventually(async () => assert.equal((await jsm.consumers.info('ORDERS', 'new')).num_pending, published));
+      write({ 'orders.json': { ...stream, max_msgs: 1 } });
+      const count = (published - 1).toLocaleString('en-US');
+      assert.match(await apply(0, ...confirmation), new RegExp(`Deleted ${count} messages from ORDERS`));
+    });
   });
 });

@@ -44,7 +44,10 @@ describe('the safety backup before an update that deletes messages', () => {
   async function lowerLimit(fields: object = {}): Promise<void> {
     await withClient(server.url, (_, jsm) => jsm.streams.add({ ...orders, ...fields }));
     await publish();
-    write({ 'orders.json': { ...orders, ...fields, max_msgs: 5 }, 'added.json': { name: 'ADDED' } });
+    write({
+      'orders.json': { ...orders, ...fields, max_msgs: 5 },
+      'added.json': { name: 'ADDED', subjects: ['added'] },
+    });
   }
 
   it('is taken by default @quick', async () => {
