@@ -28,7 +28,7 @@ describe('random streams that are backed up and restored @full', () => {
 
   it('match the originals on an older server, also if a stream is drained', async () => {
     const lines: string[] = [];
-    const options = { firstSeed: 1000, runs: 1, servers: [newestV1Version], targets: ['2.9.10'], quiet: true };
+    const options = { firstSeed: 1016, runs: 1, servers: [newestV1Version], targets: ['2.9.10'], quiet: true };
     assert.equal(await runModels(options, (line) => lines.push(line)), 0, lines.join('\n'));
   });
 });

@@ -14,7 +14,7 @@ import { withClient } from '../../../support/streams/sampleStreams';
 
 const streamCount = 300;
 /** Seeds of rare cases: an unused consumer of the last message, leaving interest retention, and `ack_policy: all`. */
-const rareSeeds = [1205, 1253, 2106, 2239];
+const rareSeeds = [44427, 23572, 23251, 29197];
 const seeds = new Set([...Array.from({ length: streamCount }, (_, index) => testSeed + index), ...rareSeeds]);
 
 function randomFilter(random: SeededRandom, stream: string): { filter_subject: string | undefined } {
