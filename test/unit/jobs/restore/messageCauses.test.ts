@@ -28,6 +28,7 @@ interface ExplainOptions {
   expiring?: number;
   above?: number;
   bytes?: number;
+  newerMissingCount?: number;
   discardNewKeepsAll?: boolean;
   /** Consumers that the archive and the restored stream both have. */
   saved?: ConsumerSnapshot[];
@@ -36,13 +37,13 @@ interface ExplainOptions {
 describe('explaining message differences between a restored stream and its archive', () => {
   const explain = (sent: Partial<StreamConfig>, remaining: number, options: ExplainOptions = {}, exact = true) => {
     const { lastSeq = 200n, delivered = 0, expiring = 0, above = 0, bytes = 100 * remaining } = options;
-    const { saved = [] } = options;
+    const { saved = [], newerMissingCount = 5 } = options;
     const spread = { parts, abovePerSubject: { messages: above, exact: true } };
     const stream: RestoredStream = {
       summary: { messages: 200, expiring, bytes: 20_000, exact, consumers: saved, spread },
       sent: { name: 'S', ...sent },
       consumers: saved as ConsumerInfo[],
-      consumed: { maxRemoved: delivered, cause: 'messages have been consumed since the restore' },
+      consumed: { maxRemoved: delivered, newerMissingCount, cause: 'messages have been consumed since the restore' },
       canExpireByTtl: sent['allow_msg_ttl'] === true,
       now,
       rules: { discardNewKeepsAll: options.discardNewKeepsAll ?? true },
@@ -62,15 +63,16 @@ describe('explaining message differences between a restored stream and its archi
   });
 
   it('accepts that an interest stream discards new messages only if its consumers may not need them', () => {
-    const explainWithFilter = (filter: string) => {
+    const explainWithFilter = (filter: string, newerMissingCount = 5) => {
       const position = { delivered: { consumer: 0n, stream: 0n }, ackPending: 0 };
       const saved = [
         { name: 'W', config: { durable_name: 'W', filter_subject: filter }, position },
       ] as unknown as ConsumerSnapshot[];
-      return explain({ retention: 'interest', subjects: ['s.*'] }, 200, { lastSeq: 205n, saved });
+      return explain({ retention: 'interest', subjects: ['s.*'] }, 200, { lastSeq: 205n, saved, newerMissingCount });
     };
-    assert.deepEqual(['', 's.*'].map(explainWithFilter), ['unexplained', 'unexplained']);
+    assert.deepEqual([explainWithFilter(''), explainWithFilter('s.*')], ['unexplained', 'unexplained']);
     assert.match(explainWithFilter('s.a'), /no consumer needs the new messages/);
+    assert.equal(explainWithFilter('s.a', 4), 'unexplained');
   });
 
   it('attributes missing messages to a limit only up to the number that the limit can remove', () => {

@@ -10,7 +10,7 @@ import type { QueueRemovalsTask } from '../../../transfer/threads/transferTasks'
 import { maxBigint } from '../../../util/bigintBounds';
 import { clipRanges, countSequences } from '../../../util/sequenceRanges';
 import { archivePathOf, type PlannedUpload } from '../plan/restorePlan';
-import type { RemovalCause } from './messageCauses';
+import type { QueueRemovalCause } from './messageCauses';
 
 export type RunRemovalsTask = (task: QueueRemovalsTask) => Promise<RemovalCounts>;
 
@@ -35,7 +35,7 @@ export async function countConsumedMessages(
   upload: PlannedUpload,
   { state, ranges: present = [], consumers }: QueueReading,
   runTask: RunRemovalsTask,
-): Promise<(RemovalCause & Pick<RemovalCounts, 'unneeded' | 'failed'>) | undefined> {
+): Promise<(QueueRemovalCause & Pick<RemovalCounts, 'unneeded' | 'failed'>) | undefined> {
   const { config, source, summary } = upload;
   const isWorkQueue = config.retention === 'workqueue';
   const readers = listReaders(upload, consumers, isWorkQueue);
@@ -55,6 +55,7 @@ export async function countConsumedMessages(
   return {
     unneeded,
     failed,
+    newerMissingCount,
     maxRemoved: finished + Math.min(unusedDeliveries, newerMissingCount),
     cause: describeCause(readers),
   };

@@ -19,7 +19,7 @@ export interface RestoredStream extends ArchiveWithLimits {
   canExpireByTtl: boolean;
   rollups?: Rollups | undefined;
   /** The result of `countConsumedMessages`, for a queue. */
-  consumed?: RemovalCause | undefined;
+  consumed?: QueueRemovalCause | undefined;
 }
 
 /**
@@ -29,9 +29,14 @@ export interface RestoredStream extends ArchiveWithLimits {
 type MessageComparison = { same: true } | { same: false; why?: string; isUnverified?: true };
 
 /** A reason why messages are removed, and the maximum number that it can account for. */
-export interface RemovalCause {
+interface RemovalCause {
   maxRemoved: number;
   cause: string;
+}
+
+export interface QueueRemovalCause extends RemovalCause {
+  /** Upper bound for the messages that have arrived since the restore and no longer exist. */
+  newerMissingCount: number;
 }
 
 /** Compares a stream's state with its archive, and explains a difference if possible. */
@@ -116,7 +121,10 @@ function listRemovalCauses(stream: RestoredStream, state: StreamState, newMessag
       cause: 'per-message TTLs have expired',
     },
     { maxRemoved: sent.mirror === undefined ? 0 : newCount, cause: 'the mirror skips sequences that its origin lacks' },
-    { maxRemoved: mayDiscardNewMessages(stream) ? newCount : 0, cause: 'no consumer needs the new messages' },
+    {
+      maxRemoved: mayDiscardNewMessages(stream) ? (consumed?.newerMissingCount ?? newCount) : 0,
+      cause: 'no consumer needs the new messages',
+    },
     {
       maxRemoved: isStored(rollups?.all, state) ? Infinity : 0,
       cause: 'a new message rolled up older ones',
