@@ -56,6 +56,8 @@ export class TrueHistory {
   private readonly copied = new Set<string>();
   /** The restore points of the main location that were damaged, each as its set and stream. */
   private readonly damaged = new Set<string>();
+  /** For each stream, the newest set at the time when its loss was last accepted. */
+  private readonly acceptedIn = new Map<string, string>();
   private readonly jobs: BackupJob[];
   private readonly rule: RetentionRule;
   private readonly copiesCatalog: boolean;
@@ -283,6 +285,7 @@ export class TrueHistory {
   private async acceptReset(stream: string): Promise<void> {
     if (!(await this.driver.acceptReset(stream))) return;
     this.log.push(`accept ${stream}`);
+    this.acceptedIn.set(stream, [...this.sets.keys()].at(-1)!);
     this.losses = this.losses.filter((loss) => loss.stream !== stream);
     this.count('acceptance');
   }
@@ -349,9 +352,10 @@ export class TrueHistory {
         const state = this.sets.get(set)?.get(stream);
         return state?.life === life && state.lastSeq === wanted.state.lastSeq;
       };
-      // A copy can hold messages that were consumed or purged on purpose before the last backup.
+      // A copy can hold messages that were consumed or purged on purpose before the last backup, or whose loss was accepted.
       const wasEmpty = [wanted, this.findLastBackup(stream, life, 'main')!].some(({ state }) => !hasMessages(state));
-      if (isHidden || wasEmpty || wanted.state.kind === 'ttl') {
+      const wasAccepted = location === 'copy' && wanted.set < (this.acceptedIn.get(stream) ?? '');
+      if (isHidden || wasEmpty || wasAccepted || wanted.state.kind === 'ttl') {
         if (sets.length === 0 && outcome.exitCode === 0) fail('is left out');
       } else if (sets.some(isWanted)) this.count('recovery');
       else if (location === 'copy' || !this.damaged.has(`${wanted.set} ${stream}`))

@@ -80,8 +80,12 @@ async function createCase(nc: NatsConnection, jsm: JetStreamManager, seed: numbe
     const count = random.pick([0, pending, random.between(0, pending)]);
     const ackChance = String(config.ack_policy) === 'none' ? 0 : random.pick([0, 0.7, 1]);
     if (count === 0) continue;
-    for await (const message of await consumer.fetch({ max_messages: count, expires: 1000 }))
-      if (random.chance(ackChance)) await message.ackAck();
+    for await (const message of await consumer.fetch({ max_messages: count, expires: 1000 })) {
+      if (!random.chance(ackChance)) continue;
+      // Server 2.10 can ignore the acknowledgment of this policy's initial messages, and then sends no reply.
+      if (String(config.deliver_policy) === 'last_per_subject') message.ack();
+      else await message.ackAck();
+    }
   }
   if (random.chance(0.15)) files.set(`stream_${name}_consumer_NEW`, randomConsumer(random, name, 'NEW'));
   if (rareSeeds.includes(seed)) return files;
