@@ -44,7 +44,6 @@ export const recipients = ['recipient', 'recipients-file'] as const;
 export const placement = ['replicas', 'cluster', 'tag', 'config'] as const;
 
 const safety = ['safety-directory', ...recipients] as const;
-const backupFirst = ['backup-first', 'no-backup-first'] as const;
 const replacement = ['next-sequence', 'confirm', 'assume-lost', 'accept-damaged'] as const;
 const everyRestoreMode = ['as-of', 'identity', ...safety, ...approval] as const;
 
@@ -92,7 +91,12 @@ const restoreModes: readonly CommandMode[] = [
 
 const restoreFlagGroups = {
   'Choose what to restore': [...selection, 'before', 'as-of', 'until', 'subject', 'identity'],
-  'If a stream exists (it is backed up before it is replaced)': ['existing', ...replacement, ...backupFirst, ...safety],
+  'If a stream exists (it is backed up before it is replaced)': [
+    'existing',
+    ...replacement,
+    'no-backup-first',
+    ...safety,
+  ],
   'Change the restored streams': ['rename-to', 'keep-outputs', ...placement],
 } as const;
 
@@ -131,7 +135,7 @@ export const commandTable = {
     arguments: ['[source]'],
     summary: 'Restore streams from a backup',
     description:
-      "Restores streams with their messages and consumers. The source is a backup set, a backup of the NATS CLI or an archive. By default, each stream's latest good restore point is used.",
+      "Restores streams with their messages and consumers from a backup set, a NATS CLI backup or an archive. Default: each stream's latest good restore point.",
     connects: true,
     flags: [
       ...Object.values(restoreFlagGroups).flat(),
@@ -140,7 +144,7 @@ export const commandTable = {
       'parallel',
     ],
     flagGroups: restoreFlagGroups,
-    flagHelp: { parallel: parallelSwapHelp },
+    flagHelp: { parallel: parallelSwapHelp, 'no-backup-first': 'Let an update delete messages without a backup' },
     modes: restoreModes,
     examples: [
       'restore --context new --name prod --directory /mnt/backups',
@@ -317,7 +321,8 @@ export const commandTable = {
       ...approval,
       'check',
       'confirm',
-      ...backupFirst,
+      'backup-first',
+      'no-backup-first',
       ...safety,
       'identity',
     ],

@@ -10,7 +10,8 @@ import {
 import { asOfTimeOf, countOf, groupBy, joinNames } from '../engine/helpers';
 import { commandTable, fileSelection, placement, recipients, type CommandSpec } from './commandTable';
 import { findContext } from './findContext';
-import { connectionFlags, storageFlags, type FlagName } from './flags';
+import { connectionFlags, storageFlags } from './flags';
+import { formatApplyFlags, keepKeys, repeatWithoutBackup } from './formatApplyFlags';
 import { formatFlag, hideSecrets, namesOf, quote, repeatFlags } from './formatFlags';
 import { formatNatsCommand, type NatsCommand } from './formatNatsCommand';
 import { formatRepairFlags, formatRestoreFlags, isCorrection } from './formatRestoreFlags';
@@ -57,15 +58,6 @@ const maxPrintedSteps = 10;
 
 /** The options of a backup, except for the keys, which every command gets in the same way. */
 const backupFlags = commandTable.backup.flags.filter((name) => !recipients.some((each) => each === name));
-
-/** The flags that a command without safety backups omits, or gets in the same way as every other command. */
-const flagsOfSafetyBackups: readonly FlagName[] = [
-  'backup-first',
-  'safety-directory',
-  'identity',
-  'as-of',
-  ...recipients,
-];
 
 /** Adds the command lines of an outcome's steps to it, as data and as the last lines of text. */
 export async function withCommandLines(
@@ -336,34 +328,18 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
     case 'applyPlan':
       return {
         goal: 'apply all changes',
-        words: [
-          'apply',
-          step.source,
-          ...repeatFlags(invocation.flags, [...fileSelection, 'recreate', ...placement]),
-          ...formatFlag('update-streams', !step.skipsUpdates),
-          ...formatFlag(
-            'delete',
-            invocation.flags.delete?.filter((name) => !step.exclude?.includes(name.split('/')[0] ?? '')),
-          ),
-          ...formatFlag('exclude', step.exclude),
-          ...formatFlag('no-backup-first', step.withoutBackup),
-          ...formatFlag('confirm', step.confirm),
-          '--yes',
-        ],
+        words: ['apply', step.source, ...formatApplyFlags(step, invocation)],
         archives: 'reads',
         saves: step.backsUp ? 'messages' : 'records',
       };
-    case 'repeatWithoutBackup': {
-      const { command, source, flags } = invocation;
-      const own = commandTable[command].flags.filter((name) => !flagsOfSafetyBackups.includes(name));
+    case 'repeatWithoutBackup':
       return {
         goal: 'proceed without a safety backup',
-        words: [command, ...(source === undefined ? [] : [source]), ...repeatFlags(flags, own), '--no-backup-first'],
-        // A recreation always takes a safety backup, and a restore reads its source.
-        ...((flags.recreate === true || flags.identity !== undefined) && { archives: 'reads' }),
-        saves: flags.recreate ? 'messages' : 'records',
+        words: repeatWithoutBackup(invocation),
+        ...keepKeys(invocation),
+        // A recreation always takes a safety backup.
+        saves: invocation.flags.recreate ? 'messages' : 'records',
       };
-    }
     case 'recreate':
       return {
         goal: `recreate ${describeStreams(step.streams, 'the streams')} and keep the messages and consumer positions`,
@@ -381,7 +357,7 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
       return {
         goal: 'undo the updates',
         words: ['apply', step.source, '--update-streams', ...formatFlag('recreate', step.recreates)],
-        ...(step.recreates ? { archives: 'reads', saves: 'messages' } : { saves: 'records' }),
+        ...(step.recreates ? { archives: 'reads', saves: 'messages' } : { ...keepKeys(invocation), saves: 'records' }),
       };
     case 'showMessages':
     case 'addBackupLocation':

@@ -38,7 +38,7 @@ describe('the export, apply and assess commands', () => {
     assert.match((await run(5, 'apply', 'git')).out, /max_msgs[^]*--update-streams/);
     assert.match((await run(2, 'apply', 'git', '--update-streams', '--yes')).out, /Deletes 2 messages/);
     assert.equal(await countOrders(), 3);
-    const approved = ['--update-streams', '--yes', '--confirm', 'ORDERS'];
+    const approved = ['--update-streams', '--yes', '--confirm', 'ORDERS', '--no-backup-first'];
     const { result } = await runWithJson<RestoreConfigurationResult>(0, 'apply', 'git', ...approved);
     assert.equal(await countOrders(), 1);
     assert.ok(result.saved?.startsWith(folder('jetstream-backups', 'prod', 'undo')));

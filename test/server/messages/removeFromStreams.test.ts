@@ -94,10 +94,10 @@ eachServerTiered('removeFromStreams @quick', (server, version) => {
     assert.deepEqual([error?.code, await readMessageCount()], ['changedMeanwhile', 1]);
   });
 
-  it('keeps a consumer if deleting it would remove a message published after the backup', async () => {
+  it('treats a message that reaches an interest stream after the backup as published after the deletion of its consumer', async () => {
     await recreateStream(RetentionPolicy.Interest);
     const { error } = await removeWithConcurrentChange(publishLateMessage, { kind: 'consumer', consumer: 'READER' });
-    assert.deepEqual([error?.code, await readMessageCount()], ['changedMeanwhile', 1]);
+    assert.deepEqual([error, await readMessageCount()], [undefined, 0]);
   });
 
   it('rejects deleting a missing message or consumer, or a message whose timestamp differs from the expected one', async () => {

@@ -13,6 +13,7 @@ const otherNames = [
   'Apply configuration',
   'Back up',
   'Back up incrementally',
+  'Delete and purge',
   'Browse and assess',
 ];
 

@@ -3,6 +3,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { AckPolicy, type JetStreamManager, type NatsConnection } from 'nats';
 import type { RestoreConfigurationResult } from '../../../../src/engine';
 import { applyConfiguration, planConfiguration } from '../../../../src/engine/jobs/recreate/configurationOperations';
+import { groupDigits } from '../../../../src/engine/util/text/format';
 import { answerOnTerminal } from '../../../support/cli/answerOnTerminal';
 import {
   findPrintedCommand,
@@ -46,7 +47,7 @@ function useRetirement(version: string) {
     ...tool,
     manage,
     remove,
-    async setUp(streamFields: object = {}) {
+    setUp: async (streamFields: object = {}) => {
       tool.write({ 'orders.json': { ...orders, ...streamFields }, 'old.json': consumer('old'), 'other.json': other });
       await tool.apply(0);
       await withClient(tool.url(), async (nc) => {
@@ -59,7 +60,7 @@ function useRetirement(version: string) {
     listStreams: () => manage((jsm) => jsm.streams.names().next()),
     listConsumers: () => manage(async (jsm) => (await jsm.consumers.list('ORDERS').next()).map(({ name }) => name)),
     count: (stream = 'ORDERS') => manage(async (jsm) => (await jsm.streams.info(stream)).state.messages),
-    async runPrintedCommands(output: string) {
+    runPrintedCommands: async (output: string) => {
       for (const command of listPrintedCommands(output)) await tool.runInShell(`${command} --yes --confirm ORDERS`);
     },
   };
@@ -296,7 +297,7 @@ eachCluster('apply in a cluster', (cluster) => {
       const published = await whilePublishing(nc, () => apply(0, '--delete', 'ORDERS/old', ...confirmation));
       await eventually(async () => assert.equal((await jsm.consumers.info('ORDERS', 'new')).num_pending, published));
       write({ 'orders.json': { ...stream, max_msgs: 1 } });
-      const count = (published - 1).toLocaleString('en-US');
+      const count = groupDigits(published - 1);
       assert.match(await apply(0, ...confirmation), new RegExp(`Deleted ${count} messages from ORDERS`));
     });
   });

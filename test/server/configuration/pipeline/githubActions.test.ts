@@ -133,7 +133,7 @@ describe('the GitHub Actions example', () => {
   });
 
   it("states that the read-only user's plan was not validated", async () => {
-    write({ 'orders.json': { ...orders, subjects: ['orders..new'] } });
+    write({ 'orders.json': { ...orders, description: 'new' } });
     assert.match(await trigger('pull_request'), /has not validated 2 changes[^]*STREAM\.UPDATE/);
   });
 

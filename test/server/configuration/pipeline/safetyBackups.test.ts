@@ -61,7 +61,7 @@ describe('the safety backup before an update that deletes messages', () => {
   const location = ['--directory', 'backups'];
   const obstacles: Record<
     string,
-    { exitCode: number; cause: RegExp; fields?: object; args(): Promise<string[]> | string[] }
+    { exitCode: number; cause: RegExp; fields?: object; args: () => Promise<string[]> | string[] }
   > = {
     folder: { exitCode: 2, cause: /no local backup location is known/, args: () => [] },
     permission: { exitCode: 1, cause: /STREAM\.SNAPSHOT\.ORDERS/, args: () => [...location, ...logIn('deployer')] },
@@ -103,6 +103,13 @@ describe('the safety backup before an update that deletes messages', () => {
     await withClient(server.url, (_, jsm) => jsm.streams.add(orders));
     write({ 'orders.json': { ...orders, max_age: 60e9, duplicate_window: 120e9 } });
     assert.match(await plan(3, '--check', ...logIn('reader')), /duplicate_window \(2 min\) must not exceed max_age/);
+  });
+
+  it('is encrypted in an undo too, because the printed command has the recipient', async () => {
+    await withClient(server.url, (_, jsm) => jsm.streams.add({ ...orders, max_msgs: 5 }));
+    write({ 'orders.json': orders });
+    const recipient = await identityToRecipient(await generateIdentity());
+    assert.match(findPrintedCommand(await apply(0, ...location, '--recipient', recipient)), new RegExp(recipient));
   });
 
   it('cannot be both requested and declined', async () => {
