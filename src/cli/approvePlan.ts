@@ -48,10 +48,9 @@ const effectTexts: Readonly<
     clause: ({ stream, consumer }) => `Stream ${stream} has messages that consumer ${consumer} will skip`,
     total: (streams) => `New consumers would skip messages of ${streams}, unless you restore them instead.`,
   },
-  movesUnsafely: {
-    clause: ({ stream }) => `${stream} can lose messages when it moves`,
-    total: (streams) =>
-      `Moving ${streams} can lose messages. To keep them, follow "Move an interest stream" in the manual.`,
+  pausesPublishers: {
+    clause: ({ stream }) => `${stream} will reject publishers until its new replicas are ready`,
+    total: (streams) => `The plan pauses the publishers of ${streams}.`,
   },
   recreates: { clause: ({ stream }) => `${stream} will reject publishers while it is recreated` },
 };

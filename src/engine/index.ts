@@ -324,7 +324,6 @@ export { runOperation, type OperationContext } from './jobs/run/operationContext
 export { createKeyFile, proveKey, recipientsOf } from './jobs/safety/keys';
 export { describeSkippedEmptyStream, isUnusedStream } from './jobs/server/emptyStreams';
 export { hasNoConsumers } from './jobs/server/hasNoConsumers';
-export { interestMoveWarning } from './jobs/server/interestAdvice';
 export { describeKnownServer, identifyDeployment, readLiveAccount } from './jobs/server/knownServer';
 export { findSetNameProblem, resolveRenameTarget } from './jobs/sets/findSetNameProblem';
 export { assessPrune } from './jobs/sets/prune/assessPrune';

@@ -97,11 +97,11 @@ describe('a plan that moves an interest stream', () => {
   const cleanUp = useCleanUp();
   const folder = useTempDir();
 
-  it('advises three applies, and asks for the name of the stream without promising a backup', async () => {
+  it('shows its steps, and asks for the name of a stream whose publishers it pauses', async () => {
     const cluster = cleanUp(await startCluster({ version: newestVersion, name: 'east', size: 2 }), (each) =>
       each.stop(),
     );
-    const stream = { name: 'EVENTS', retention: RetentionPolicy.Interest };
+    const stream = { name: 'EVENTS', retention: RetentionPolicy.Interest, max_msgs: 1000 };
     await withClient(cluster.url, (_, jsm) => jsm.streams.add(stream));
     writeFiles(folder('workspace'), {
       '.vscode/settings.json': { 'jetstream.configurationFolders': { prod: 'nats' } },
@@ -112,14 +112,12 @@ describe('a plan that moves an interest stream', () => {
     await vscode.expandTreeRow('Contexts', /^prod/);
     await vscode.runContextMenuEntry('Contexts', /^Configuration files/, 'Apply Configuration (Create or Update)…');
     const waitForLine = (text: RegExp) => vscode.page.locator('.view-line').filter({ hasText: text }).waitFor();
-    await waitForLine(/CAN\sLOSE\smessages/);
+    await waitForLine(/PAUSES\sthe\spublishers/);
+    await waitForLine(/2\.\sMove\sthe\sstream/);
     await vscode.screenshot('move-plan');
 
     await locatePageButton(vscode, 'Apply (1)').click();
-    await vscode.waitForDialog(/Applying this plan can lose messages in prod\..*EVENTS: .*three separate applies/s);
-    await vscode.screenshot('move-dialog');
-    await vscode.answerDialog('Move Anyway…');
-    await vscode.waitForInputPrompt(/EVENTS: .*can lose its messages/);
+    await vscode.waitForInputPrompt(/EVENTS will reject publishers/);
     await vscode.screenshot('move-confirmation');
     await vscode.typeInput('EVENTS');
     await vscode.waitForNotification(/Configuration of prod: 1 updated/);

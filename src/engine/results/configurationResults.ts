@@ -78,13 +78,15 @@ export interface PlannedChange {
   values?: FieldValue[];
   /** Messages that the change removes. Such a change is sent only with a confirmation that names the stream. */
   deletes?: MessagesAtStake;
-  /** Present if a new placement may move an interest stream, which can lose messages. This needs the same confirmation as `deletes`. */
-  unsafeMove?: true;
   /**
    * Present if a new consumer would start after messages that it has not processed according to a backup. This needs the same
    * confirmation as `deletes`, and so does sealing a stream.
    */
   skipsMessages?: true;
+  /** The steps in which the stream and its consumers are changed, as sentences. Present for one of them, unless the order is the usual one. */
+  procedure?: string[];
+  /** Present if the steps stop the stream's publishers for a while. This needs a confirmation that names the stream. */
+  pausesPublishers?: true;
   /** Present if only a recreation of the stream can make the change: `offered` for a refused item, and otherwise `planned`. */
   recreation?: 'offered' | 'planned';
   /** Warnings to review before applying the change. */
@@ -157,8 +159,10 @@ export interface AppliedChange {
   steps?: NextStep[];
   /** Changed fields that an undo cannot set back. Absent if there are none. */
   irreversible?: string[];
-  /** The failure that the stream or consumer no longer survives, if it now has fewer replicas, or the risk of its new replicas. */
+  /** The failure that the stream or consumer no longer survives, if it now has fewer replicas, or a step that was left out. */
   warning?: string;
+  /** Present if the server is still moving the stream or adding its replicas, because no other change had to wait for that. */
+  isInProgress?: true;
 }
 
 /** A stream that was replaced with its own safety backup, to change fields that no update can. */

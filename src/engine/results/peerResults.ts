@@ -15,7 +15,7 @@ export interface ReplicaOutcome {
   replicas: number;
   current: number;
   why?: string;
-  /** Present if `scaleReplicas` has added replicas that can lack messages. */
+  /** Present if `scaleReplicas` has left out a step that loses nothing, such as the removal of finished messages. */
   warning?: string;
   /** Reason why nothing was changed. Present if `outcome` is `failed`. */
   error?: PlainError;

@@ -115,7 +115,13 @@ function renderEntryDetails({ part, change, error, deleted, differences }: PlanE
     }),
     ...renderValues(change),
     ...renderFieldChanges(change.kind, changes),
+    ...(part === 'update' || part === 'create' ? renderProcedure(change) : []),
   ];
+}
+
+function renderProcedure({ procedure }: PlannedChange): PageLine[] {
+  if (procedure === undefined) return [];
+  return [`      ${t('Steps:')}`, ...procedure.map((text, index) => styled('detail', `        ${index + 1}. ${text}`))];
 }
 
 function renderValues({ kind, values = [] }: PlannedChange): string[] {

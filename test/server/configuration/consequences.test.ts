@@ -24,6 +24,18 @@ eachServer('the consequences in a configuration plan', (server, version) => {
   const waitForMessages = (stream: string, count: number) =>
     eventually(async () => assert.equal((await runs.api.streamInfo(stream)).state.messages, count));
 
+  /** Returns the subjects of a stream's messages, once the last one has this subject. */
+  const listCopies = (stream: string, lastSubject: string) =>
+    eventually(() =>
+      withClient(server().url, async (_, { streams }) => {
+        const { state } = await streams.info(stream);
+        const sequences = Array.from({ length: state.messages }, (_each, index) => state.first_seq + index);
+        const messages = await Promise.all(sequences.map((seq) => streams.getMessage(stream, { seq })));
+        assert.equal(messages.at(-1)?.subject, lastSubject);
+        return messages.map(({ subject }) => subject);
+      }),
+    );
+
   /** Creates a stream with two messages on `<name>.a` and one on `<name>.b`. */
   async function createFilled(name: string, extra = {}) {
     const config = { name, subjects: [`${name}.*`], ...extra };
@@ -41,19 +53,57 @@ eachServer('the consequences in a configuration plan', (server, version) => {
     return change;
   }
 
-  it("include the messages that a source's wider filter copies a second time @versions", async () => {
+  it('include that a source with a wider filter continues at its position @versions @quick', async () => {
     const change = await createSourcing('WIDE');
-    const warnings = await change({ filter_subject: 'WIDE.*' });
-    assert.match(warnings, isLegacy ? /Earlier messages .* are not copied/ : /^Messages from WIDE are copied a second/);
+    assert.match(await change({ filter_subject: 'WIDE.*' }), /Earlier messages .* are not copied/);
     await publish('WIDE.c');
-    await waitForMessages('WIDE_COPY', isLegacy ? 3 : 6);
+    assert.deepEqual(await listCopies('WIDE_COPY', 'WIDE.c'), ['WIDE.a', 'WIDE.a', 'WIDE.c']);
   });
 
-  it("include the messages that a source's new transform copies a second time", async function () {
+  it('include that a source with a new transform continues at its position', async function () {
     if (isLegacy) this.skip();
     const change = await createSourcing('MAP');
-    assert.match(await change({ subject_transforms: [{ src: 'MAP.a', dest: 'mapped' }] }), /a second time/);
-    await waitForMessages('MAP_COPY', 4);
+    assert.match(await change({ subject_transforms: [{ src: 'MAP.a', dest: 'mapped' }] }), /continues at its position/);
+    await publish('MAP.a');
+    assert.deepEqual(await listCopies('MAP_COPY', 'mapped'), ['MAP.a', 'MAP.a', 'mapped']);
+  });
+
+  it('include that a changed source copies a second time from a start that the file sets', async function () {
+    if (isLegacy) this.skip();
+    const change = await createSourcing('AGAIN');
+    assert.match(await change({ opt_start_seq: 2 }), /^Messages from AGAIN are copied a second/);
+    await waitForMessages('AGAIN_COPY', 4);
+  });
+
+  it('lose no job of a lagging source whose filter is widened @versions', async function () {
+    if (isLegacy) this.skip();
+    await createFilled('LAG');
+    await publish('LAG.a', 'LAG.a');
+    const full = { name: 'LAG_COPY', retention: 'workqueue', discard: 'new', max_msgs: 2 };
+    await runs.change({ ...full, sources: [{ name: 'LAG', filter_subject: 'LAG.a' }] });
+    await waitForMessages('LAG_COPY', 2);
+    await runs.change({ ...full, max_msgs: -1, sources: [{ name: 'LAG' }] });
+    await publish('LAG.c');
+    assert.deepEqual(await listCopies('LAG_COPY', 'LAG.c'), ['LAG.a', 'LAG.a', 'LAG.a', 'LAG.a', 'LAG.c']);
+  });
+
+  it('repeat no job of a drained queue whose source is widened @versions', async function () {
+    if (isLegacy) this.skip();
+    const change = await createSourcing('DRAINED');
+    await runs.api.purgeStream('DRAINED_COPY', {});
+    await change({});
+    await publish('DRAINED.c');
+    assert.deepEqual(await listCopies('DRAINED_COPY', 'DRAINED.c'), ['DRAINED.c']);
+  });
+
+  it('include that a source copies messages a second time if it has had its filter before @versions', async function () {
+    if (isLegacy) this.skip();
+    const change = await createSourcing('BACK');
+    await change({});
+    await publish('BACK.a', 'BACK.c');
+    await listCopies('BACK_COPY', 'BACK.c');
+    assert.match(await change({ filter_subject: 'BACK.a' }), /unless it has had this filter before/);
+    assert.deepEqual((await listCopies('BACK_COPY', 'BACK.a')).slice(2), ['BACK.a', 'BACK.c', 'BACK.a']);
   });
 
   it('do not include duplicates if the new filter selects other subjects', async function () {
@@ -61,16 +111,6 @@ eachServer('the consequences in a configuration plan', (server, version) => {
     const change = await createSourcing('OTHER');
     assert.equal(await change({ filter_subject: 'OTHER.b' }), '');
     await waitForMessages('OTHER_COPY', 3);
-  });
-
-  it('do not include duplicates if the changed source starts after the last message, as advised', async function () {
-    if (isLegacy) this.skip();
-    const change = await createSourcing('NEXT');
-    const widened = await runs.plan({ name: 'NEXT_COPY', sources: [{ name: 'NEXT' }] });
-    assert.match(widened.items[0]?.change.warnings[0] ?? '', /set its opt_start_seq to 4\./);
-    assert.equal(await change({ opt_start_seq: 4 }), '');
-    await publish('NEXT.c');
-    await waitForMessages('NEXT_COPY', 3);
   });
 
   it('include that a new start position does not move an existing source', async () => {

@@ -95,10 +95,11 @@ export class InterestCluster {
     await eventually(() => assert.ok([...this.queues.values()].every(({ acknowledged }) => acknowledged.size >= 20)));
   }
 
-  /** Starts a worker for each consumer. By default, no consumer has one. */
-  startWorkers(): void {
+  /** Starts a worker for each consumer, or `only` for those of one name. By default, no consumer has one. */
+  startWorkers(only?: string): void {
     for (const [name, { consumers }] of this.queues)
-      for (const consumer of consumers) this.repeat(() => this.work(name, consumer));
+      for (const consumer of consumers.filter((each) => each === (only ?? each)))
+        this.repeat(() => this.work(name, consumer));
   }
 
   /** Stops the publishers and the workers. */

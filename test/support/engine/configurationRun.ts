@@ -18,7 +18,7 @@ export interface ConfigurationRuns {
   readonly api: JetStreamApi;
   /** Writes the files of a stream and its consumers, and plans them with updates enabled. */
   plan(stream: StreamConfig, ...consumers: ConsumerConfig[]): Promise<ConfigurationPlan>;
-  /** Applies a plan, and asserts that every change succeeds. */
+  /** Applies a plan without a safety backup, and asserts that every change succeeds. */
   apply(plan: ConfigurationPlan, ...confirmed: string[]): Promise<RestoreConfigurationResult>;
   /** Plans and applies the files, and returns the plan's warnings as one text. */
   change(stream: StreamConfig, ...consumers: ConsumerConfig[]): Promise<string>;
@@ -56,7 +56,7 @@ export function useConfigurationRuns(settings: () => ConnectionSettings): Config
       return api;
     },
     plan: (stream, ...consumers) => planFiles(stream, consumers),
-    apply: (plan, ...confirmed) => applyPlan(plan, { confirmed }),
+    apply: (plan, ...confirmed) => applyPlan(plan, { confirmed, backUpFirst: false }),
     async recreate(stream) {
       const safety = { safetyFolder: temp('safety'), parallel: 1, toolVersion: '0.0.0' };
       await applyPlan(await planFiles(stream, [], { recreate: true }), { confirmed: [stream.name], safety });

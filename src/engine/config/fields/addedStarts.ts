@@ -1,6 +1,6 @@
 /**
- * An added start is an `opt_start_seq` that a restore gives to a source, so that the stream does not copy a restored
- * origin again. It is a position, and not part of the user's configuration. A mark in the stream's metadata
+ * An added start is an `opt_start_seq` that a restore or an apply gives to a source, so that the stream does not copy
+ * its origin again. It is a position, and not part of the user's configuration. A mark in the stream's metadata
  * distinguishes the two.
  */
 import type { Integer, JsonObject, StreamConfig } from '../../model';

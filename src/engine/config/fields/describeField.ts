@@ -2,6 +2,7 @@ import type { ConfigurationKind, ComparedField, FieldValue, PlainValue } from '.
 import type { Integer } from '../../model';
 import { isSecretFieldName } from '../../redact';
 import { formatBytes, formatDuration, groupDigits } from '../../util/text/format';
+import { applyMarkKey } from './applyMark';
 import type { FieldUnit } from './fieldTypes';
 import { fieldAt } from './knownFields';
 import { listSourceEdits } from './listSourceEdits';
@@ -31,6 +32,8 @@ export function describeField(kind: ConfigurationKind, path: readonly string[], 
  * @returns Undefined if the numbers need no explanation or would be rounded to the same text, or if the field is not a quantity.
  */
 export function describeChange(kind: ConfigurationKind, { field, from, to }: ComparedField): string | undefined {
+  if (field === `metadata.${applyMarkKey}`)
+    return 'An apply has not ended. If it was interrupted, the next one finishes it.';
   const meaning = findIntegerMeaning(kind, field);
   if (meaning === undefined) return undefined;
   const values = [from, to].map((value) => integersOf(value));

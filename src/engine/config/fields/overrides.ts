@@ -2,6 +2,7 @@ import { BackupError } from '../../errors';
 import type { JsonObject, StreamConfig } from '../../model';
 import { optionName } from '../../util/userTerms';
 import { keepAddedStarts, listAddedStarts, withoutAddedStarts } from './addedStarts';
+import { withoutApplyMark } from './applyMark';
 import { findMisspelling } from './fieldSpelling';
 import { withoutNullFields } from './withoutNullFields';
 
@@ -30,7 +31,7 @@ export function withOverrides(config: StreamConfig, overrides: RestoreOverrides)
   const { replicas, cluster, tags } = overrides;
   const overridesPlacement = cluster !== undefined || tags !== undefined;
   const overridden = {
-    ...withoutNullFields({ ...withoutAddedStarts(config), ...overrides.config }),
+    ...withoutNullFields({ ...withoutApplyMark(withoutAddedStarts(config)), ...overrides.config }),
     name: config.name,
     ...(replicas === undefined ? {} : { num_replicas: replicas }),
     ...(overridesPlacement

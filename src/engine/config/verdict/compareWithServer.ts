@@ -3,6 +3,7 @@ import type { ConfigurationKind, FieldChange } from '../../results/configuration
 import { diffConfigurations } from '../fields/differences';
 import { splitUnknownFields } from '../fields/serverFields';
 import { withLiveInbox } from '../fields/withLiveInbox';
+import { withWildcardFilter } from '../fields/withWildcardFilter';
 import { evaluateConsumerUpdate, evaluateStreamUpdate, type RuleContext } from './evaluateConfiguration';
 import { AccountStreams } from './server/accountStreams';
 
@@ -30,7 +31,7 @@ export function compareWithServer(
   desired: JsonObject,
   server: ComparedServer,
 ): ServerComparison {
-  return compareAllFields(kind, live, withLiveInbox(desired, live), server);
+  return compareAllFields(kind, live, withWildcardFilter(withLiveInbox(desired, live), live, server.version), server);
 }
 
 /** Works like {@link compareWithServer}, but also compares generated inboxes, which a restore would replace. */

@@ -176,7 +176,7 @@ function findViolations(
 
 /**
  * Returns the rules to check locally. Those that server validation covers are included if the server did not validate the
- * configuration or, for a consumer, rejected it against a stream that the plan changes first.
+ * configuration or, for a consumer, did so against a stream that the plan changes first.
  */
 function selectRules(
   kind: ConfigurationKind,
@@ -191,7 +191,7 @@ function selectRules(
     return [...streamRules, ...accountRules, ...operationRules, ...validatedRules];
   }
   const operationRules = isCreate ? consumerCreateRules : consumerUpdateRules;
-  const isUndecided = answer === undefined || (!answer.valid && answer.changing === true);
+  const isUndecided = answer === undefined || answer.changing === true;
   return isUndecided ? [...consumerRules, ...operationRules] : operationRules;
 }
 
@@ -266,6 +266,8 @@ function describeAcceptedChange(
   server: RuleContext,
 ): string | undefined {
   if (isCreate) return undefined;
+  if (kind === 'consumer' && field === 'filter_subject' && to === '>')
+    return 'An application that declares this consumer must use ">" too, because the server stops delivering to a consumer whose filter is removed.';
   if (kind === 'stream' && field === 'first_seq')
     return 'Sequence numbers are unchanged, because first_seq applies only when a stream is created.';
   if (isIrreversibleField(kind, field) && to === true) return 'Once enabled, this setting cannot be disabled.';

@@ -1,4 +1,5 @@
 import type { BackupSetWriter } from '../../backupSet/write/writeSet';
+import { withoutApplyMark } from '../../config/fields/applyMark';
 import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import { isUsersDurableConsumer } from '../../config/names/serverOwned';
 import { isBackupError, skipUnlessCanceled, toBackupError, toPlainError, type BackupError } from '../../errors';
@@ -86,7 +87,7 @@ export async function writeConfigurations(
   signal: AbortSignal,
 ): Promise<StreamBackup[]> {
   return await inParallel(streams, maxConcurrentStreams, async (listed) => {
-    const info = { ...listed, config: request.configBeforePause ?? listed.config };
+    const info = { ...listed, config: withoutApplyMark(request.configBeforePause ?? listed.config) };
     const name = info.config.name;
     try {
       throwIfAborted(signal, `The backup of stream ${name}`);
@@ -180,7 +181,7 @@ export function createFailedStreamResult(name: string, error: BackupError): Stre
  * file.
  */
 export function getDurableConsumerConfigs(consumers: readonly ConsumerSnapshot[]): ConsumerConfig[] {
-  return consumers.map((consumer) => consumer.config).filter(isUsersDurableConsumer);
+  return consumers.map((consumer) => withoutApplyMark(consumer.config)).filter(isUsersDurableConsumer);
 }
 
 /** Returns the account's streams that match a selection. A named stream that does not exist is reported as failed. */

@@ -1,11 +1,9 @@
 import { saveConfigurations } from '../../backupSet/configuration/saveConfigurations';
+import { withoutApplyMark } from '../../config/fields/applyMark';
 import { hasPlaceholderSubject } from '../../config/names/pausedSubject';
-import { effectiveSubjects } from '../../config/names/subjects';
-import { compareWithServer } from '../../config/verdict/compareWithServer';
-import { dropFieldsUnknownToCluster } from '../../config/verdict/evaluateConfiguration';
-import { BackupError, isCancelled, messageOf, toBackupError, toPlainError } from '../../errors';
-import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
-import { JetStreamApi, maxConcurrentApiRequests } from '../../nats/api/jetstreamApi';
+import { BackupError, toPlainError } from '../../errors';
+import type { ConsumerConfig, StreamConfig } from '../../model';
+import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type {
   AppliedChange,
@@ -13,30 +11,18 @@ import type {
   RecreatedStream,
   RestoreConfigurationResult,
 } from '../../results/configurationResults';
-import { throwIfAborted } from '../../util/async/abort';
-import { inParallel } from '../../util/async/inParallel';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { StreamCountMeter } from '../run/runMeter';
 import { assertSameServer } from '../server/knownServer';
-import { ServerLock } from '../server/serverLock';
 import { ServerWatch } from '../server/serverWatch';
 import { applyRecreations, type RunRecreation } from './applyRecreations';
 import { toDryRunResult } from './assessConfiguration';
 import { buildUndoFields } from './describeUndo';
 import { LossGuard } from './lossGuard';
-import { assertStillAsPlanned, findStaleItems, formatItemLabel } from './plan/assertStillAsPlanned';
-import { describeReplicaChange } from './plan/consequences';
-import { listEarlyConsumers } from './plan/listEarlyConsumers';
-import { withNeededStarts } from './plan/obsoleteStarts';
-import {
-  isSent,
-  toOutgoingConfiguration,
-  type ApplyRequest,
-  type ConfigurationPlan,
-  type PlannedConfiguration,
-} from './plan/plan';
-import { findPrerequisites, reservationDelta } from './plan/sendingOrder';
-import { indexReceivers } from './plan/subjectHandover';
+import { findStaleItems, formatItemLabel } from './plan/assertStillAsPlanned';
+import { isSent, type ApplyRequest, type ConfigurationPlan, type PlannedConfiguration } from './plan/plan';
+import { applyItems } from './send/applyItems';
+import { returnSubjects } from './send/returnSubjects';
 
 /**
  * Applies a plan's creations and updates. A failure does not stop the remaining changes, no stream or consumer is
@@ -82,41 +68,21 @@ export async function applyConfiguration(
       const { results, outcomes } = await applyRecreations(api, request, { ...plan, server }, recreate);
       recreated.push(...results);
       const meter = new StreamCountMeter('apply', toApply.length, (progress) => reportProgress(ctx, progress));
-      const isDeclared = (stream: string) => toApply.some(({ change }) => change.stream === stream);
-      const applyItem = async (item: PlannedConfiguration) => {
-        try {
-          const recreationError = outcomes.get(item);
-          if (recreationError !== undefined) throw recreationError;
-          // After a recreation, the update changes at most the subjects, and its reply shows what the server has stored.
-          if (!outcomes.has(item)) {
-            throwIfAborted(ctx.signal, `Applying ${formatItemLabel(item)}`);
-            await assertStillAsPlanned(api, item, guard.consent);
-          }
-          const sent = await guard.track(item, () => applyConfigurationItem(api, item, outcomes.has(item), isDeclared));
+      await applyItems(toApply, {
+        api,
+        ctx,
+        guard,
+        recreations: outcomes,
+        succeed: (item, sent) => {
           applied.set(item, { ...sent, ...buildUndoFields(item, sent, recreated) });
-        } catch (error) {
-          fail(item, toBackupError(error));
-        }
-        meter.recordStreamDone();
-      };
-      const early = new Set(await listEarlyConsumers(toApply.filter((item) => !outcomes.has(item))));
-      const apply = (kind: string) =>
-        applyInDependencyOrder(
-          toApply.filter((item) => item.change.kind === kind && !early.has(item)),
-          applyItem,
-        );
-      await inParallel([...early], maxConcurrentApiRequests, applyItem);
-      const createsStreams = toApply.some(({ change }) => change.kind === 'stream' && change.action === 'create');
-      // If the run is canceled while it waits for the lock, call `work` anyway. It then sends nothing and reports each
-      // stream as canceled.
-      const withServerLock = (work: () => Promise<void>) =>
-        new ServerLock(api, ctx)
-          .runExclusive('Creating streams', () => undefined, work)
-          .catch((error: unknown) => (isCancelled(error) ? work() : Promise.reject(toBackupError(error))));
-      if (createsStreams) await withServerLock(() => apply('stream'));
-      else await apply('stream');
+          meter.recordStreamDone();
+        },
+        fail: (item, error) => {
+          fail(item, error);
+          meter.recordStreamDone();
+        },
+      });
       await returnSubjects(api, toApply, applied, fail);
-      await apply('consumer');
     } finally {
       await watch.close();
     }
@@ -156,120 +122,6 @@ function toStaleResult(
   return { ...toDryRunResult(plan), failed };
 }
 
-/** Returns each moved subject to its previous stream if the receiving stream has failed, even after a cancellation. */
-async function returnSubjects(
-  api: JetStreamApi,
-  items: readonly PlannedConfiguration[],
-  applied: ReadonlyMap<PlannedConfiguration, AppliedChange>,
-  fail: (item: PlannedConfiguration, error: BackupError) => void,
-): Promise<void> {
-  const streams = items.filter(({ change }) => change.kind === 'stream');
-  const unapplied = streams.filter((item) => !applied.has(item));
-  if (unapplied.length === 0) return;
-  const findReceivers = await indexReceivers(unapplied);
-  await inParallel(
-    streams.filter((item) => applied.has(item)),
-    maxConcurrentApiRequests,
-    async (item) => {
-      const { stream } = item.change;
-      for (const { stream: receiver, subjects } of findReceivers(item)) {
-        const list = subjects.join(', ');
-        try {
-          const { config } = await api.streamInfo(stream);
-          await api.updateStream({ ...config, subjects: [...effectiveSubjects(config), ...subjects] });
-          const text = `Stream ${stream} was updated but keeps ${list}, because stream ${receiver} was not applied.`;
-          fail(item, new BackupError('changedMeanwhile', text));
-        } catch (error) {
-          const text = `Messages on ${list} may no longer be stored, because stream ${receiver} was not applied and stream ${stream} could not take the subjects back. ${messageOf(error)}`;
-          fail(item, new BackupError(toBackupError(error).code, text));
-        }
-      }
-    },
-  );
-}
-
-/**
- * Applies items concurrently, except that an item that needs subjects or capacity released by an earlier item waits for
- * it.
- */
-async function applyInDependencyOrder(
-  items: readonly PlannedConfiguration[],
-  applyItem: (item: PlannedConfiguration) => Promise<void>,
-): Promise<void> {
-  const sent = items.map(toOutgoingConfiguration);
-  const prerequisites = await findPrerequisites(sent);
-  const completions: Promise<void>[] = [];
-  let capacityReleased: Promise<unknown> = Promise.resolve();
-  // An item waits only for earlier items, which have already been started.
-  await inParallel(items, maxConcurrentApiRequests, (item, index) => {
-    const reservationChange = sent[index] === undefined ? 0n : reservationDelta(sent[index]);
-    const prerequisiteCompletions: Promise<unknown>[] = (prerequisites[index] ?? []).flatMap(
-      (other) => completions[other] ?? [],
-    );
-    const completion = Promise.all(
-      reservationChange > 0n ? [...prerequisiteCompletions, capacityReleased] : prerequisiteCompletions,
-    ).then(() => applyItem(item));
-    if (reservationChange < 0n) capacityReleased = Promise.all([capacityReleased, completion]);
-    return (completions[index] = completion);
-  });
-}
-
-async function applyConfigurationItem(
-  api: JetStreamApi,
-  item: PlannedConfiguration,
-  isRecreation: boolean,
-  isDeclared: (stream: string) => boolean,
-): Promise<AppliedChange> {
-  const { change, live, server } = item;
-  const { kind, stream, consumer, action } = change;
-  const warning = describeReplicaChange(item, isRecreation);
-  const toApply = dropFieldsUnknownToCluster(kind, item.wanted, server);
-  let returned: JsonObject;
-  if (kind === 'stream') {
-    const config = toApply as StreamConfig;
-    const info =
-      live === undefined
-        ? await api.createStream(config)
-        : await api.updateStream(await withNeededStarts(api, config, isDeclared));
-    returned = info.config;
-  } else {
-    const config = toApply as ConsumerConfig;
-    // A recreation has normally configured the consumer already. Before 2.14, a standalone server would reject the update
-    // if the work queue has a follower.
-    const recreated = isRecreation ? await api.findConsumer(stream, consumer ?? '') : undefined;
-    const send = () => ((live ?? recreated) ? api.updateConsumer(stream, config) : api.createConsumer(stream, config));
-    const info = recreated && responseDifferences(item, recreated.config).length === 0 ? recreated : await send();
-    returned = info.config;
-    // After a restart or a restore, the server's first reply contains the configuration that the consumer was loaded
-    // with, although the update was stored.
-    if (responseDifferences(item, returned).length > 0)
-      returned = (await api.findConsumer(stream, info.name).catch(() => undefined))?.config ?? returned;
-  }
-  return {
-    kind,
-    stream,
-    ...(consumer === undefined ? {} : { consumer }),
-    action: action === 'create' ? 'create' : 'update',
-    differences: responseDifferences(item, returned),
-    ...(warning && { warning }),
-  };
-}
-
-/**
- * Returns the fields in which the server's response differs from the request. Defaults that the server fills in, and
- * values that it is known to override, are not reported.
- */
-function responseDifferences(
-  { change, wanted: toApply, server }: PlannedConfiguration,
-  returned: JsonObject,
-): AppliedChange['differences'] {
-  return compareWithServer(change.kind, returned, toApply, server).drift.map(({ field, from, to }) => ({
-    field,
-    sent: to,
-    returned: from,
-  }));
-}
-
 function rejectionError(item: PlannedConfiguration): BackupError {
   const { error, changes } = item.change;
   if (error !== undefined) return new BackupError(error.code, error.message, error);
@@ -294,10 +146,10 @@ function collectUndoConfigurations(items: PlannedConfiguration[]): {
   const streams = new Map<string, StreamConfig>();
   const consumers = new Map<string, ConsumerConfig[]>();
   for (const { change, live, liveStream } of items) {
-    if (liveStream !== undefined) streams.set(change.stream, liveStream);
+    if (liveStream !== undefined) streams.set(change.stream, withoutApplyMark(liveStream));
     if (live === undefined) continue;
-    if (change.kind === 'stream') streams.set(change.stream, live as StreamConfig);
-    else consumers.set(change.stream, [...(consumers.get(change.stream) ?? []), live]);
+    if (change.kind === 'stream') streams.set(change.stream, withoutApplyMark(live) as StreamConfig);
+    else consumers.set(change.stream, [...(consumers.get(change.stream) ?? []), withoutApplyMark(live)]);
   }
   // An undo must not restore the placeholder subject of an interrupted replace.
   return { streams: [...streams.values()].filter((config) => !hasPlaceholderSubject(config)), consumers };

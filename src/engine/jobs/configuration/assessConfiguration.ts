@@ -1,6 +1,7 @@
 import { describeValue, formatChangedValues } from '../../config/fields/describeField';
 import { collectSteps, stepsFieldOf, type NextStep } from '../../nextStep';
 import type {
+  AppliedChange,
   BackupConfigurationResult,
   FieldChange,
   PlannedChange,
@@ -45,6 +46,7 @@ export function describePlannedChanges(changes: readonly PlannedChange[]): strin
       ...(streamChosenBy ? [streamChoiceNotes[streamChosenBy]] : []),
       ...listFields(change),
       ...listCautions(change),
+      ...numberSteps(change),
     ];
     return [`  ${verbOf(change)} ${describeName(change)}`, ...notes.map((note) => `    ${note}`)];
   });
@@ -68,13 +70,13 @@ function outlineChanges({ items, context, server }: ConfigurationPlan): string[]
     const notes = all.flatMap((change) => list(change).map((text) => ({ ...change, text })));
     return [...groupBy(notes, ({ text }) => text)].map(([text, group]) => `${nameAll(group)}: ${text}`);
   };
+  rows.push(...groupCautions(changes, (change) => (change.procedure ? [numberSteps(change).join(' ')] : [])));
   const lines = [...rows, ...groupCautions(changes, listCautions)];
   if (lines.reduce((sum, { length }) => sum + Math.ceil(length / 80), 0) <= maxOutlineRows) return lines;
   const sent = items.filter(isSent).map(({ change }) => change);
   const losing = sent.filter(({ deletes }) => deletes);
   const deleted = losing.reduce((sum, { deletes }) => sum + (deletes?.messages ?? 0), 0);
-  const moved = sent.filter(({ unsafeMove }) => unsafeMove);
-  const warnings = [...new Set([...moved, ...sent].flatMap((change) => change.warnings))];
+  const warnings = [...new Set(sent.flatMap((change) => change.warnings))];
   const inSummary = warnings.slice(0, maxSummaryWarnings);
   const omitted = warnings.length - inSummary.length;
   return [
@@ -102,6 +104,10 @@ function listFields({ kind, values = [], changes }: PlannedChange): string[] {
     ...values.map((each) => `${each.field}: ${describeValue(kind, each)}`),
     ...changes.map((each) => describeFieldChange(kind, each)),
   ];
+}
+
+function numberSteps({ procedure = [] }: PlannedChange): string[] {
+  return procedure.map((text, index) => `Step ${index + 1}: ${text}`);
 }
 
 function listCautions({ deletes, error, warnings }: PlannedChange): string[] {
@@ -202,7 +208,7 @@ function listApplySteps(plan: ConfigurationPlan, source: string, backsUpFirst: b
   const saved = [...(backsUpFirst ? losing : []), ...listNamesToConfirm(plan, ['recreates'])].filter((name) =>
     confirm.includes(name),
   );
-  const atRisk = listNamesToConfirm(plan, ['skipsMessages', 'movesUnsafely']);
+  const atRisk = listNamesToConfirm(plan, ['skipsMessages']);
   const goal =
     (saved.length > 0 ? `back up ${formatFirstNames(saved, 3)} and apply all changes` : 'apply all changes') +
     (atRisk.length > 0 ? ` although messages of ${formatFirstNames(atRisk, 3)} can be lost` : '');
@@ -250,6 +256,7 @@ export function assessApply(result: RestoreConfigurationResult): Assessment {
       'warning',
       applied.map(({ warning }) => warning),
     ),
+    ...toFindings('note', [describeContinuation(applied)]),
     ...describeUndo(result),
     ...deleted.flatMap(describeAppliedDeletion),
     ...warnings.map((advice) => ({ severity: 'warning' as const, ...advice })),
@@ -271,6 +278,13 @@ export function assessApply(result: RestoreConfigurationResult): Assessment {
     `${totals} To update ${different === 1 ? 'the one that differs' : `the ${different} that differ`}, use the option ${optionName('updateStreams')}.`,
     findings,
   );
+}
+
+function describeContinuation(applied: readonly AppliedChange[]): string | undefined {
+  const names = applied.flatMap(({ stream, isInProgress }) => (isInProgress ? stream : []));
+  return names.length === 0
+    ? undefined
+    : `The server continues to create the new replicas of ${formatFirstNames(names, 5)}.`;
 }
 
 function describeRecreation(

@@ -11,6 +11,7 @@ import {
 } from '../../backupSet/configuration/orphanedConfigurations';
 import { renameConfigurationFiles } from '../../backupSet/configuration/renameConfigurationFiles';
 import { undoFolderName } from '../../backupSet/layout/layout';
+import { withoutApplyMark } from '../../config/fields/applyMark';
 import {
   checkConsumerExclusion,
   isExcludedConsumer,
@@ -268,25 +269,26 @@ async function recordInferredStreams(run: SaveRun, consumers: LiveNames['consume
 
 async function writeStreamFiles(run: SaveRun, { info, consumers, missing, error }: LiveStream): Promise<void> {
   const { files, existing, replaced, server, streams, isOmitted, result } = run;
-  const stream = info.config.name;
-  if (hasPlaceholderSubject(info.config)) {
+  const config = withoutApplyMark(info.config);
+  const stream = config.name;
+  if (hasPlaceholderSubject(config)) {
     result.failed.push({ stream, error: toPlainError(createPlaceholderSubjectError(stream)) });
     return;
   }
   if (error !== undefined) result.failed.push({ stream, error: toPlainError(error) });
   for (const consumer of missing.filter((name) => !isOmitted({ stream, consumer: name })))
     result.failed.push({ stream, consumer, error: toPlainError(unavailableConsumerError(stream, consumer)) });
-  const configs = consumers.map((consumer) => consumer.config);
+  const configs = consumers.map((consumer) => withoutApplyMark(consumer.config));
   const saveOriginal = (name: string, text: string) => replaced.saveOriginal(name, text);
   let streamFile = '';
-  const origin = streams.get(relatedStreamName({ kind: 'stream', config: info.config }) ?? '');
-  for (const generated of files.generateFiles(info.config, configs)) {
+  const origin = streams.get(relatedStreamName({ kind: 'stream', config }) ?? '');
+  for (const generated of files.generateFiles(config, configs)) {
     const { name: defaultName, consumer } = generated;
     if (isOmitted({ stream, ...(consumer !== undefined && { consumer }) })) {
       streamFile ||= defaultName;
       continue;
     }
-    const related = consumer === undefined ? origin : info.config;
+    const related = consumer === undefined ? origin : config;
     try {
       if (consumer === undefined) streamFile = await existing.chooseStreamFile(stream, defaultName);
       const name =

@@ -43,6 +43,8 @@ export const serverCodes = {
   noLimitsForTier: 10120,
   accountResourcesExceeded: 10002,
   tooManyConsumers: 10026,
+  tooManyConsumerReplicas: 10126,
+  consumerReplicasMustMatch: 10134,
   tooManyStreams: 10027,
   insufficientMemory: 10028,
   insufficientStorage: 10047,

@@ -127,6 +127,18 @@ export async function assertMaySnapshot(api: JetStreamApi, stream: string): Prom
   await requestExpectingRejection(api.connection, ['STREAM', 'SNAPSHOT', stream], operation, {});
 }
 
+/**
+ * Tests the permission to update a stream, or one of its durable consumers. The server rejects the empty body.
+ *
+ * @throws BackupError as {@link dryRunStream}
+ */
+export async function assertMayUpdate(api: JetStreamApi, stream: string, consumer?: string): Promise<void> {
+  const tokens =
+    consumer === undefined ? ['STREAM', 'UPDATE', stream] : ['CONSUMER', 'DURABLE', 'CREATE', stream, consumer];
+  const label = consumer === undefined ? `stream ${stream}` : `consumer ${consumer} of ${stream}`;
+  await requestExpectingRejection(api.connection, tokens, `Checking the permission to update ${label}`, {});
+}
+
 function toDryRunResult(rejection: ApiRejection | undefined, expectedCode: number, operation: string): DryRunResult {
   if (rejection === undefined) {
     throw new BackupError('serverError', `${operation}: the reply is not a valid JetStream reply.`);

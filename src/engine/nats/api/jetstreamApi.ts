@@ -185,10 +185,12 @@ export class JetStreamApi {
   }
 
   /** Reads a consumer's info. Returns undefined if the consumer does not exist. */
-  async findConsumer(stream: string, consumer: string): Promise<ConsumerInfo | undefined> {
+  async findConsumer(stream: string, consumer: string, timeoutMs?: number): Promise<ConsumerInfo | undefined> {
     const tokens = ['CONSUMER', 'INFO', stream, consumer];
     try {
-      return toConsumerInfo(await apiRequest(this.connection, tokens, `Reading consumer ${consumer} of ${stream}`));
+      return toConsumerInfo(
+        await apiRequest(this.connection, tokens, `Reading consumer ${consumer} of ${stream}`, undefined, timeoutMs),
+      );
     } catch (error) {
       if (isBackupError(error) && error.serverCode === serverCodes.consumerNotFound) return undefined;
       throw error;

@@ -150,7 +150,9 @@ export function toClusterInfo(value: JsonValue | undefined): ClusterInfo | undef
   if (name === '') return undefined;
   const leader = textOf(cluster['leader']);
   const replicas = listOf(cluster['replicas']).map((each) => toReplica(objectOf(each)));
-  const change = textOf(objectOf(objectOf(cluster['desired'])['status'])['description']);
+  const status = textOf(objectOf(objectOf(cluster['desired'])['status'])['description']);
+  // A change has no status until its leader has taken it up.
+  const change = status || (isObject(cluster['desired']) ? 'a change of the replicas is starting' : '');
   return { name, replicas, ...(leader === '' ? {} : { leader }), ...(change === '' ? {} : { change }) };
 }
 

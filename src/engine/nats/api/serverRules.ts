@@ -108,6 +108,16 @@ export interface ServerRules {
   /** Whether the new replicas of an interest stream can drop its messages if it is moved, or scaled up from one replica (2.15+). */
   newReplicasDropInterestMessages: boolean;
   /**
+   * Whether temporary limits retention protects the new replicas of an interest stream (2.12+). Older servers keep the previous
+   * retention of its consumers until a restart. Before 2.15, those replicas drop messages only rarely, on a busy machine.
+   */
+  limitsRetentionProtectsReplicas: boolean;
+  /**
+   * Whether the meta leader takes a stream's consumers along when it changes the stream's replicas (2.15+). Older servers reassign
+   * them at once, so that a consumer can lose its state, and a concurrent update of it can be lost.
+   */
+  coordinatesReplicaChanges: boolean;
+  /**
    * Whether a consumer's backlog exceeds the messages of its stream's leader only if that leader lacks some (2.14+). On 2.10.29,
    * the backlog also stays too high after a filtered purge or a rollup.
    */
@@ -262,6 +272,8 @@ function buildRules(version: string): ServerRules {
     followerDetectsRewoundConsumer: isVersionAtLeast(15, 3),
     scaleUpKeepsPositions: isVersionAtLeast(11),
     newReplicasDropInterestMessages: isVersionAtLeast(15),
+    limitsRetentionProtectsReplicas: isVersionAtLeast(12),
+    coordinatesReplicaChanges: isVersionAtLeast(15),
     backlogsShowShortLeader: isVersionAtLeast(14),
     crashUndoesScaleUp: isVersionAtLeast(12) && !isVersionAtLeast(15),
     declarationKeepsCreationTime: isServerPatchAtLeast(version, [12, 15], [14, 5]),

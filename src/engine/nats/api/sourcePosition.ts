@@ -30,14 +30,7 @@ export async function readSourcePosition(
 ): Promise<bigint | undefined> {
   const { name } = info.config;
   if (info.state.lastSeq === 0n) return 0n;
-  if (api.rules.reportsSourcePositions) {
-    const reply = await apiRequest(api.connection, ['STREAM', 'INFO', name], `Reading stream ${name}`);
-    const index = sourceKeyOf(source);
-    const reportedSources = listOf(reply['sources']).map(objectOf);
-    return bigintOf(
-      reportedSources.find((each) => each['name'] === source['name'] && sourceKeyOf(each) === index)?.['seq'],
-    );
-  }
+  if (api.rules.reportsSourcePositions) return (await readSourceStatus(api, name, source)).position;
   if (!(await canReadMessages(api, info))) return undefined;
   let position: bigint | undefined;
   for (const subject of storedSubjectsOf(source, subjects)) {
@@ -45,6 +38,33 @@ export async function readSourcePosition(
     if (found !== undefined && found >= (position ?? 0n)) position = found;
   }
   return position;
+}
+
+/** A stream's report about one of its sources. */
+interface SourceStatus {
+  /** The last sequence read from the origin. 0 before 2.15. */
+  position: bigint;
+  /** Number of messages that remained to be read at the last contact. */
+  lag: bigint;
+  /** Time since the last message or heartbeat from the origin, or -1 if there was none. */
+  silenceNs: bigint;
+  /** The server's time of the report. */
+  time: string;
+}
+
+export async function readSourceStatus(api: JetStreamApi, stream: string, source: JsonObject): Promise<SourceStatus> {
+  const reply = await apiRequest(api.connection, ['STREAM', 'INFO', stream], `Reading stream ${stream}`);
+  const externalOf = (each: JsonObject) => textOf(objectOf(each['external'])['api']);
+  const keyOf = (each: JsonObject) => JSON.stringify([each['name'], externalOf(each), sourceKeyOf(each)]);
+  const reported = listOf(reply['sources'])
+    .map(objectOf)
+    .find((each) => keyOf(each) === keyOf(source));
+  return {
+    position: bigintOf(reported?.['seq']),
+    lag: bigintOf(reported?.['lag']),
+    silenceNs: bigintOf(reported?.['active'] ?? -1),
+    time: textOf(reply['ts']),
+  };
 }
 
 /**

@@ -16,6 +16,28 @@ export function isUnresponsiveReplica({ active, current }: ReplicaInfo): boolean
   return active > unresponsiveAfterNs || (active === 0 && !current);
 }
 
+/** Returns whether a replica's server is down. Unlike {@link isUnresponsiveReplica}, it does not take a new replica for one. */
+export function isKnownToBeDown({ offline, active }: ReplicaInfo): boolean {
+  return offline || active > unresponsiveAfterNs;
+}
+
+/** The servers that the streams of an account reveal. */
+export interface ServerSurvey {
+  running: Set<string>;
+  /** A replica of each server that no stream shows as running, by the server's name. */
+  down: Map<string, ReplicaInfo>;
+}
+
+export function surveyServers(streams: Iterable<StreamInfo>, isDown: (replica: ReplicaInfo) => boolean): ServerSurvey {
+  const groups = [...streams].flatMap(({ cluster }) => cluster ?? []);
+  const replicas = groups.flatMap((group) => group.replicas);
+  const running = new Set([
+    ...groups.flatMap(({ leader }) => leader ?? []),
+    ...replicas.flatMap((replica) => (isDown(replica) ? [] : replica.name)),
+  ]);
+  return { running, down: new Map(replicas.flatMap((each) => (running.has(each.name) ? [] : [[each.name, each]]))) };
+}
+
 /** Time after a crash by which a cluster has reported the server offline. It takes up to 4 minutes. */
 export const offlineDetectionTimeoutMs = 270_000;
 

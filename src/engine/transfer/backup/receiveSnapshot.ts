@@ -1,5 +1,6 @@
 import { endOfFirstBlock } from '../../archive/s2/firstBlock';
 import { replaceArchivedConfig } from '../../archive/replaceArchivedConfig';
+import { withoutApplyMark } from '../../config/fields/applyMark';
 import type { StreamConfig } from '../../model';
 import { serverRules } from '../../nats/api/serverRules';
 import { takeSnapshot, type SnapshotSink } from '../../nats/stream/snapshot';
@@ -13,14 +14,18 @@ export async function receiveSnapshot(
   sink: SnapshotSink,
   signal: AbortSignal,
 ): Promise<void> {
-  const target = task.configBeforePause === undefined ? sink : withConfig(sink, task.configBeforePause);
+  const target = withOwnConfig(sink, task.configBeforePause && withoutApplyMark(task.configBeforePause));
   await connections.use(task.settings, signal, (connection) =>
     takeSnapshot(connection, serverRules(task.serverVersion), task, target, signal),
   );
 }
 
-/** Returns a sink that replaces the stream's configuration in the server's reply and in the archive. */
-function withConfig(sink: SnapshotSink, config: StreamConfig): SnapshotSink {
+/**
+ * Returns a sink that receives the user's configuration instead of a temporary one.
+ *
+ * @param config Replaces the configuration in the server's reply and in the archive.
+ */
+function withOwnConfig(sink: SnapshotSink, config: StreamConfig | undefined): SnapshotSink {
   let head: Buffer | undefined = Buffer.alloc(0);
   return {
     failed: sink.failed,
@@ -30,9 +35,9 @@ function withConfig(sink: SnapshotSink, config: StreamConfig): SnapshotSink {
     get room() {
       return sink.room;
     },
-    announce: ({ state }) => sink.announce({ config, state }),
+    announce: ({ config: live, state }) => sink.announce({ config: config ?? withoutApplyMark(live), state }),
     chunk(bytes) {
-      if (head === undefined) return sink.chunk(bytes);
+      if (head === undefined || config === undefined) return sink.chunk(bytes);
       head = Buffer.concat([head, bytes]);
       const end = endOfFirstBlock(head);
       if (head.length < end) return;

@@ -11,6 +11,7 @@ import { writeBackupJson } from '../../backupSet/read/backupJson';
 import { openArchiveFile } from '../../backupSet/write/openArchiveFile';
 import { readOwnFile } from '../../encryption/encryptedFile';
 import { createKeyForFile } from '../../encryption/fileKeys';
+import { withoutApplyMark } from '../../config/fields/applyMark';
 import { BackupError } from '../../errors';
 import type { ArchiveSummary, Checkpoint, StoredSequences } from '../../model';
 import { readNames } from '../../nats/api/pages';
@@ -121,13 +122,14 @@ export async function writeStreamArchive(
   messages: MessageSource,
 ): Promise<StreamArchiveWritten> {
   const { stream, folder, parent, consumers } = task;
-  const { config, created, takenAt } = moment;
+  const { created, takenAt } = moment;
   const last = lastMessageOf(moment.state);
   const ahead = consumers.find(({ state: { delivered } }) => delivered.consumer > 0n && delivered.stream > last.seq);
   if (ahead !== undefined) throw new Declined(`Consumer ${ahead.name} is ahead of the stream.`);
   // An increment has no other source for the byte count. Server 2.9.10 seems to let it wrap below zero after purges.
   if (parent !== undefined && !Number.isSafeInteger(moment.state.bytes))
     throw new Declined('The server reports an invalid size for the stream.');
+  const config = withoutApplyMark(moment.config);
   const earlierEntries = parent?.entries && {
     entries: parent.entries,
     ranges: clipRanges(moment.ranges, 0, after),

@@ -1,4 +1,4 @@
-import { interestMoveWarning, type ConfirmationKind } from '../../../engine';
+import type { ConfirmationKind } from '../../../engine';
 import { t } from '../l10n';
 
 /** The wording of an effect that needs a confirmation. `names` lists its streams or consumers, and `loss` counts its messages or is empty. */
@@ -58,14 +58,10 @@ export const confirmationTexts: Readonly<Record<ConfirmationKind, ConfirmationTe
     describe: (names) =>
       t('Consumer {0} will skip messages. Restoring the backed-up position would deliver them.', names),
   },
-  movesUnsafely: {
-    headline: (names) => t('⚠ CAN LOSE messages by moving {0}.', names),
-    dialog: {
-      question: (context) => t('Applying this plan can lose messages in {0}.', context),
-      button: t('Move Anyway…'),
-    },
-    title: (context) => t('Move interest streams in {0}', context),
-    describe: (names) => `${names}: ${interestMoveWarning}`,
+  pausesPublishers: {
+    headline: (names) => t('⚠ PAUSES the publishers of {0}.', names),
+    title: (context) => t('Pause publishers in {0}', context),
+    describe: (names) => t('{0} will reject publishers until the new replicas are ready.', names),
   },
   recreates: {
     title: (context) => t('Recreate streams in {0}', context),

@@ -2,7 +2,10 @@ import type { AccountInfo, ConsumerConfig, JsonObject, StreamConfig } from '../.
 import type { AccountStreams } from './accountStreams';
 
 /** The server's response to a request that validates a configuration without applying it. */
-export type ServerValidation =
+export type ServerValidation = {
+  /** Whether the response may change after an earlier step of the same plan is applied. */
+  changing?: boolean;
+} & (
   | { valid: true }
   | {
       valid: false;
@@ -14,9 +17,8 @@ export type ServerValidation =
        * whole.
        */
       fields: readonly string[];
-      /** Whether the response may change after an earlier step of the same plan is applied. */
-      changing?: boolean;
-    };
+    }
+);
 
 /** The server state that the configuration rules depend on. */
 export interface RuleContext {

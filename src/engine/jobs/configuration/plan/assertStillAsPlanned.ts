@@ -8,7 +8,6 @@ import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/j
 import { traitsOf } from '../../../storage/address';
 import { inParallel } from '../../../util/async/inParallel';
 import { optionName } from '../../../util/userTerms';
-import { interestMoveWarning } from '../../server/interestAdvice';
 import { confirmationsOf, type ChangeEffect } from './confirmations';
 import { isSent, type PlannedConfiguration } from './plan';
 import { countConsumerMessagesAtRisk, countMessagesAtRisk } from './messagesAtRisk';
@@ -127,7 +126,7 @@ function confirmationRequiredError(item: PlannedConfiguration, kind: ChangeEffec
   const problems: Record<typeof kind, string> = {
     seals: `${label} was not updated, because sealing it cannot be undone.`,
     skipsMessages: `${label} was not created, because it would skip messages that it has not processed according to its backup.`,
-    movesUnsafely: `${label} was not updated. ${interestMoveWarning}`,
+    pausesPublishers: `${label} was not updated, because its publishers must be paused until its new replicas are ready.`,
     recreates: `Recreating stream ${stream} pauses its publishers.`,
   };
   const text = `${problems[kind]} To confirm, specify ${stream} in the option ${optionName('confirm')}.`;

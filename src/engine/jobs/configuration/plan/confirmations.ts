@@ -5,7 +5,7 @@ import { isSent, listPendingDeletions, type ConfigurationPlan } from './plan';
 type PlanContents = Pick<ConfigurationPlan, 'items' | 'deletions'>;
 
 /** The effects of a creation or update that the user must confirm with the name of their stream, gravest first. */
-const changeEffects = ['deletesMessages', 'seals', 'skipsMessages', 'movesUnsafely', 'recreates'] as const;
+const changeEffects = ['deletesMessages', 'seals', 'skipsMessages', 'pausesPublishers', 'recreates'] as const;
 export type ChangeEffect = (typeof changeEffects)[number];
 
 const confirmationKinds = ['deletesStream', 'deletesConsumer', ...changeEffects] as const;
@@ -22,7 +22,7 @@ const hasEffect: Readonly<Record<ChangeEffect, (change: PlannedChange) => boolea
   deletesMessages: ({ deletes }) => deletes !== undefined,
   seals: ({ changes }) => changes.some(({ field, to }) => field === 'sealed' && to === true),
   skipsMessages: ({ skipsMessages }) => skipsMessages === true,
-  movesUnsafely: ({ unsafeMove }) => unsafeMove === true,
+  pausesPublishers: ({ pausesPublishers }) => pausesPublishers === true,
   recreates: ({ recreation }) => recreation === 'planned',
 };
 

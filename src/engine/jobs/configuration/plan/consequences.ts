@@ -1,11 +1,10 @@
+import { withoutApplyMark } from '../../../config/fields/applyMark';
 import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
 import { isSameValue } from '../../../config/fields/differences';
 import { sourceIdOf } from '../../../config/fields/sourceId';
 import { mirrorAndSourcesOf } from '../../../config/names/origins';
-import { filtersOverlap } from '../../../config/names/subjects';
 import {
   integerField,
-  objectArrayField,
   objectField,
   stringArrayField,
   stringField,
@@ -16,11 +15,10 @@ import { findUncoveredSubjects } from '../../../config/verdict/server/subjectChe
 import { withStreamDefaults } from '../../../config/verdict/streams/storedStream';
 import type { JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import { serverRules } from '../../../nats/api/serverRules';
-import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { countOf, formatDuration } from '../../../util/text/format';
-import { describeNewReplicaRisk, findNewReplicaRisk, interestMoveWarning } from '../../server/interestAdvice';
-import { differsFromLive, type PlannedConfiguration } from './plan';
+import { canContinue, listReplacedSources, originOf, shareSubjects } from './continuedSources';
+import type { PlannedConfiguration } from './plan';
 
 /**
  * Returns warnings about the effects of an accepted creation or update that its changed fields do not show. Deleted
@@ -29,16 +27,20 @@ import { differsFromLive, type PlannedConfiguration } from './plan';
  * @param liveStreams The account's existing streams, by name.
  */
 export function describeConsequences(
-  { change: { kind, stream }, live, wanted }: PlannedConfiguration,
+  item: PlannedConfiguration,
   server: RuleContext,
   liveStreams: ReadonlyMap<string, StreamInfo>,
 ): string[] {
-  if (kind === 'consumer') return describeConsumerConsequences(live, wanted, server);
+  const { kind, stream } = item.change;
+  const { live, wanted } = item;
+  const fewerReplicas = describeReplicaChange(item) ?? [];
+  if (kind === 'consumer') return [fewerReplicas, describeConsumerConsequences(live, wanted, server)].flat();
   const desired = withStreamDefaults(wanted, server.version);
   const info = liveStreams.get(stream);
   if (info === undefined) return describeSourceConsequences(undefined, desired, server, liveStreams);
-  const current = withStreamDefaults(info.config, server.version);
+  const current = withStreamDefaults(withoutApplyMark(info.config), server.version);
   return [
+    ...[fewerReplicas].flat(),
     ...describeSourceConsequences(current, desired, server, liveStreams),
     ...(current['storage'] === 'file' && desired['storage'] === 'memory'
       ? [
@@ -51,31 +53,10 @@ export function describeConsequences(
   ];
 }
 
-/** Adds the warning of {@link describeReplicaChange} to each update, and marks the moves that need a confirmation. */
-export async function annotateReplicaChanges(items: readonly PlannedConfiguration[]): Promise<PlannedConfiguration[]> {
-  // The change of a consumer can recreate its stream too.
-  const recreated = new Set(items.flatMap(({ change }) => (change.recreation === 'planned' ? change.stream : [])));
-  return await mapYielding(items, (item): PlannedConfiguration => {
-    if (!differsFromLive(item)) return item;
-    const { change } = item;
-    const isRecreation = recreated.has(change.stream);
-    if (findRisk(item, isRecreation) === 'move')
-      return { ...item, change: { ...change, unsafeMove: true, warnings: [interestMoveWarning, ...change.warnings] } };
-    const warning = describeReplicaChange(item, isRecreation);
-    return warning === undefined ? item : { ...item, change: { ...change, warnings: [warning, ...change.warnings] } };
-  });
-}
-
-/**
- * Returns the failure that a stream or consumer no longer survives if its update removes replicas, or the risk of its new replicas.
- *
- * @param isRecreation Whether the stream is recreated, which pauses its publishers.
- */
-export function describeReplicaChange(item: PlannedConfiguration, isRecreation: boolean): string | undefined {
+/** Returns the failure that a stream or consumer no longer survives if its update removes replicas. */
+export function describeReplicaChange(item: PlannedConfiguration): string | undefined {
   const { change, live, liveStream, wanted, server } = item;
   if (live === undefined || !server.clustered) return undefined;
-  const risk = findRisk(item, isRecreation);
-  if (risk !== undefined) return describeNewReplicaRisk(risk, change.stream);
   const before = countReplicas(live, liveStream);
   const after = countReplicas(wanted, liveStream);
   if (after >= before) return undefined;
@@ -86,22 +67,6 @@ export function describeReplicaChange(item: PlannedConfiguration, isRecreation: 
   return failuresToLoseQuorum < Math.ceil(before / 2)
     ? `${opening} stays available during an outage of ${countOf(failuresToLoseQuorum, 'server')}.`
     : `${opening} has a copy of ${contents} after the loss of ${after} servers.`;
-}
-
-function findRisk(
-  { live, wanted, server }: PlannedConfiguration,
-  isRecreation: boolean,
-): ReturnType<typeof findNewReplicaRisk> {
-  if (live === undefined || !server.clustered || isRecreation) return undefined;
-  const placementOf = (config: JsonObject) => toNormalForm('stream', { placement: config['placement'] }).placement;
-  const placement = placementOf(wanted);
-  const replicaChange = {
-    hasInterestRetention: [live, wanted].some((config) => config['retention'] === 'interest'),
-    from: countReplicas(live),
-    to: countReplicas(wanted),
-    hasNewPlacement: placement !== null && !isSameValue('placement', placementOf(live), placement),
-  };
-  return findNewReplicaRisk(replicaChange, server.version);
 }
 
 /** A consumer without a replica count has that of its stream. */
@@ -185,9 +150,12 @@ function describeSourceConsequences(
     if (same !== undefined) return describeStartChange(same, source);
     if (!identifiesSourcesByFilter)
       return `The source ${name} keeps its position. Earlier messages that match only the new filter are not copied.`;
+    const replaced = listReplacedSources(source, live ?? {}, desired);
     // A work queue no longer has the messages that were copied from it.
-    const copiesAgain = !isWorkQueue && earlier.some((other) => shareSubjects(other, source));
-    return copiesAgain ? describeSecondCopy(source, isLocal ? liveStreams.get(name) : undefined) : [];
+    if (isWorkQueue || !earlier.some((other) => shareSubjects(other, source))) return [];
+    if (canContinue(source, replaced))
+      return `The source ${name} continues at its position, unless it has had this filter before. Earlier messages that match only the new filter are not copied.`;
+    return describeSecondCopy(source, isLocal ? liveStreams.get(name) : undefined);
   });
   return [...new Set(warnings)];
 }
@@ -204,23 +172,8 @@ function describeSecondCopy(source: JsonObject, origin: StreamInfo | undefined):
   const name = stringField(source, 'name');
   if (origin?.state.messages === 0) return [];
   if (origin !== undefined && integerField(source, 'opt_start_seq') > origin.state.lastSeq) return [];
-  const nextSequence = origin === undefined ? `the next sequence of ${name}` : origin.state.lastSeq + 1n;
   return [
     `Messages from ${name} are copied a second time. The server treats a source with a different filter, transform or ` +
-      `consumer as new, and reads ${name} again from the start position. To copy only later messages, set its ` +
-      `opt_start_seq to ${nextSequence}.`,
+      `consumer as new, and reads ${name} again from the start position.`,
   ];
-}
-
-function originOf(source: JsonObject): string {
-  return JSON.stringify([source['name'], objectField(source, 'external')?.['api']]);
-}
-
-function filtersOf(source: JsonObject): string[] {
-  const filters = objectArrayField(source, 'subject_transforms').map((each) => stringField(each, 'src'));
-  return (filters.length > 0 ? filters : [stringField(source, 'filter_subject')]).map((filter) => filter || '>');
-}
-
-function shareSubjects(a: JsonObject, b: JsonObject): boolean {
-  return filtersOverlap(filtersOf(a), filtersOf(b));
 }

@@ -1,3 +1,4 @@
+import { withoutApplyMark } from '../../../config/fields/applyMark';
 import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
 import { filtersOverlap } from '../../../config/names/subjects';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
@@ -104,7 +105,10 @@ async function annotateInterestLosses(
     const { kind, stream } = item.change;
     const info = streams.get(stream);
     if (kind !== 'consumer' || !differsFromLive(item) || info === undefined) {
-      all.push(item);
+      // A consumer that gains subjects precedes a change to interest retention, and keeps their messages.
+      const { deletes, changes } = item.change;
+      const isBound = deletes && gainers.has(stream) && changes.some(({ field }) => field === 'retention');
+      all.push(isBound ? { ...item, change: { ...item.change, deletes: { ...deletes, exact: false } } } : item);
       continue;
     }
     const updated = changed.get(stream) ?? info.config;
@@ -219,7 +223,7 @@ export async function countMessagesAtRisk(
 ): Promise<MessagesAtStake | undefined> {
   const { version } = api.rules;
   if (info.state.messages === 0) return undefined;
-  const before = withStreamDefaults(info.config, version);
+  const before = withStreamDefaults(withoutApplyMark(info.config), version);
   const after = predictStoredStream(
     desired,
     { version, clustered: false, streams: new AccountStreams() },

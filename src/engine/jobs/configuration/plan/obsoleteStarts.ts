@@ -1,14 +1,12 @@
-import { keepAddedStarts, listAddedStarts, type AddedStart } from '../../../config/fields/addedStarts';
-import { sourceIdOf } from '../../../config/fields/sourceId';
+import { keepAddedStarts, listAddedStarts, withAddedStarts, type AddedStart } from '../../../config/fields/addedStarts';
 import { toPlainValue } from '../../../config/fields/toPlainValue';
 import type { JsonObject, StreamConfig, StreamInfo } from '../../../model';
-import { apiRequest } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { listOf, objectOf, textOf } from '../../../nats/api/replies';
-import { readSourcePosition } from '../../../nats/api/sourcePosition';
+import { textOf } from '../../../nats/api/replies';
+import { readSourcePosition, readSourceStatus } from '../../../nats/api/sourcePosition';
 import type { FieldChange } from '../../../results/configurationResults';
-import { integerOrZero } from '../../../util/json/isInteger';
 import { parseTimeToNanoseconds } from '../../../util/serverTime';
+import { findContinuedStarts } from './continuedSources';
 
 /**
  * Returns the added starts that an update should remove. Without its start, a stream that has no message from the current
@@ -45,16 +43,15 @@ async function hasContacted(
   source: JsonObject,
   origin: StreamInfo,
 ): Promise<boolean> {
-  const reply = await apiRequest(api.connection, ['STREAM', 'INFO', name], `Reading stream ${name}`);
-  const reported = listOf(reply['sources'])
-    .map(objectOf)
-    .find((each) => sourceIdOf(each) === sourceIdOf(source));
-  const silenceNs = integerOrZero(reported?.['active'] ?? -1);
-  const originAgeNs = parseTimeToNanoseconds(textOf(reply['ts'])) - parseTimeToNanoseconds(origin.created);
+  const { silenceNs, time } = await readSourceStatus(api, name, source);
+  const originAgeNs = parseTimeToNanoseconds(time) - parseTimeToNanoseconds(origin.created);
   return silenceNs >= 0n && silenceNs < originAgeNs;
 }
 
-/** Adds the starts that a stream still needs to its update. Reads them again, because a recreation in the same plan can add some. */
+/**
+ * Adds the starts that a stream still needs to its update, and those of its changed sources. Reads them again, because a recreation in the
+ * same plan can add some.
+ */
 export async function withNeededStarts(
   api: JetStreamApi,
   update: StreamConfig,
@@ -63,10 +60,8 @@ export async function withNeededStarts(
   if (!update.sources?.length) return update;
   const follower = await api.streamInfo(update.name);
   const obsolete = new Set((await findObsoleteStarts(api, follower, isDeclared)).map(({ source }) => source));
-  return keepAddedStarts(
-    update,
-    listAddedStarts(follower.config).filter(({ source }) => !obsolete.has(source)),
-  );
+  const kept = listAddedStarts(follower.config).filter(({ source }) => !obsolete.has(source));
+  return withAddedStarts(keepAddedStarts(update, kept), await findContinuedStarts(api, follower, update));
 }
 
 export function describeStartRemoval({ source, configured }: AddedStart): FieldChange {
@@ -75,6 +70,6 @@ export function describeStartRemoval({ source, configured }: AddedStart): FieldC
     from: toPlainValue(source['opt_start_seq']),
     to: toPlainValue(configured),
     verdict: 'applies',
-    reason: `A restore added this start to the source ${textOf(source['name'])}, and it is no longer needed.`,
+    reason: `A restore or an apply added this start to the source ${textOf(source['name'])}, and it is no longer needed.`,
   };
 }

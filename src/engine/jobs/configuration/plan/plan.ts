@@ -8,6 +8,7 @@ import type { PlannedChange, PlannedDeletion, RestoreConfigurationResult } from 
 import type { StreamSelection } from '../../../util/streamSelection';
 import type { KnownServer } from '../../server/knownServer';
 import type { ConfigurationSourceRequest } from '../read/readSource';
+import type { StreamFacts } from '../steps/step';
 import type { OutgoingConfiguration } from './sendingOrder';
 
 export interface ConfigurationRequest extends ConfigurationSourceRequest {
@@ -61,6 +62,8 @@ export interface PlannedConfiguration {
   wanted: StreamConfig | ConsumerConfig;
   /** The server whose defaults were applied. The same defaults are used to check its response. */
   server: ServerDefaults;
+  /** The state on which the steps of its stream depend. Absent if the item is not sent, or its stream is recreated. */
+  facts?: StreamFacts;
 }
 
 /** A deletion in a plan, with the inputs that it was planned from. */
@@ -106,7 +109,7 @@ export interface ConfigurationPlan extends Pick<RestoreConfigurationResult, 'pro
   /** Names of the streams for which `keepsPlacement` has overridden the source. Absent if there are none. */
   keptPlacement?: string[];
   updateStreams: boolean;
-  /** Items in the order in which they are sent, except for those of `listEarlyConsumers`. See `sortIntoSendingOrder`. */
+  /** Items in the order of `sortIntoSendingOrder`. Within a stream, `listSteps` decides the order. */
   items: PlannedConfiguration[];
   /** The items that the plan would have with the opposite value of `updateStreams`. */
   switched: PlannedConfiguration[];

@@ -1,5 +1,6 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import { withoutAddedStarts } from '../../../config/fields/addedStarts';
+import { withoutApplyMark } from '../../../config/fields/applyMark';
 import { assertFieldSpelling } from '../../../config/fields/overrides';
 import { mergeChange } from '../../../config/text/mergeChange';
 import { BackupError } from '../../../errors';
@@ -84,7 +85,8 @@ function assertValidChange(change: JsonObject): void {
 }
 
 function buildChangedSource(stream: string, config: StreamConfig | undefined, change: JsonObject): StreamSource {
-  const mergedConfig = config === undefined ? { name: stream } : mergeChange(withoutAddedStarts(config), change);
+  const mergedConfig =
+    config === undefined ? { name: stream } : mergeChange(withoutApplyMark(withoutAddedStarts(config)), change);
   return { kind: 'stream', stream, config: mergedConfig, file: '', form: 'change' };
 }
 

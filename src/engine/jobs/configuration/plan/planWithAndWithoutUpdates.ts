@@ -1,5 +1,7 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
+import { withoutApplyMark } from '../../../config/fields/applyMark';
 import { withLiveInbox } from '../../../config/fields/withLiveInbox';
+import { withWildcardFilter } from '../../../config/fields/withWildcardFilter';
 import { entityKey } from '../../../config/names/entityKey';
 import { withLiveSpelling } from '../../../config/verdict/server/withLiveSpelling';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
@@ -8,6 +10,7 @@ import { findLiveConfig } from '../read/liveAccount';
 import { annotateMessagesAtRisk } from './messagesAtRisk';
 import { differsFromLive, type ConfigurationPlan, type ConfigurationRequest, type PlannedConfiguration } from './plan';
 import { Planner, type PlannedServer } from './planner';
+import { planSteps } from './planSteps';
 import type { PlanAccount } from './readPlanAccount';
 import { checkRecreations, type CheckRecreation } from './recreations';
 import { findUnsafeReleases } from './subjectHandover';
@@ -37,11 +40,7 @@ export async function planWithAndWithoutUpdates(
   { updateStreams, askServer = true, invalidFile, checkRecreation }: PlanOptions,
   signal: AbortSignal,
 ): Promise<EvaluatedPlan> {
-  const sources = await mapYielding(configurations, (each) =>
-    each.kind === 'consumer'
-      ? { ...each, config: withLiveInbox(each.config, findLiveConfig(live, each)) }
-      : { ...each, config: withLiveSpelling(each.config, findLiveConfig(live, each)) },
-  );
+  const sources = await mapYielding(configurations, (each) => withLiveValues(each, live, api.rules.version));
   const draft = await new Planner(live, await createServer()).planAll(sources, updateStreams, signal);
   const withoutValidation = { answers: new Map(), asked: { questions: 0, unasked: [] } };
   const { answers, asked } = askServer ? await validatePlanOnServer(api, draft, signal) : withoutValidation;
@@ -51,10 +50,11 @@ export async function planWithAndWithoutUpdates(
       await new Planner(live, await createServer(), answers, refused).planAll(sources, updates, signal);
     // A stream whose update is withheld receives no subjects either, and its consumers keep its current limits.
     for (let planned = firstPass ?? (await runPass()); ; planned = await runPass()) {
-      const withheld = await findUnsafeReleases(planned, invalidFile);
+      const stepped = await planSteps(planned, live, createServer);
+      const withheld = [...(await findUnsafeReleases(planned, invalidFile)), ...stepped.refused];
       if (withheld.length === 0) {
-        if (checkRecreation === undefined) return planned;
-        const checked = await checkRecreations(planned, checkRecreation);
+        if (checkRecreation === undefined) return stepped.items;
+        const checked = await checkRecreations(stepped.items, checkRecreation);
         if (checked.refused.length === 0) return checked.items;
         withheld.push(...checked.refused);
       }
@@ -78,4 +78,13 @@ export async function planWithAndWithoutUpdates(
     return deletes === undefined ? item : { ...item, change: { ...item.change, deletes } };
   });
   return { items, switched, asked };
+}
+
+/** Returns the configuration to send for a source, in which some values follow the server's. */
+function withLiveValues(source: SourceConfiguration, account: PlanAccount, version: string): SourceConfiguration {
+  const live = findLiveConfig(account, source);
+  // The NATS CLI can have saved the source during an apply.
+  return source.kind === 'consumer'
+    ? { ...source, config: withWildcardFilter(withLiveInbox(withoutApplyMark(source.config), live), live, version) }
+    : { ...source, config: withLiveSpelling(withoutApplyMark(source.config), live) };
 }

@@ -1,4 +1,5 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
+import { hasApplyMark, withoutApplyMark } from '../../../config/fields/applyMark';
 import { entityKey } from '../../../config/names/entityKey';
 import { originStreamNamesOf, relatedStreamName } from '../../../config/names/origins';
 import { compareWithServer } from '../../../config/verdict/compareWithServer';
@@ -10,13 +11,14 @@ import type { AccountStreams } from '../../../config/verdict/server/accountStrea
 import { findConsumerCommand, findStreamCommand } from '../../../config/verdict/server/publishedCommands';
 import { BackupError, toPlainError } from '../../../errors';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../model';
+import { serverCodes } from '../../../nats/api/apiRequest';
 import type { FieldChange, JudgedBy, PlanAction, PlannedChange } from '../../../results/configurationResults';
 import { throwIfAborted } from '../../../util/async/abort';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { findLiveConfig } from '../read/liveAccount';
 import { publishedCommandError } from './commandChecks';
-import { annotateReplicaChanges, describeConsequences } from './consequences';
+import { describeConsequences } from './consequences';
 import { describeStartRemoval } from './obsoleteStarts';
 import type { PlannedConfiguration } from './plan';
 import type { PlanAccount } from './readPlanAccount';
@@ -30,6 +32,11 @@ export type PlannedServer = RuleContext & {
   /** Whether recreations are offered or planned. Default: neither. */
   recreation?: PlannedChange['recreation'];
 };
+
+const replicaRuleCodes: readonly number[] = [
+  serverCodes.tooManyConsumerReplicas,
+  serverCodes.consumerReplicasMustMatch,
+];
 
 /**
  * Plans configurations sequentially. Each is evaluated against the state that results from the items planned before it.
@@ -77,7 +84,7 @@ export class Planner {
       await yielder.yieldIfDue();
       planned.push(this.plan(source, updateStreams));
     }
-    return await annotateReplicaChanges(planned);
+    return planned;
   }
 
   private toOutgoingConfiguration(
@@ -142,7 +149,10 @@ export class Planner {
     const obsolete = (updateStreams && source.kind === 'stream' && this.live.obsoleteStarts.get(source.stream)) || [];
     const changes = [...compared.changes, ...obsolete.map(describeStartRemoval)];
     if (!compared.needsUpdate && obsolete.length === 0) return createItem('unchanged', changes);
-    const action = updateStreams ? 'update' : 'differs';
+    // Finishing an interrupted apply changes nothing that the user has configured.
+    const isOnlyUnfinished =
+      hasApplyMark(live) && !compareWithServer(source.kind, withoutApplyMark(live), source.config, server).needsUpdate;
+    const action = updateStreams || isOnlyUnfinished ? 'update' : 'differs';
     const update = this.createItemUnlessRejected(source, createItem, action, changes, server);
     const { recreation } = this.server;
     if (update.change.action !== 'refused' || recreation === undefined) return this.withConsequences(update, server);
@@ -199,14 +209,16 @@ export class Planner {
   }
 
   /**
-   * Returns the server's validation result. Marks a rejection as provisional if it depends on a stream that an earlier
+   * Returns the server's validation result. Marks it as provisional if it depends on a stream that an earlier
    * item changes.
    */
   private validationFor(source: SourceConfiguration): Pick<RuleContext, 'answer'> {
     const validation = this.validations.get(entityKey(source));
     if (validation === undefined) return {};
     const others = source.kind === 'stream' ? originStreamNamesOf(source.config) : [source.stream];
-    if (validation.valid || !others.some((name) => this.changedStreams.has(name))) return { answer: validation };
+    if (!others.some((name) => this.changedStreams.has(name))) return { answer: validation };
+    // The local rules know the replicas that the stream will have when its consumer is sent.
+    if (!validation.valid && replicaRuleCodes.includes(validation.code)) return {};
     return { answer: { ...validation, changing: true } };
   }
 

@@ -1,6 +1,7 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import type { AddedStart } from '../../../config/fields/addedStarts';
-import { diffConfigurations } from '../../../config/fields/differences';
+import { hasApplyMark, withoutApplyMark } from '../../../config/fields/applyMark';
+import { diffConfigurations, isSameValue } from '../../../config/fields/differences';
 import { objectField } from '../../../config/verdict/server/normalForm';
 import type { JsonObject, StreamInfo, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
@@ -24,7 +25,7 @@ export interface PlanAccount extends LiveAccount {
  * with an unfinished operation.
  *
  * @param needsAllConsumers Whether to read the consumers of all streams of the sources. Otherwise they are read only for
- * streams that have consumers in the sources or whose `consumer_limits` change.
+ * streams that have consumers in the sources or whose `consumer_limits` or replicas change.
  * @throws BackupError `cancelled`
  */
 export async function readPlanAccount(
@@ -52,7 +53,8 @@ export async function readPlanAccount(
   const needsConsumers = ({ kind, stream, config }: SourceConfiguration) =>
     needsAllConsumers ||
     kind === 'consumer' ||
-    diffConfigurations(limitsOf(configs.get(stream)), limitsOf(config)).length > 0;
+    diffConfigurations(limitsOf(configs.get(stream)), limitsOf(config)).length > 0 ||
+    (api.clustered && affectsReplicas(configs.get(stream), config));
   const names = new Set(sources.filter(needsConsumers).map(({ stream }) => stream));
   const declared = new Set(sources.flatMap(({ kind, stream }) => (kind === 'stream' ? stream : [])));
   const followers = streams.filter(({ config }) => config.sources && declared.has(config.name));
@@ -63,6 +65,15 @@ export async function readPlanAccount(
   return {
     ...(await readLiveAccount(api, { streams, errors }, (stream) => names.has(stream), ctx)),
     obsoleteStarts,
-    assigned: [...assignedStreamsOf(listing), ...swaps.originals],
+    assigned: [
+      ...assignedStreamsOf(listing).map(({ config }) => ({ config: withoutApplyMark(config) })),
+      ...swaps.originals,
+    ],
   };
+}
+
+function affectsReplicas(live: JsonObject | undefined, wanted: JsonObject): boolean {
+  if (live === undefined) return false;
+  const isChanged = (field: string) => !isSameValue(field, live[field], wanted[field]);
+  return hasApplyMark(live) || ['num_replicas', 'placement', 'retention'].some(isChanged);
 }

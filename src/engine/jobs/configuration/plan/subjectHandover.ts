@@ -1,3 +1,4 @@
+import { withoutApplyMark } from '../../../config/fields/applyMark';
 import { fieldAt } from '../../../config/fields/knownFields';
 import { effectiveSubjects, intersectFilters } from '../../../config/names/subjects';
 import { AccountStreams, subjectConfigOf } from '../../../config/verdict/server/accountStreams';
@@ -67,7 +68,7 @@ function listReleasedSubjects({ live, wanted }: PlannedConfiguration): string[] 
 }
 
 function subjectsOf(config: JsonObject | undefined): string[] {
-  return config === undefined ? [] : effectiveSubjects(subjectConfigOf(config));
+  return config === undefined ? [] : effectiveSubjects(subjectConfigOf(withoutApplyMark(config)));
 }
 
 function withhold(item: PlannedConfiguration, subjects: string[], advice: string): PlannedConfiguration {

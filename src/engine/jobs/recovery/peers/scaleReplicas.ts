@@ -11,7 +11,7 @@ import type { OperationContext } from '../../run/operationContext';
 import { ServerWatch } from '../../server/serverWatch';
 import { pollReplicas, createUncheckedReplicaOutcome } from './pollReplicas';
 
-/** A change of the replica count. `confirmed` must name each stream that loses replicas. */
+/** A change of the replica count. `confirmed` must name each stream that loses replicas, or whose publishers are paused. */
 interface ScaleReplicasRequest extends ApplyRequest, Omit<StreamChangeRequest, 'change'> {
   replicas: number;
 }

@@ -13,7 +13,7 @@ import type {
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { countOf } from '../../../util/text/format';
 import { describeConsumersAhead } from '../../server/consumersAhead';
-import { describeNewReplicaRisk, findNewReplicaRisk, reusedNameAdvice } from '../../server/interestAdvice';
+import { describeScaleUpRisk, isRiskyScaleUp, reusedNameAdvice } from '../../server/interestAdvice';
 import { assessRestartedOrigin, assessUnreachable, describeMirrorAhead } from './assessUnreachable';
 import { describeDamage, describeReset } from './describeResetBackups';
 import { describeSalvage } from './describeSalvage';
@@ -279,8 +279,8 @@ function assessUnderReplicated(
   const addAdvice = `${replicaCountText}. Add a server to the cluster`;
   const scaleAdvice = `, or scale the stream to ${countOf(peers.length, 'replica')} and back to ${replicas}`;
   const why = `${addAdvice}${candidate === undefined ? '' : scaleAdvice}. ${seen}${rejoinNote}`;
-  const risk = findNewReplicaRisk({ hasInterestRetention, from: peers.length, to: replicas }, serverVersion);
-  return { verdict: 'noFreeServer', why: risk ? `${why} ${describeNewReplicaRisk(risk, name)}` : why };
+  const isRisky = isRiskyScaleUp({ hasInterestRetention, from: peers.length, to: replicas }, serverVersion);
+  return { verdict: 'noFreeServer', why: isRisky ? `${why} ${describeScaleUpRisk(name)}` : why };
 }
 
 /** Returns the status of a stream that has some reachable replicas but no quorum. */

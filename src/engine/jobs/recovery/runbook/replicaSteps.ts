@@ -1,6 +1,6 @@
 import type { StreamRecovery } from '../../../results/recoveryResults';
 import { groupBy } from '../../../util/groupBy';
-import { describeNewReplicaRisk, findNewReplicaRisk } from '../../server/interestAdvice';
+import { describeScaleUpRisk, isRiskyScaleUp } from '../../server/interestAdvice';
 import { isOffline } from '../risks/peerStates';
 import {
   describeAvailable,
@@ -116,7 +116,7 @@ export const addServerRule: StepRule = {
     text: 'Add a server to the cluster, under a new name.',
     why:
       `${formatNamesOrCount(names)} ${singularOrPlural(names, 'has', 'have')} fewer replicas than configured. ` +
-      `The cluster assigns a missing replica when a server joins.${describeScaleUpRisk(names, runbookState)}`,
+      `The cluster assigns a missing replica when a server joins.${warnOfScaleUp(names, runbookState)}`,
   }),
   describeDone: (names) => `The replicas of ${formatNamesOrCount(names)} can be placed again.`,
 };
@@ -136,11 +136,11 @@ export const backUpHealthyStreamsRule: StepRule = {
 };
 
 /** Returns a warning about the interest streams that have only one replica left, or an empty string. */
-function describeScaleUpRisk(names: readonly string[], { streams, report }: RunbookState): string {
+function warnOfScaleUp(names: readonly string[], { streams, report }: RunbookState): string {
   const atRisk = lookUpStreams(names, streams).filter(({ hasInterestRetention, peers, replicas }) =>
-    findNewReplicaRisk({ hasInterestRetention, from: peers.length, to: replicas }, report.serverVersion),
+    isRiskyScaleUp({ hasInterestRetention, from: peers.length, to: replicas }, report.serverVersion),
   );
-  return atRisk.length === 0 ? '' : ` ${describeNewReplicaRisk('scaleUp', formatNamesOrCount(namesOf(atRisk)))}`;
+  return atRisk.length === 0 ? '' : ` ${describeScaleUpRisk(formatNamesOrCount(namesOf(atRisk)))}`;
 }
 
 /** Returns a warning if the placement rules for a spare server could not be checked, or an empty string. */

@@ -4,7 +4,7 @@
  */
 import type { ReplicaInfo, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { isUnresponsiveReplica } from '../../../nats/cluster/replicaHealth';
+import { isUnresponsiveReplica, surveyServers } from '../../../nats/cluster/replicaHealth';
 import { poll } from '../../../util/async/retry';
 import { joinNames } from '../../../util/text/format';
 
@@ -16,12 +16,7 @@ const checkAdvice =
 
 /** Returns a function that gives a plan's warnings for a stream. Only the existing streams can reveal a server's name. */
 export function createDownServerWarner(existing: readonly StreamInfo[]): (config: StreamConfig) => string[] {
-  const replicas = existing.flatMap(({ cluster }) => cluster?.replicas ?? []);
-  const running = new Set([
-    ...existing.map(({ cluster }) => cluster?.leader),
-    ...replicas.flatMap((replica) => (seemsDown(replica) ? [] : replica.name)),
-  ]);
-  const names = new Set(replicas.flatMap(({ name }) => (running.has(name) ? [] : name)));
+  const names = new Set(surveyServers(existing, seemsDown).down.keys());
   return (config) => {
     if (names.size === 0 || !isReplicatedInterest(config)) return [];
     const risk = `If it gets a replica of ${config.name}, that replica can lack new messages.`;

@@ -29,9 +29,10 @@ function buildPlannedUpdate({ name, state }: SourceStream, { items }: Configurat
   const streamChanges = items.map(({ change }) => change).filter(({ stream }) => stream === name);
   const rejected = streamChanges.find(({ action }) => action === 'refused');
   const changed = streamChanges.filter(({ action }) => action === 'create' || action === 'update');
-  const warnings = streamChanges.flatMap(({ consumer, deletes, warnings: consequences }) => [
+  const warnings = streamChanges.flatMap(({ consumer, deletes, warnings: consequences, procedure }) => [
     ...(deletes === undefined ? [] : [`deletes messages: ${deletes.reason}`]),
     ...consequences.map((text) => (consumer === undefined ? text : `Consumer ${consumer}: ${text}`)),
+    ...(procedure ? [`It is updated in steps. ${procedure.join(' ')}`] : []),
   ]);
   const isUnchanged = changed.length === 0 && rejected === undefined;
   return {

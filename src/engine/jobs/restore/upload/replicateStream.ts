@@ -9,7 +9,7 @@ import { neverAborted } from '../../../util/async/abort';
 import { poll, retry } from '../../../util/async/retry';
 import { withFinalPeriod } from '../../../util/text/format';
 import { isMetaLeaderMissing } from '../../server/findAssignedStream';
-import { describeNewReplicaRisk, findNewReplicaRisk } from '../../server/interestAdvice';
+import { describeScaleUpRisk, isRiskyScaleUp } from '../../server/interestAdvice';
 import { retryRequest } from '../../server/retryRequest';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { storageReportDelayMs } from '../plan/space/spaceProbe';
@@ -63,10 +63,10 @@ export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, 
     if (serverCode === undefined || code === 'streamNotFound') throw error;
     const advice = `Stream ${name} has only one replica. ${withFinalPeriod(message)} Remove that cause, then set num_replicas to ${replicas}.`;
     const hasInterestRetention = upload.config.retention === 'interest';
-    const risk = findNewReplicaRisk({ hasInterestRetention, from: 1, to: replicas }, api.rules.version);
+    const isRisky = isRiskyScaleUp({ hasInterestRetention, from: 1, to: replicas }, api.rules.version);
     return {
       differences: diffValues('configuration', 'num_replicas', replicas, 1),
-      nextSteps: [risk ? `${advice} ${describeNewReplicaRisk(risk, name)}` : advice],
+      nextSteps: [isRisky ? `${advice} ${describeScaleUpRisk(name)}` : advice],
     };
   }
   let lagging = await awaitReplicas(api, upload, replicas);

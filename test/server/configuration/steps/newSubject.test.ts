@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { connect, type JetStreamManager, type NatsConnection } from 'nats';
-import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
-import type { JsonObject } from '../../../src/engine/model';
-import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
-import { useTempDir } from '../../support/disk/tempDir';
-import { finishRun, plainSettings } from '../../support/engine/engineRun';
-import { eachServerTiered } from '../../support/servers/eachServer';
-import { startRelay } from '../../support/servers/network/relay';
-import { requestApi } from '../../support/streams/consumerClients';
+import { applyConfiguration } from '../../../../src/engine/jobs/configuration/apply';
+import { planConfiguration } from '../../../../src/engine/jobs/configuration/plan/planSource';
+import type { JsonObject } from '../../../../src/engine/model';
+import { isServerVersionAtLeast } from '../../../../src/engine/util/serverVersion';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { finishRun, plainSettings } from '../../../support/engine/engineRun';
+import { eachServerTiered } from '../../../support/servers/eachServer';
+import { startRelay } from '../../../support/servers/network/relay';
+import { requestApi } from '../../../support/streams/consumerClients';
 
 eachServerTiered('a commit that adds a subject to a stream and its consumer @versions', (server, version) => {
   const temp = useTempDir();
@@ -100,12 +100,41 @@ eachServerTiered('a commit that adds a subject to a stream and its consumer @ver
     await assertEveryJobIsPending();
   });
 
-  it('advises a second consumer before a confirmation if the consumer has another change @quick', async () => {
+  it('gives it every job if the consumer has another change too @quick', async () => {
     await create(queue, worker);
-    assert.match(
-      await apply(widerQueue, { ...widerWorker, description: 'new' }),
-      /count grows.*add a second consumer\. Confirm .* only if none of these jobs is needed/,
-    );
+    assert.equal(await apply(widerQueue, { ...widerWorker, description: 'new' }), '');
+    await assertEveryJobIsPending();
+  });
+
+  it('creates the consumer of an interest stream before it adds the subject @quick', async () => {
+    await create({ ...queue, retention: 'interest' });
+    assert.equal(await apply({ ...widerQueue, retention: 'interest' }, widerWorker), '');
+    await assertEveryJobIsPending();
+  });
+
+  it('opens a new interest stream only once it has its consumer @quick', async () => {
+    assert.equal(await apply({ ...widerQueue, retention: 'interest' }, widerWorker), '');
+    await nc.jetstream().publish('jobs.new', '');
+    published += 1;
+    await assertEveryJobIsPending();
+  });
+
+  it('keeps the first messages of a subject that replaces another one @quick', async () => {
+    await create({ ...queue, retention: 'interest' }, worker);
+    const renamed = { ...queue, retention: 'interest', subjects: ['jobs.new'] };
+    assert.equal(await apply(renamed, { ...worker, filter_subject: 'jobs.new' }), '');
+    await assertEveryJobIsPending();
+  });
+
+  it('keeps the later messages of an interest stream if the filter is removed @quick', async () => {
+    const unfiltered = { ...worker, filter_subject: undefined };
+    const stream = { ...widerQueue, retention: 'interest' };
+    await create(stream, worker);
+    for (const description of ['first', 'second']) {
+      assert.equal(await apply(stream, { ...unfiltered, description }), '');
+      const { seq } = await nc.jetstream().publish('jobs.new', '');
+      assert.equal((await jsm.streams.getMessage('JOBS', { seq })).seq, seq);
+    }
   });
 
   it('waits for a consumer that releases the filter @quick', async () => {

@@ -1,0 +1,15 @@
+import type { JsonObject } from '../../model';
+import { isServerVersionAtLeast } from '../../util/serverVersion';
+import { filterSubjectsOf } from './consumerSettings';
+
+/**
+ * Gives a consumer the filter `>` instead of none if it has a filter on the server. From 2.10, a server no longer signals
+ * new messages to a consumer whose filter was removed (`swapSigSubs`), and an interest stream discards them.
+ */
+export function withWildcardFilter<T extends JsonObject>(config: T, live: JsonObject | undefined, version: string): T {
+  const losesFilter = live !== undefined && filterSubjectsOf(live).length > 0 && filterSubjectsOf(config).length === 0;
+  // A filter of the wrong type must still be reported.
+  const { filter_subject: single, filter_subjects: list } = config;
+  const isOmitted = (single ?? '') === '' && JSON.stringify(list ?? []) === '[]';
+  return losesFilter && isOmitted && isServerVersionAtLeast(version, 10) ? { ...config, filter_subject: '>' } : config;
+}

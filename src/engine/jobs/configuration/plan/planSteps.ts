@@ -1,0 +1,151 @@
+import { closedSubjectOf, listTemporaryFields, withoutApplyMark } from '../../../config/fields/applyMark';
+import { hasWrongReplicas } from '../../../config/fields/consumerSettings';
+import { mirrorAndSourcesOf } from '../../../config/names/origins';
+import { evaluateStreamUpdate } from '../../../config/verdict/evaluateConfiguration';
+import { BackupError, toPlainError } from '../../../errors';
+import type { StreamConfig, StreamInfo } from '../../../model';
+import { isKnownToBeDown, surveyServers, type ServerSurvey } from '../../../nats/cluster/replicaHealth';
+import { groupYielding, mapYielding } from '../../../util/async/eventLoopYielder';
+import { joinNames } from '../../../util/text/format';
+import { describeSteps } from '../steps/describeSteps';
+import { listSteps, pausesPublishers } from '../steps/listSteps';
+import { isRequiredWait, replicasOf, type Step, type StreamChange, type StreamFacts } from '../steps/step';
+import { isSent, toRefusedItem, type PlannedConfiguration } from './plan';
+import type { PlannedServer } from './planner';
+import type { PlanAccount } from './readPlanAccount';
+
+/** Returns what the items of one stream change. */
+export function toStreamChange(sent: readonly PlannedConfiguration[], facts: StreamFacts): StreamChange {
+  const own = sent.find(({ change }) => change.kind === 'stream');
+  return {
+    ...facts,
+    live: (own === undefined ? sent[0]?.liveStream : own.live) as StreamConfig | undefined,
+    wanted: own?.wanted as StreamConfig | undefined,
+    consumers: sent.filter((item) => item !== own),
+  };
+}
+
+/** Adds the steps of each stream to its items. Returns the items whose steps are impossible as `refused`. */
+export async function planSteps(
+  planned: readonly PlannedConfiguration[],
+  account: PlanAccount,
+  createServer: () => Promise<PlannedServer>,
+): Promise<{ items: PlannedConfiguration[]; refused: PlannedConfiguration[] }> {
+  if (!planned.some(isSent)) return { items: [...planned], refused: [] };
+  const server = await createServer();
+  const servers = surveyServers(account.streams.values(), isKnownToBeDown);
+  const revised = new Map<PlannedConfiguration, PlannedConfiguration>();
+  const refused: PlannedConfiguration[] = [];
+  await mapYielding(await groupYielding(planned, ({ change }) => change.stream), ([stream, items]) => {
+    const sent = items.filter(isSent);
+    const [first] = sent;
+    if (first === undefined || sent.some(({ change }) => change.recreation === 'planned')) return;
+    const facts = readFacts(stream, account, server, servers);
+    const change = toStreamChange(sent, facts);
+    const steps = listSteps(change);
+    const obstacle =
+      findReplicaConflict(items, change) ??
+      findPauseObstacle(change, steps) ??
+      findWaitObstacle(stream, steps, account, servers) ??
+      findLimitObstacle(change, steps, server);
+    if (obstacle !== undefined) {
+      const error = new BackupError('notSupported', `Stream ${stream} cannot be changed safely. ${obstacle}`);
+      refused.push(...sent.map((item) => toRefusedItem(item, toPlainError(error))));
+      return;
+    }
+    for (const item of sent) revised.set(item, { ...item, facts });
+    const procedure = describeSteps(change, steps);
+    if (procedure === undefined) return;
+    const pause = change.live && pausesPublishers(change.live, steps) && { pausesPublishers: true as const };
+    revised.set(first, { ...first, facts, change: { ...first.change, procedure, ...pause } });
+  });
+  return { items: planned.map((item) => revised.get(item) ?? item), refused };
+}
+
+function readFacts(stream: string, account: PlanAccount, server: PlannedServer, { down }: ServerSurvey): StreamFacts {
+  const info = account.streams.get(stream);
+  const closed = { name: stream, subjects: [closedSubjectOf(stream)] };
+  return {
+    liveConsumers: [...(account.consumers.get(stream)?.values() ?? [])],
+    hasEphemeralConsumers: account.ephemeral.get(stream)?.some(({ durable_name: name }) => !name) === true,
+    version: server.version,
+    clustered: server.clustered,
+    unsettled: info && findEarlierChange(info),
+    hasDownServer: info?.cluster?.replicas.some(({ name }) => down.has(name)) === true,
+    canClose: server.streams.findOverlappingStreams(closed).length === 0,
+  };
+}
+
+function findEarlierChange({ cluster, config }: StreamInfo): StreamFacts['unsettled'] {
+  if (cluster === undefined) return undefined;
+  if (cluster.change !== undefined || cluster.replicas.length >= replicasOf(config)) return 'changing';
+  // A replica that has never contacted its leader may be on a server that is down.
+  return cluster.replicas.some(({ current, active }) => !current && active > 0) ? 'catchingUp' : undefined;
+}
+
+/** The server would reject the stream's change, or overwrite a value in the file of a consumer. */
+function findReplicaConflict(items: readonly PlannedConfiguration[], change: StreamChange): string | undefined {
+  const { live, wanted, clustered } = change;
+  if (!clustered || live === undefined || wanted === undefined) return undefined;
+  const names = items.flatMap(({ change: { action, consumer }, wanted: config }) =>
+    action !== 'differs' && hasWrongReplicas(config, wanted) && !hasWrongReplicas(config, live) ? (consumer ?? []) : [],
+  );
+  if (names.length === 0) return undefined;
+  return `The num_replicas of these consumers would no longer fit it: ${joinNames(names)}. Remove that field from their files.`;
+}
+
+function findPauseObstacle({ live, canClose }: StreamChange, steps: readonly Step[]): string | undefined {
+  if (live === undefined || !pausesPublishers(live, steps)) return undefined;
+  const isFollower = mirrorAndSourcesOf(live).length > 0;
+  const gainsSources = steps.some(
+    (step) => step.kind === 'stream' && listTemporaryFields(step.config).length > 0 && step.config.sources?.length,
+  );
+  if (canClose && !isFollower && !gainsSources) return undefined;
+  return (
+    'It needs limits retention until its new replicas are ready, and its size limit could remove the backlog meanwhile. ' +
+    `${canClose ? 'A mirror or sourcing stream cannot be paused.' : 'It cannot be paused, because another stream listens on "*".'} ` +
+    'Remove the size limit in one apply, make this change in the next, and then set the limit again.'
+  );
+}
+
+/** Returns why a wait of the steps could not end. */
+function findWaitObstacle(
+  stream: string,
+  steps: readonly Step[],
+  { streams, readErrors }: PlanAccount,
+  { down, running }: ServerSurvey,
+): string | undefined {
+  const info = streams.get(stream);
+  if (info?.cluster === undefined || !steps.some(isRequiredWait)) return undefined;
+  const unreadable = readErrors.consumers.get(stream);
+  if (unreadable !== undefined) return `Its steps must wait for the replicas of its consumers. ${unreadable.message}`;
+  const awaited = steps.slice(0, steps.findLastIndex(isRequiredWait)).filter((step) => step.kind === 'stream');
+  const replicas = Math.max(...awaited.map(({ config }) => replicasOf(config)));
+  const selectsServers = replicas > replicasOf(info.config) || awaited.some(({ purpose }) => purpose === 'move');
+  // Without a first wait, the first request removes replicas, and the server prefers those that are offline.
+  const own = steps[0]?.kind === 'wait' ? info.cluster.replicas : undefined;
+  const needed = [...down.values()].filter(
+    ({ name, offline }) =>
+      own?.some((each) => each.name === name) || (selectsServers && (!offline || running.size < replicas)),
+  );
+  if (needed.length > 0)
+    return `Its steps must wait for all replicas, and these servers are down: ${joinNames(needed.map(({ name }) => name))}. Start them, or remove them from the cluster.`;
+  const lacksPeer = own !== undefined && own.length + 1 < replicasOf(info.config) && !info.cluster.change;
+  return lacksPeer
+    ? 'Its steps must wait for all replicas, and one of them has no server. Add a server, or lower num_replicas first.'
+    : undefined;
+}
+
+/** Checks the account's limits for a request that combines the new replicas with the previous `max_bytes`. */
+function findLimitObstacle(change: StreamChange, steps: readonly Step[], server: PlannedServer): string | undefined {
+  const { live, wanted } = change;
+  if (live === undefined || wanted === undefined) return undefined;
+  const reservesLike = (one: StreamConfig, other: StreamConfig) =>
+    replicasOf(one) === replicasOf(other) && one.max_bytes === other.max_bytes;
+  const [violation] = steps
+    .flatMap((step) => (step.kind === 'stream' ? step.config : []))
+    .filter((config) => !reservesLike(config, live) && !reservesLike(config, wanted))
+    .flatMap((config) => evaluateStreamUpdate(withoutApplyMark(live), withoutApplyMark(config), server))
+    .filter(({ verdict }) => verdict === 'refused');
+  return violation && `It keeps its max_bytes until it has interest retention. ${violation.reason ?? ''}`;
+}

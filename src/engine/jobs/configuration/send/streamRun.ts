@@ -1,0 +1,296 @@
+import { hasApplyMark, listTemporaryFields, withoutApplyMark } from '../../../config/fields/applyMark';
+import { toUserConfiguration } from '../../../config/text/canonicalJson';
+import { compareWithServer } from '../../../config/verdict/compareWithServer';
+import { dropFieldsUnknownToCluster } from '../../../config/verdict/evaluateConfiguration';
+import { BackupError, isCancelled, messageOf, toBackupError } from '../../../errors';
+import type { ConsumerConfig, StreamConfig } from '../../../model';
+import { assertMayUpdate } from '../../../nats/api/dryRun';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { AppliedChange } from '../../../results/configurationResults';
+import { throwIfAborted } from '../../../util/async/abort';
+import { inParallel } from '../../../util/async/inParallel';
+import type { Semaphore } from '../../../util/async/semaphore';
+import { withFinalPeriod } from '../../../util/text/format';
+import { reportWait, type OperationContext } from '../../run/operationContext';
+import { isOutage } from '../../server/outages';
+import { assertStillAsPlanned, type Consent } from '../plan/assertStillAsPlanned';
+import { withNeededStarts } from '../plan/obsoleteStarts';
+import type { PlannedConfiguration } from '../plan/plan';
+import { toStreamChange } from '../plan/planSteps';
+import { listSteps } from '../steps/listSteps';
+import { isRequiredWait, replicasOf, type Step } from '../steps/step';
+import { applyInDependencyOrder } from './applyInDependencyOrder';
+import { awaitSettled } from './awaitSettled';
+import { sendConsumer, toAppliedChange } from './sendConfiguration';
+import { sweep } from './sweep';
+
+/** Time after which an optional wait ends without progress. A server that is down must not keep a new stream closed. */
+const optionalWaitTimeoutMs = 3000;
+/** Time within which a wait usually ends, which the server's timers for a queue decide. */
+const usualWaitSeconds = 25;
+
+/** The services and callbacks that the streams of one apply share. */
+export interface ApplyRun {
+  api: JetStreamApi;
+  ctx: OperationContext;
+  guard: {
+    consent: Consent;
+    /** Runs the requests of an item, and adds the messages that they have deleted to its result. */
+    track(item: PlannedConfiguration, send: () => Promise<AppliedChange>): Promise<AppliedChange>;
+  };
+  /** The items of the recreated streams. If a recreation has failed, each of its items has the error. */
+  recreations: ReadonlyMap<PlannedConfiguration, BackupError | undefined>;
+  /** Limits the concurrent requests. A stream holds no slot while it waits. */
+  slots: Semaphore;
+  /** Returns whether the plan creates a stream if it is missing. */
+  isDeclared: (stream: string) => boolean;
+  succeed: (item: PlannedConfiguration, applied: AppliedChange) => void;
+  fail: (item: PlannedConfiguration, error: BackupError) => void;
+}
+
+/** Runs the steps of one stream and its consumers. Its methods never throw, but report each item to the run. */
+export class StreamRun {
+  private readonly own: PlannedConfiguration | undefined;
+  /** The consumers that have no outcome yet. */
+  private consumers: PlannedConfiguration[];
+  /** The steps that have not ended. */
+  private steps: Step[];
+  /** The configuration of the stream's latest request, and of the server's reply to it. */
+  private latest: { sent: StreamConfig; returned: StreamConfig } | undefined;
+  /** Whether a step has ended or sent a request, so that the server may differ from the plan. */
+  private hasBegun = false;
+  private hasWaited = false;
+  private sweepWarning: string | undefined;
+  /** The failure after which no further request is safe. */
+  private blocker: BackupError | undefined;
+  private endStreamSteps: () => void = () => undefined;
+  private readonly streamStepsEnded = new Promise<void>((resolve) => (this.endStreamSteps = resolve));
+
+  constructor(
+    private readonly stream: string,
+    private readonly items: readonly PlannedConfiguration[],
+    private readonly run: ApplyRun,
+  ) {
+    this.own = items.find(({ change }) => change.kind === 'stream');
+    this.consumers = items.filter((item) => item !== this.own);
+    const facts = items[0]?.facts;
+    // After a recreation, the update changes at most the subjects, and its reply shows what the server has stored.
+    const update: Step[] = this.own
+      ? [{ kind: 'stream', purpose: 'finish', config: this.own.wanted as StreamConfig }]
+      : [];
+    this.steps = facts ? listSteps(toStreamChange(items, facts)) : [...update, { kind: 'consumers' }];
+    if (this.own === undefined) this.endStreamSteps();
+  }
+
+  /** Runs the steps up to the stream's last request, after which other streams can take its subjects and its capacity. */
+  async applyStream(): Promise<void> {
+    const { own, run } = this;
+    if (own === undefined) return;
+    try {
+      const recreationError = run.recreations.get(own);
+      if (recreationError !== undefined) throw recreationError;
+      if (this.steps[0]?.kind !== 'stream' || this.steps.slice(1).some(({ kind }) => kind === 'stream'))
+        await run.slots.run(() => this.assertCanFinish(own));
+      run.succeed(own, await run.guard.track(own, () => this.runStreamSteps(own)));
+    } catch (thrown) {
+      run.fail(own, await this.abandon(toBackupError(thrown)));
+    }
+    this.endStreamSteps();
+  }
+
+  /** Runs the steps that follow those of {@link applyStream}. */
+  async applyRest(): Promise<void> {
+    await this.streamStepsEnded;
+    try {
+      if (this.blocker !== undefined) throw this.blocker;
+      while (this.steps.length > 0) await this.runNextStep();
+    } catch (thrown) {
+      for (const item of this.consumers) this.run.fail(item, toBackupError(thrown));
+    }
+  }
+
+  private async runStreamSteps(own: PlannedConfiguration): Promise<AppliedChange> {
+    const last = this.steps.findLast((step) => step.kind === 'stream');
+    while (last !== undefined && this.steps.includes(last)) await this.runNextStep();
+    const applied = toAppliedChange(own, this.latest?.returned ?? own.wanted);
+    const gainsReplicas = replicasOf(own.wanted as StreamConfig) > replicasOf((own.live ?? own.wanted) as StreamConfig);
+    const isStarted = last?.purpose === 'move' || (last?.purpose === 'scale' && gainsReplicas);
+    const warning = [applied.warning ?? [], this.sweepWarning ?? []].flat().join(' ');
+    return {
+      ...applied,
+      ...(warning && { warning }),
+      ...(isStarted && !this.steps.some(isRequiredWait) && { isInProgress: true }),
+    };
+  }
+
+  /** Checks the plan, the confirmations and the permissions before the first of several steps. */
+  private async assertCanFinish(own: PlannedConfiguration): Promise<void> {
+    const { api, ctx, guard } = this.run;
+    throwIfAborted(ctx.signal, `Applying stream ${this.stream}`);
+    await assertStillAsPlanned(api, own, guard.consent);
+    await assertMayUpdate(api, this.stream);
+    const consumers = this.steps.flatMap((step) => ('configs' in step ? step.configs : []));
+    const names = [...new Set(consumers.map(({ durable_name: name }) => name))];
+    await inParallel(names, maxConcurrentApiRequests, (name) => assertMayUpdate(api, this.stream, name));
+  }
+
+  private async runNextStep(): Promise<void> {
+    const [step] = this.steps;
+    if (step === undefined) return;
+    await this.runStep(step);
+    this.hasBegun = true;
+    this.steps.shift();
+  }
+
+  private async runStep(step: Step): Promise<void> {
+    const { api, ctx, slots } = this.run;
+    if (step.kind === 'consumers') return await this.applyConsumers();
+    throwIfAborted(ctx.signal, `Applying stream ${this.stream}`);
+    switch (step.kind) {
+      case 'stream':
+        return await slots.run(() => this.sendStream(step.config));
+      case 'replicateConsumers':
+      case 'resetConsumers':
+        return await this.updateConsumers(step.configs, ['num_replicas', 'metadata']);
+      case 'declareConsumers':
+        return await this.updateConsumers(step.configs, []);
+      case 'wait':
+        return await this.wait(step.isOptional === true);
+      case 'sweep':
+        return await sweep(api, this.stream, ctx.signal).catch((error: unknown) => {
+          this.sweepWarning = `Stream ${this.stream} may keep some finished messages until its next restart. ${messageOf(error)}`;
+        });
+    }
+  }
+
+  private async wait(isOptional: boolean): Promise<void> {
+    const { api, ctx, slots } = this.run;
+    const { stream } = this;
+    const stallTimeoutMs = isOptional ? optionalWaitTimeoutMs : undefined;
+    const settled = awaitSettled(api, stream, { signal: ctx.signal, slots, stallTimeoutMs });
+    this.hasWaited ||= !isOptional;
+    await reportWait(ctx, { stream, reason: 'replicas', usualSeconds: usualWaitSeconds }, settled).catch(
+      (error: unknown) => {
+        if (!isOptional || isCancelled(error)) throw error;
+      },
+    );
+  }
+
+  private async sendStream(config: StreamConfig): Promise<void> {
+    const { api, ctx, guard, recreations, isDeclared } = this.run;
+    const own = this.own!;
+    throwIfAborted(ctx.signal, `Applying stream ${this.stream}`);
+    if (!recreations.has(own)) await assertStillAsPlanned(api, await this.toCheckedItem(own, config), guard.consent);
+    const sent = dropFieldsUnknownToCluster('stream', config, own.server);
+    const isCreation = own.live === undefined && this.latest === undefined;
+    const request = isCreation ? sent : await withNeededStarts(api, sent, isDeclared);
+    this.hasBegun = true;
+    const info = await (isCreation ? api.createStream(request) : api.updateStream(request));
+    this.latest = { sent, returned: info.config };
+  }
+
+  /**
+   * Returns the item with which a request is checked. After the first step, the stream must still be as the latest request
+   * has left it. Its file may be edited by then, and its retention was counted before the first step.
+   */
+  private async toCheckedItem(own: PlannedConfiguration, config: StreamConfig): Promise<PlannedConfiguration> {
+    const expected = this.latest?.sent ?? own.live;
+    if (!this.hasBegun || expected === undefined) return own;
+    const { config: live } = await this.run.api.streamInfo(this.stream);
+    if (compareWithServer('stream', live, expected, own.server).needsUpdate)
+      throw new BackupError('changedMeanwhile', `Another client has updated stream ${this.stream} during its steps.`);
+    const source = { ...own.source };
+    delete source.sha256;
+    return { ...own, source, live, wanted: { ...config, retention: withoutApplyMark(live).retention } };
+  }
+
+  /** Changes only some fields of consumers, which an application may have updated or deleted since the plan. */
+  private async updateConsumers(configs: readonly ConsumerConfig[], fields: readonly string[]): Promise<void> {
+    const { api, slots } = this.run;
+    const update = async (config: ConsumerConfig) => {
+      const live = await api.findConsumer(this.stream, config.durable_name ?? '');
+      if (live === undefined) return;
+      this.hasBegun = true;
+      const changes = Object.fromEntries(fields.map((field) => [field, config[field]]));
+      await api.updateConsumer(this.stream, { ...toUserConfiguration(live.config), ...changes });
+    };
+    await inParallel(configs, maxConcurrentApiRequests, (config) => slots.run(() => update(config)));
+  }
+
+  private async applyConsumers(): Promise<void> {
+    const { slots, succeed, fail } = this.run;
+    await applyInDependencyOrder(this.consumers.splice(0), maxConcurrentApiRequests, (item) =>
+      slots
+        .run(() => this.applyConsumer(item))
+        .then(
+          (applied) => succeed(item, applied),
+          (error: unknown) => fail(item, toBackupError(error)),
+        ),
+    );
+  }
+
+  private async applyConsumer(item: PlannedConfiguration): Promise<AppliedChange> {
+    const { api, ctx, guard, recreations } = this.run;
+    const recreationError = recreations.get(item);
+    if (recreationError !== undefined) throw recreationError;
+    if (!recreations.has(item)) {
+      throwIfAborted(ctx.signal, `Applying consumer ${item.change.consumer} of stream ${this.stream}`);
+      await assertStillAsPlanned(api, await this.withCurrentReplicas(item), guard.consent);
+    }
+    return await guard.track(item, async () =>
+      toAppliedChange(item, await sendConsumer(api, item, recreations.has(item))),
+    );
+  }
+
+  /** The steps, and the server during them, can have changed the replicas and the mark of a consumer. */
+  private async withCurrentReplicas(item: PlannedConfiguration): Promise<PlannedConfiguration> {
+    if (!this.hasWaited || item.live === undefined) return item;
+    const { config } = (await this.run.api.findConsumer(this.stream, item.change.consumer ?? '')) ?? {};
+    if (config === undefined) return item;
+    const metadata = hasApplyMark(config) ? config['metadata'] : item.live['metadata'];
+    return { ...item, live: { ...item.live, num_replicas: config.num_replicas ?? 0, metadata } };
+  }
+
+  /**
+   * Ends the stream's steps after a failure, and returns the error to report. If the server has only rejected a request, the
+   * temporary values are set back, and the consumers are still sent. After a failed wait, setting them back could lose messages.
+   */
+  private async abandon(error: BackupError): Promise<BackupError> {
+    const hasFailedWait = this.steps[0]?.kind === 'wait' && this.hasWaited;
+    const isInSteps = this.hasWaited || (this.latest !== undefined && hasApplyMark(this.latest.sent));
+    const isUnclear = isOutage(error) || isCancelled(error) || error.code === 'changedMeanwhile';
+    let isSettled = !isInSteps;
+    if (isInSteps && !hasFailedWait && !isUnclear) isSettled = await this.undoTemporaryValues().catch(() => false);
+    this.steps = [{ kind: 'consumers' }];
+    if (isSettled) return error;
+    const text = `${withFinalPeriod(error.message)} ${describeUnfinished(this.stream, this.latest?.sent ?? this.own?.live)}`;
+    return (this.blocker = new BackupError(error.code, text, { ...error, cause: error }));
+  }
+
+  /** Runs the steps with which an apply of the stream's current configuration would finish. */
+  private async undoTemporaryValues(): Promise<boolean> {
+    const { api } = this.run;
+    const facts = this.items[0]?.facts;
+    const { config: live } = await api.streamInfo(this.stream);
+    const liveConsumers = (await api.listConsumers(this.stream)).map(({ config }) => config);
+    if (facts === undefined || ![live, ...liveConsumers].some(hasApplyMark)) return true;
+    const wanted = withoutApplyMark(toUserConfiguration(live));
+    this.steps = listSteps({ ...facts, live, wanted, consumers: [], liveConsumers, unsettled: undefined });
+    while (this.steps.length > 0) await this.runNextStep();
+    return true;
+  }
+}
+
+/** Returns what the user must know about a stream whose steps have not ended. */
+function describeUnfinished(stream: string, config: object | undefined): string {
+  const temporary = listTemporaryFields({ ...config });
+  return [
+    temporary.includes('subjects') ? `Stream ${stream} rejects its publishers for now.` : [],
+    `Apply the same configuration again to finish the steps of ${stream}.`,
+    temporary.includes('retention')
+      ? 'Until then, keep its limits retention. If a client sets interest retention while one of its servers is down, heal that replica before it leads: see "Heal a short replica" in the manual.'
+      : [],
+  ]
+    .flat()
+    .join(' ');
+}
