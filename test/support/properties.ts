@@ -10,7 +10,7 @@ export async function assertProperty<T>(
   numRuns = 500,
 ): Promise<void> {
   const property = fc.asyncProperty(fc.record<T>(inputs, { noNullPrototype: true }), async (input) => {
-    await check(input as T);
+    await check(input);
   });
   const report = fc.defaultReportMessage(
     await fc.check(property, { seed: testSeed, numRuns, includeErrorInReport: true }),
