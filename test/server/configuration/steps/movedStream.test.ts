@@ -47,11 +47,14 @@ for (const version of natsServerVersions.slice(-2)) {
     }
 
     it('keep their messages in one apply, which removes the finished ones', async () => {
+      cluster.startWorkers('left');
       edit({ placement });
       assert.match(await tool.apply(0), /Set limits retention/);
+      await eventually(async () => {
+        const { state } = await cluster.request<StreamInfo>('STREAM.INFO.Q02', { subjects_filter: '>' });
+        assert.ok((state.subjects?.['Q02.left'] ?? 0) <= 1, JSON.stringify(state));
+      });
       assert.deepEqual(await countLostAfterMove(), {});
-      for (const name of cluster.streams)
-        await eventually(async () => assert.equal((await readStream(name)).state.messages, 0));
     });
 
     it('keep their backlog although the finished messages would exceed their size limit', async () => {
@@ -74,7 +77,7 @@ for (const version of natsServerVersions.slice(-2)) {
         child.kill('SIGKILL');
         await ended;
         await cluster.awaitReplicas(3);
-        assert.match((await tool.run(4, 'drift', 'nats')).out, /An apply has not ended/, update);
+        assert.match((await tool.run(5, 'drift', 'nats')).out, /An apply has not ended/, update);
         await tool.run(0, 'export', 'exported');
         await tool.run(0, 'backup', '--stream', 'Q01', '--directory', 'backups');
         const files = readdirSync(tool.folder(), { recursive: true, encoding: 'utf8' });

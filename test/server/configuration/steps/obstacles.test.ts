@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import { connect, type NatsConnection } from 'nats';
+import { applyConfiguration } from '../../../../src/engine/jobs/configuration/apply';
+import type { ConfigurationPlan } from '../../../../src/engine/jobs/configuration/plan/plan';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { rejectionsOf, useConfigurationRuns } from '../../../support/engine/configurationRun';
+import { finishRun, plainSettings } from '../../../support/engine/engineRun';
+import { startCluster, type Cluster } from '../../../support/servers/cluster';
+import { startRelay } from '../../../support/servers/network/relay';
+import { newestVersion } from '../../../support/servers/tools';
+
+const accounts = `accounts { APP { jetstream: { max_file: 3000000, max_mem: -1 }, users: [
+  { user: app, password: app },
+  { user: creator, password: creator, permissions: { publish: { deny: "$JS.API.STREAM.UPDATE.*" } } },
+  { user: blind, password: blind, permissions: { publish: { deny: "$JS.API.CONSUMER.LIST.*" } } },
+] } }
+no_auth_user: app`;
+
+describe('the steps of an apply @quick', () => {
+  let cluster: Cluster;
+  let client: NatsConnection;
+  before(async () => {
+    cluster = await startCluster({ version: newestVersion, size: 2, config: `server_tags: [a]\n${accounts}` });
+    client = await connect({ servers: cluster.url });
+  });
+  const settingsOf = (user: string, url = cluster.url) => ({
+    ...plainSettings(url),
+    credentials: { user, password: user },
+  });
+  const runs = useConfigurationRuns(() => settingsOf('app'));
+  const blind = useConfigurationRuns(() => settingsOf('blind'));
+  const creator = useConfigurationRuns(() => settingsOf('creator'));
+  const temp = useTempDir();
+  after(async () => {
+    await client.close();
+    await cluster.stop();
+  });
+
+  const worker = { durable_name: 'worker', ack_policy: 'explicit' };
+  const placement = { tags: ['a'] };
+
+  async function apply(plan: ConfigurationPlan, settings = settingsOf('app'), signal?: AbortSignal) {
+    const request = { settings, confirmed: [], undoFolder: temp('undo') };
+    return (await finishRun((ctx) => applyConfiguration(request, plan, ctx), signal)).result.failed;
+  }
+
+  /** Applies a plan, and runs `interfere` before the first request that follows the stream's limits retention. */
+  async function applyDisturbed(plan: ConfigurationPlan, interfere: () => Promise<unknown>, signal?: AbortSignal) {
+    let hasLimits = false;
+    let interference: Promise<unknown> | undefined;
+    const hold = (bytes: Buffer) => {
+      if (hasLimits && bytes.includes('CONSUMER.LIST')) return (interference ??= interfere());
+      hasLimits ||= bytes.includes('unfinished-apply');
+      return undefined;
+    };
+    const relay = await startRelay({ target: new URL(cluster.url).host, hold });
+    return await apply(plan, settingsOf('app', relay.url), signal).finally(() => relay.cut());
+  }
+
+  it('do not create a closed stream that the user may not open', async () => {
+    const plan = await creator.plan({ name: 'DENIED', retention: 'interest' }, worker);
+    assert.equal((await apply(plan, settingsOf('creator')))[0]?.error.code, 'permissionDenied');
+    assert.equal(await runs.api.findStream('DENIED'), undefined);
+  });
+
+  it('are refused if the user may not see the consumers to wait for', async () => {
+    const stream = { name: 'UNSEEN', retention: 'interest' };
+    await runs.change(stream, worker);
+    assert.match(
+      rejectionsOf(await blind.plan({ ...stream, placement })),
+      /must wait for the replicas of its consumers/,
+    );
+  });
+
+  it("are refused if one of them would exceed the account's storage", async () => {
+    await runs.change({ name: 'LARGE', max_bytes: 2e6 });
+    const plan = await runs.plan({ name: 'LARGE', max_bytes: 1e6, num_replicas: 2, retention: 'interest' });
+    assert.match(rejectionsOf(plan), /keeps its max_bytes until it has interest retention/);
+  });
+
+  it('stop if an application updates the stream between two of them', async () => {
+    const stream = { name: 'DECLARED', retention: 'interest' };
+    await runs.change(stream, worker);
+    const failed = await applyDisturbed(await runs.plan({ ...stream, placement }), () => runs.api.updateStream(stream));
+    assert.equal(failed[0]?.error.code, 'changedMeanwhile');
+    assert.equal((await runs.api.streamInfo('DECLARED')).config.placement, undefined);
+  });
+
+  it('keep limits retention after a cancellation, until an apply of the previous file sets it back', async () => {
+    const stream = { name: 'CANCELED', retention: 'interest' };
+    await runs.change(stream, worker);
+    await client.jetstream().publish('CANCELED');
+    const controller = new AbortController();
+    const cancel = () => Promise.resolve(controller.abort());
+    const failed = await applyDisturbed(await runs.plan({ ...stream, placement }), cancel, controller.signal);
+    assert.match(failed[0]?.error.message ?? '', /canceled.*Apply the same configuration again/);
+    assert.equal((await runs.api.streamInfo('CANCELED')).config.retention, 'limits');
+    await runs.change(stream);
+    const { config, state } = await runs.api.streamInfo('CANCELED');
+    assert.deepEqual([config.retention, state.messages], ['interest', 1]);
+  });
+});
