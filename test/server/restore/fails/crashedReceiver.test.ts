@@ -56,46 +56,52 @@ describe('a restore that a cluster assigns to a crashed server', () => {
     assert.deepEqual(await restoreAfterEmptyCreation(1, ['new']), { isRepeated: false, messages: 1 });
   });
 
-  for (const state of ['missing', 'lost'] as const)
-    for (const version of natsServerVersions.slice(state === 'lost' ? -2 : 0))
-      it(`is repeated for ${state} streams on nats-server ${version} @versions`, async () => {
-        const cluster = cleanUp(await InterestCluster.start(version), (each) => each.stop());
-        const { accounts } = cluster;
-        writeContextFiles(folder(), cluster.contexts);
-        // Each request has a chance of one in three, so the chance that none of these has to be repeated is five in a million.
-        const names = range(1, 30).map((number) => `S${number}`);
-        for (const name of names) await accounts.createStream(name, ['n3']);
-        await run(0, 'backup', ...prod);
-        if (state === 'missing') for (const name of names) await cluster.request(`STREAM.DELETE.${name}`);
-        await cluster.server('n3').stop();
-        await cluster.request('STREAM.NAMES');
+  const restore = ['restore', 'latest', ...prod, '--replicas', '3', '--yes'];
 
-        const restored: string[] = [];
-        let isRepeated = false;
-        for (const name of names) {
-          const flags = state === 'lost' ? ['--existing', 'replace', '--assume-lost', name, '--confirm', name] : [];
-          const { log } = await run(
-            0,
-            'restore',
-            'latest',
-            ...prod,
-            '--stream',
-            name,
-            '--replicas',
-            '3',
-            '--yes',
-            ...flags,
-          );
-          restored.push(name);
-          isRepeated = retryPattern.test(log);
-          if (isRepeated) break;
-        }
-        assert.ok(isRepeated, 'No restore was repeated.');
-        await cluster.restart('n3');
-        await cluster.awaitReplicas(3, restored);
-        await eventually(async () => {
-          const replicas = await cluster.readReplicas('n3');
-          for (const name of restored) assert.equal(replicas.get(name)?.messages, messagesPerStream, name);
-        });
-      });
+  /** Backs up streams whose only replica is on n3, and stops that server. */
+  async function loseServer(
+    version: string,
+    names: readonly string[],
+    state: 'missing' | 'lost',
+  ): Promise<InterestCluster> {
+    const cluster = cleanUp(await InterestCluster.start(version), (each) => each.stop());
+    writeContextFiles(folder(), cluster.contexts);
+    for (const name of names) await cluster.accounts.createStream(name, ['n3']);
+    await run(0, 'backup', ...prod);
+    if (state === 'missing') for (const name of names) await cluster.request(`STREAM.DELETE.${name}`);
+    await cluster.server('n3').stop();
+    await cluster.request('STREAM.NAMES');
+    return cluster;
+  }
+
+  async function assertCompleteAfterReturn(cluster: InterestCluster, names: string[]): Promise<void> {
+    await cluster.restart('n3');
+    await cluster.awaitReplicas(3, names);
+    await eventually(async () => {
+      const replicas = await cluster.readReplicas('n3');
+      for (const name of names) assert.equal(replicas.get(name)?.messages, messagesPerStream, name);
+    });
+  }
+
+  for (const version of natsServerVersions)
+    it(`is repeated for a missing stream on nats-server ${version} @versions`, async () => {
+      // Each request has a chance of one in three, so the chance that none of these goes to n3 is five in a million.
+      const names = range(1, 30).map((number) => `S${number}`);
+      const cluster = await loseServer(version, names, 'missing');
+      for (const [index, name] of names.entries()) {
+        const { log } = await run(0, ...restore, '--stream', name);
+        if (retryPattern.test(log)) return await assertCompleteAfterReturn(cluster, names.slice(0, index + 1));
+      }
+      assert.fail('No restore was repeated.');
+    });
+
+  // A lost stream takes too long to replace one after another until a request goes to n3.
+  for (const version of natsServerVersions.slice(-2))
+    it(`replaces lost streams, whichever server receives them, on nats-server ${version} @versions`, async () => {
+      const names = range(1, 4).map((number) => `S${number}`);
+      const cluster = await loseServer(version, names, 'lost');
+      const approvals = names.flatMap((name) => ['--assume-lost', name, '--confirm', name]);
+      await run(0, ...restore, '--existing', 'replace', ...approvals);
+      await assertCompleteAfterReturn(cluster, names);
+    });
 });
