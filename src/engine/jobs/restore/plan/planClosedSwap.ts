@@ -100,7 +100,7 @@ export async function planClosedSwaps(
         ? [`An operation on stream ${name} did not finish, and its safety backup may have newer messages.`]
         : []),
       ...planned.warnings,
-      ...buildInterestRetentionWarnings(decided),
+      ...buildInterestRetentionWarnings(upload, method),
       ...(method.temporaryRetention ? [describeRelaxedLimit(method.temporaryRetention)] : []),
       ...describeAwaitedFollowers(planned, method.isClosed),
       ...warnOfDownServers(config),

@@ -1,6 +1,5 @@
 import { toStreamState } from '../../../../nats/api/replies';
-import { findUploadMethod } from '../chooseUploadMethod';
-import type { PlannedUpload } from '../restorePlan';
+import type { PlannedUpload, UploadMethod } from '../restorePlan';
 
 /**
  * Warns if an interest stream had consumers that will not exist when its first message is restored. Such a stream keeps
@@ -11,8 +10,10 @@ import type { PlannedUpload } from '../restorePlan';
  * In a cluster before 2.15, a snapshot may report fewer consumers than the stream had. Only the backup set's manifest
  * lists them then.
  */
-export function buildInterestRetentionWarnings(upload: PlannedUpload): string[] {
-  const { config, summary, source } = upload;
+export function buildInterestRetentionWarnings(
+  { config, summary, source }: PlannedUpload,
+  method: UploadMethod,
+): string[] {
   if (config.retention !== 'interest') return [];
   const lateConsumers = source.missingConsumers.map(({ name }) => name);
   const backedUpCount = summary.consumers.length + lateConsumers.length;
@@ -25,7 +26,7 @@ export function buildInterestRetentionWarnings(upload: PlannedUpload): string[] 
       `${prefix} the backup contains only ${backedUpCount} of ${originalCount} consumers. ${waitForConsumersAdvice}`,
     ];
   // With temporary limits retention, a late consumer misses nothing.
-  if (lateConsumers.length === 0 || findUploadMethod(upload)?.temporaryRetention) return [];
+  if (lateConsumers.length === 0 || method.temporaryRetention) return [];
   return [
     `${prefix} ${lateConsumers.join(', ')} can be created only after the messages are restored. ${waitForConsumersAdvice}`,
   ];
