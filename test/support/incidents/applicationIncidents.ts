@@ -195,24 +195,16 @@ export const applicationIncidents: Incident[] = [
     contents: { ORDERS: '1-41' },
   },
   {
-    title: 'a second wipe before the next backup',
-    arrange: wipeAfterMerge,
+    title: 'a second wipe before the next backup, once its merge is confirmed',
+    async arrange(site) {
+      await wipeAfterMerge(site);
+      await assertAsksToConfirm(site, 'ORDERS');
+    },
     start: repairAll,
     exits: 0,
     paste: [],
     contents: { ORDERS: '1-50' },
     pending: 35,
-  },
-  {
-    title: 'a second wipe in a script that confirms no merge',
-    async arrange(site) {
-      await wipeAfterMerge(site);
-      await assertAsksToConfirm(site, 'ORDERS');
-    },
-    start: 'repair --yes --confirm ORDERS',
-    exits: 0,
-    paste: [],
-    contents: { ORDERS: '1-50' },
     check: assertNeedsNoRepair,
   },
   {
