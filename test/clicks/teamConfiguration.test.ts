@@ -158,7 +158,7 @@ describe("a team's configuration in a workspace with two roots", () => {
     const applyAndConfirm = async () => {
       await locatePageButton(vscode, 'Apply (1)').click();
       await vscode.answerDialog('Apply');
-      await vscode.waitForInputPrompt(/ORDERS will reject publishers while it is recreated/);
+      await vscode.waitForInputPrompt(/ORDERS will reject publishers during the recreation/);
       await vscode.screenshot('team-recreate-confirm');
       await vscode.typeInput('ORDERS');
       await locatePageButton(vscode, 'Undo').waitFor();
