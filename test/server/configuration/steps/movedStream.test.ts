@@ -49,10 +49,11 @@ for (const version of natsServerVersions.slice(-2)) {
     it('keep their messages in one apply, which removes the finished ones', async () => {
       cluster.startWorkers('left');
       edit({ placement });
-      assert.match(await tool.apply(0), /Set limits retention/);
+      const publisher = setInterval(() => cluster.client.publish('Q02.unwanted'), 50);
+      assert.match(await tool.apply(0).finally(() => clearInterval(publisher)), /Set limits retention/);
       await eventually(async () => {
         const { state } = await cluster.request<StreamInfo>('STREAM.INFO.Q02', { subjects_filter: '>' });
-        assert.ok((state.subjects?.['Q02.left'] ?? 0) <= 1, JSON.stringify(state));
+        assert.deepEqual(Object.keys(state.subjects ?? {}), ['Q02.right']);
       });
       assert.deepEqual(await countLostAfterMove(), {});
     });
