@@ -184,6 +184,8 @@ export interface FailedChange {
   consumer?: string;
   action: PlanAction;
   error: PlainError;
+  /** Present if steps before the failure have left a change on the server. The error describes it. */
+  isPartlyApplied?: true;
 }
 
 export interface RestoreConfigurationResult {

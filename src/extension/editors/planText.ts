@@ -170,7 +170,9 @@ function describePlanState({ state, result }: PlanPage, entries: readonly PlanEn
     case 'cancelled':
       return result === undefined ? t('Canceled. Nothing was sent.') : t('Canceled. Nothing was changed.');
     case 'applied':
-      return result?.applied.length === 0 && !entries.some(({ part }) => part === 'deleted')
+      return result?.applied.length === 0 &&
+        !result.failed.some(({ isPartlyApplied }) => isPartlyApplied) &&
+        !entries.some(({ part }) => part === 'deleted')
         ? t('Not applied: {0}.', formatCounts(entries))
         : t('Applied: {0}.', formatCounts(entries));
   }

@@ -65,8 +65,12 @@ export class ChangingApplication {
     await Promise.all(this.loops);
   }
 
-  /** Stops the clients and drains the consumers. Returns the messages that were lost, or delivered again after their acknowledgment. */
-  async listFaults(): Promise<string[]> {
+  /**
+   * Stops the clients and drains the consumers. Returns the messages that were lost, or delivered again after their acknowledgment.
+   *
+   * @param maxMissedInFlight Number of messages that the running worker may miss.
+   */
+  async listFaults(maxMissedInFlight = 0): Promise<string[]> {
     await this.stop();
     const { stream, consumers } = this.current;
     for (const consumer of Object.keys(consumers))
@@ -77,7 +81,7 @@ export class ChangingApplication {
       });
     const lost = [...this.owed].flatMap(([consumer, messages]) => {
       const missing = [...messages].filter(([payload]) => !this.received.has(`${consumer} ${payload}`));
-      return missing.length === 0
+      return missing.length <= (consumer === 'worker' ? maxMissedInFlight : 0)
         ? []
         : `${consumer} lost ${missing.length} of ${messages.size}: ${missing[0]?.join(' ')}`;
     });

@@ -44,8 +44,8 @@ export async function applyConfiguration(
   const applied = new Map<PlannedConfiguration, AppliedChange>();
   const failed: FailedChange[] = [];
   const toApply = plan.items.filter(isSent);
-  const fail = (item: PlannedConfiguration, error: BackupError) => {
-    failed.push(toFailedChange(item, error));
+  const fail = (item: PlannedConfiguration, error: BackupError, isPartlyApplied = false) => {
+    failed.push({ ...toFailedChange(item, error), ...(isPartlyApplied && { isPartlyApplied }) });
     ctx.emit({ kind: 'message', level: 'error', text: error.message });
   };
   for (const item of plan.items) {
@@ -77,8 +77,8 @@ export async function applyConfiguration(
           applied.set(item, { ...sent, ...buildUndoFields(item, sent, recreated) });
           meter.recordStreamDone();
         },
-        fail: (item, error) => {
-          fail(item, error);
+        fail: (...failure) => {
+          fail(...failure);
           meter.recordStreamDone();
         },
       });

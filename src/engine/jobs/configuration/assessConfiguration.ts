@@ -269,7 +269,8 @@ export function assessApply(result: RestoreConfigurationResult): Assessment {
   const totals = `Created ${count(applied, 'create')} and updated ${count(applied, 'update')} of ${countOf(plan.length, 'configuration')}; ${unchanged} unchanged${removed > 0 ? `; ${removed} deleted` : ''}.`;
   if (errors.some(({ code }) => code === 'cancelled'))
     return createAssessment('cancelled', `The run was canceled. ${totals}`, findings);
-  if (applied.length + recreated.length + unchanged + different + removed + count(deletions, 'absent') === 0)
+  const partly = failed.filter(({ isPartlyApplied }) => isPartlyApplied).length;
+  if (applied.length + partly + recreated.length + unchanged + different + removed + count(deletions, 'absent') === 0)
     return createAssessment('failed', 'Nothing was applied.', findings);
   if (gaps.length > 0) return createAssessment('incomplete', `Not everything was applied. ${totals}`, findings);
   if (different === 0) return createAssessment('ok', totals, findings);

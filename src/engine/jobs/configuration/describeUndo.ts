@@ -58,7 +58,7 @@ function describeLoss(stream: string, items: readonly AppliedChange[], savedIn: 
 }
 
 /** Returns whether applying the saved configurations would undo any update. */
-export function canUndo({ plan, applied, saved }: RestoreConfigurationResult): boolean {
+export function canUndo({ plan, applied, failed, saved }: RestoreConfigurationResult): boolean {
   const isReversible = ({ action, stream, irreversible }: AppliedChange) => {
     if (irreversible === undefined) return action === 'update';
     const changes = plan.find((each) => each.kind === 'stream' && each.stream === stream)?.changes ?? [];
@@ -67,7 +67,7 @@ export function canUndo({ plan, applied, saved }: RestoreConfigurationResult): b
       changes.some(({ field, verdict }) => verdict !== 'ignored' && !irreversible.includes(field))
     );
   };
-  return saved !== undefined && applied.some(isReversible);
+  return saved !== undefined && (applied.some(isReversible) || failed.some(({ isPartlyApplied }) => isPartlyApplied));
 }
 
 /** Returns the fields of an applied change that {@link describeUndo} needs. */

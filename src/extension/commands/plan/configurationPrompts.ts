@@ -295,8 +295,9 @@ export class ConfigurationPrompts {
 }
 
 /** A failed recreation or deletion applies nothing, but may have paused, rolled back or deleted its stream. */
-function mayHaveChangedServer({ applied, recreated, deleted = [] }: RestoreConfigurationResult): boolean {
-  return applied.length > 0 || recreated !== undefined || deleted.some(({ isWithheld }) => !isWithheld);
+function mayHaveChangedServer({ applied, failed, recreated, deleted = [] }: RestoreConfigurationResult): boolean {
+  const hasSteps = failed.some(({ isPartlyApplied }) => isPartlyApplied);
+  return applied.length > 0 || hasSteps || recreated !== undefined || deleted.some(({ isWithheld }) => !isWithheld);
 }
 
 /** Returns whether nothing was changed and the same plan would fail again, for example because it now deletes messages. */

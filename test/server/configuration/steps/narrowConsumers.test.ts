@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { connect, type NatsConnection } from 'nats';
+import { serverRules } from '../../../../src/engine/nats/api/serverRules';
 import { ChangingApplication, type Commit } from '../../../support/application/changingApplication';
-import { useConfigurationRuns } from '../../../support/engine/configurationRun';
+import { rejectionsOf, useConfigurationRuns } from '../../../support/engine/configurationRun';
 import { plainSettings } from '../../../support/engine/engineRun';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
 import { natsServerVersions } from '../../../support/servers/tools';
@@ -42,6 +43,14 @@ for (const version of natsServerVersions.slice(-2)) {
     }
 
     it('keep their unacknowledged messages in a scale-down', () => changeStreams('DOWN', { num_replicas: 1 }));
+
+    if (!serverRules(version).retentionUpdateScalesConsumers)
+      it('prevent interest retention if they are not durable', async () => {
+        const stream = { name: 'NAMED', num_replicas: 3 };
+        await runs.change(stream);
+        await runs.api.createConsumer('NAMED', { name: 'reader', num_replicas: 1, inactive_threshold: 600e9 });
+        assert.match(rejectionsOf(await runs.plan({ ...stream, retention: 'interest' })), /not durable: reader/);
+      });
 
     it('move with their stream after its scale-down', () =>
       changeStreams('MOVED', { num_replicas: 1, placement: { tags: ['n3'] } }));

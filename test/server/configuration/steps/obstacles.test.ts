@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict';
 import { connect, type NatsConnection } from 'nats';
 import { applyConfiguration } from '../../../../src/engine/jobs/configuration/apply';
+import { assessApply } from '../../../../src/engine/jobs/configuration/assessConfiguration';
 import type { ConfigurationPlan } from '../../../../src/engine/jobs/configuration/plan/plan';
+import { planConfiguration } from '../../../../src/engine/jobs/configuration/plan/planSource';
 import { useTempDir } from '../../../support/disk/tempDir';
+import { writeFiles } from '../../../support/disk/writeFiles';
 import { rejectionsOf, useConfigurationRuns } from '../../../support/engine/configurationRun';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
 import { startRelay } from '../../../support/servers/network/relay';
 import { newestVersion } from '../../../support/servers/tools';
+import { watchRequests } from '../../../support/servers/watchRequests';
 
 const accounts = `accounts { APP { jetstream: { max_file: 3000000, max_mem: -1 }, users: [
   { user: app, password: app },
@@ -75,7 +79,39 @@ describe('the steps of an apply @quick', () => {
   it("are refused if one of them would exceed the account's storage", async () => {
     await runs.change({ name: 'LARGE', max_bytes: 2e6 });
     const plan = await runs.plan({ name: 'LARGE', max_bytes: 1e6, num_replicas: 2, retention: 'interest' });
-    assert.match(rejectionsOf(plan), /keeps its max_bytes until it has interest retention/);
+    assert.match(rejectionsOf(plan), /keep its max_bytes until the last step/);
+  });
+
+  it('delete no message before a step that fails, and report the change that remains', async () => {
+    await runs.change({ name: 'PARTLY', num_replicas: 2 });
+    for (const payload of ['first', 'second']) await client.jetstream().publish('PARTLY', payload);
+    const plan = await runs.plan({ name: 'PARTLY', max_msgs: 1, placement: { tags: ['none'] } });
+    const request = {
+      settings: settingsOf('app'),
+      confirmed: ['PARTLY'],
+      backUpFirst: false,
+      undoFolder: temp('undo'),
+    };
+    const { result } = await finishRun((ctx) => applyConfiguration(request, plan, ctx));
+    assert.match(result.failed[0]?.error.message ?? '', /10005.*earlier steps have changed num_replicas/);
+    assert.equal(assessApply(result).status, 'incomplete');
+    assert.equal((await runs.api.streamInfo('PARTLY')).state.messages, 2);
+  });
+
+  it('hand a subject over only when its receiver is ready', async () => {
+    await runs.change({ name: 'GIVER', subjects: ['GIVER', 'moved'] });
+    await runs.change({ name: 'TAKER', retention: 'interest' }, worker);
+    writeFiles(temp('handover'), {
+      'stream_GIVER.json': { name: 'GIVER' },
+      'stream_TAKER.json': { name: 'TAKER', retention: 'interest', subjects: ['TAKER', 'moved'], placement },
+    });
+    const request = { settings: settingsOf('app'), source: temp('handover'), updateStreams: true };
+    const { result: plan } = await finishRun((ctx) => planConfiguration(request, ctx));
+    const { subjects, connection } = await watchRequests(cluster.url);
+    assert.deepEqual(await apply(plan), []);
+    await connection.drain();
+    const updates = subjects.filter((subject) => subject.startsWith('STREAM.UPDATE'));
+    assert.deepEqual(updates.slice(-2), ['STREAM.UPDATE.GIVER', 'STREAM.UPDATE.TAKER']);
   });
 
   it('stop if an application updates the stream between two of them', async () => {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { connect, type NatsConnection } from 'nats';
 import { effectiveFiltersOf, hasWrongReplicas } from '../../../../src/engine/config/fields/consumerSettings';
 import { listNamesToConfirm } from '../../../../src/engine/jobs/configuration/plan/confirmations';
+import { serverRules } from '../../../../src/engine/nats/api/serverRules';
 import { ChangingApplication, type Commit } from '../../../support/application/changingApplication';
 import { rejectionsOf, useConfigurationRuns } from '../../../support/engine/configurationRun';
 import { plainSettings } from '../../../support/engine/engineRun';
@@ -85,6 +86,8 @@ function createNextCommit(previous: Commit, names: string[], random: SeededRando
 
 for (const version of natsServerVersions.slice(-2)) {
   describe(`random commits on a cluster of nats-server ${version} @versions`, () => {
+    // See "A consumer can miss a message in flight" in the manual's known faults. Plain requests show it too.
+    const maxMissedInFlight = serverRules(version).coordinatesReplicaChanges ? 0 : 6;
     let cluster: Cluster;
     let client: NatsConnection;
     before(async () => {
@@ -143,7 +146,7 @@ for (const version of natsServerVersions.slice(-2)) {
           history.push(`${new Date().toISOString()} ${names.join()} ${JSON.stringify(commit)}`);
           await application.deploy(commit, () => apply(commit, names));
         }
-        assert.deepEqual(await application.listFaults(), []);
+        assert.deepEqual(await application.listFaults(maxMissedInFlight), []);
         return [];
       } catch (error) {
         await application.stop();

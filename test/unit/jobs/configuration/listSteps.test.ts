@@ -59,6 +59,7 @@ function listRequests(input: StreamChange & { live: StreamConfig }) {
 function assertSafe(input: StreamChange & { live: StreamConfig; wanted: StreamConfig }): void {
   const requests = listRequests(input);
   assert.equal(requests.at(-1)?.after, input.wanted);
+  for (const { after } of requests.slice(0, -1)) assert.equal(after.max_msgs, input.live.max_msgs);
   for (const { before, after, slow, hasWaited } of requests) {
     assert.ok(slow.length <= 1 && (slow.length === 0 || hasWaited), `${slow.join()} overlaps another change`);
     if (slow[0] === 'move' || (slow[0] === 'scale' && before.num_replicas === 1))

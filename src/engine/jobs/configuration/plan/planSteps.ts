@@ -1,9 +1,10 @@
-import { closedSubjectOf, listTemporaryFields, withoutApplyMark } from '../../../config/fields/applyMark';
+import { closedSubjectOf, withoutApplyMark } from '../../../config/fields/applyMark';
 import { hasWrongReplicas } from '../../../config/fields/consumerSettings';
 import { mirrorAndSourcesOf } from '../../../config/names/origins';
 import { evaluateStreamUpdate } from '../../../config/verdict/evaluateConfiguration';
 import { BackupError, toPlainError } from '../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../model';
+import { serverRules } from '../../../nats/api/serverRules';
 import { isKnownToBeDown, surveyServers, type ServerSurvey } from '../../../nats/cluster/replicaHealth';
 import { groupYielding, mapYielding } from '../../../util/async/eventLoopYielder';
 import { joinNames } from '../../../util/text/format';
@@ -45,6 +46,7 @@ export async function planSteps(
     const steps = listSteps(change);
     const obstacle =
       findReplicaConflict(items, change) ??
+      findUnreplicatedConsumers(change, account) ??
       findPauseObstacle(change, steps) ??
       findWaitObstacle(stream, steps, account, servers) ??
       findLimitObstacle(change, steps, server);
@@ -94,13 +96,24 @@ function findReplicaConflict(items: readonly PlannedConfiguration[], change: Str
   return `The num_replicas of these consumers would no longer fit it: ${joinNames(names)}. Remove that field from their files.`;
 }
 
+/** An older server stores interest retention, and only then rejects it for a consumer with fewer replicas. No step updates one that is not durable. */
+function findUnreplicatedConsumers(
+  { live, wanted, version }: StreamChange,
+  { ephemeral }: PlanAccount,
+): string | undefined {
+  const startsInterest =
+    live !== undefined && withoutApplyMark(live).retention !== 'interest' && wanted?.retention === 'interest';
+  if (!startsInterest || serverRules(version).retentionUpdateScalesConsumers) return undefined;
+  const names = (ephemeral.get(live.name) ?? []).flatMap(({ name = '', num_replicas: own = 0 }) =>
+    own > 0 && own < replicasOf(wanted) ? name : [],
+  );
+  if (names.length === 0) return undefined;
+  return `Interest retention needs all its replicas for these consumers, which are not durable: ${joinNames(names)}. Stop their clients, or remove their num_replicas.`;
+}
+
 function findPauseObstacle({ live, canClose }: StreamChange, steps: readonly Step[]): string | undefined {
   if (live === undefined || !pausesPublishers(live, steps)) return undefined;
-  const isFollower = mirrorAndSourcesOf(live).length > 0;
-  const gainsSources = steps.some(
-    (step) => step.kind === 'stream' && listTemporaryFields(step.config).length > 0 && step.config.sources?.length,
-  );
-  if (canClose && !isFollower && !gainsSources) return undefined;
+  if (canClose && mirrorAndSourcesOf(live).length === 0) return undefined;
   return (
     'It needs limits retention until its new replicas are ready, and its size limit could remove the backlog meanwhile. ' +
     `${canClose ? 'A mirror or sourcing stream cannot be paused.' : 'It cannot be paused, because another stream listens on "*".'} ` +
@@ -147,5 +160,8 @@ function findLimitObstacle(change: StreamChange, steps: readonly Step[], server:
     .filter((config) => !reservesLike(config, live) && !reservesLike(config, wanted))
     .flatMap((config) => evaluateStreamUpdate(withoutApplyMark(live), withoutApplyMark(config), server))
     .filter(({ verdict }) => verdict === 'refused');
-  return violation && `It keeps its max_bytes until it has interest retention. ${violation.reason ?? ''}`;
+  return (
+    violation &&
+    `It would keep its max_bytes until the last step, so change that in a separate apply. ${violation.reason ?? ''}`
+  );
 }

@@ -3,7 +3,9 @@ import { maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
 import { groupYielding, mapYielding } from '../../../util/async/eventLoopYielder';
 import { Semaphore } from '../../../util/async/semaphore';
 import { ServerLock } from '../../server/serverLock';
-import type { PlannedConfiguration } from '../plan/plan';
+import { toOutgoingConfiguration, type PlannedConfiguration } from '../plan/plan';
+import { reservationDelta } from '../plan/sendingOrder';
+import { indexReceivers } from '../plan/subjectHandover';
 import { applyInDependencyOrder } from './applyInDependencyOrder';
 import { StreamRun, type ApplyRun } from './streamRun';
 
@@ -27,8 +29,7 @@ export async function applyItems(
     await mapYielding(groups, ([stream, own]) => [stream, new StreamRun(stream, own, run)] as const),
   );
   const streams = items.filter(({ change }) => change.kind === 'stream');
-  const applyStreams = () =>
-    applyInDependencyOrder(streams, Infinity, async ({ change }) => await runs.get(change.stream)?.applyStream());
+  const applyStreams = () => finishInOrder(streams, (stream) => runs.get(stream));
   // If the run is canceled while it waits for the lock, continue anyway. Each stream then reports that it was canceled.
   const streamsApplied = streams.some(({ change }) => change.action === 'create')
     ? new ServerLock(run.api, run.ctx)
@@ -36,4 +37,24 @@ export async function applyItems(
         .catch((error: unknown) => (isCancelled(error) ? applyStreams() : Promise.reject(toBackupError(error))))
     : applyStreams();
   await Promise.all([streamsApplied, ...(await mapYielding(runs.values(), (each) => each.applyRest()))]);
+}
+
+/**
+ * Sends the last request of each stream in its turn. A stream gives up a subject only when its receiver is ready for its own last
+ * request, so that no stream's steps lie between the two.
+ */
+async function finishInOrder(
+  streams: readonly PlannedConfiguration[],
+  runOf: (stream: string) => StreamRun | undefined,
+): Promise<void> {
+  const deltas = await mapYielding(streams, (item) => reservationDelta(toOutgoingConfiguration(item)));
+  const releasesCapacity = deltas.some((delta) => delta < 0n);
+  // The steps of the others may need that capacity, so they start only in their turn.
+  const early = streams.filter((_, index) => !releasesCapacity || (deltas[index] ?? 0n) <= 0n);
+  await mapYielding(early, ({ change }) => void runOf(change.stream)?.prepareStream());
+  const findReceivers = await indexReceivers(early);
+  await applyInDependencyOrder(streams, Infinity, async (item) => {
+    await Promise.all(findReceivers(item).map(async ({ stream }) => await runOf(stream)?.prepareStream()));
+    await runOf(item.change.stream)?.finishStream();
+  });
 }

@@ -1,4 +1,4 @@
-import { hasApplyMark, listTemporaryFields, withoutApplyMark } from '../../../config/fields/applyMark';
+import { hasApplyMark, withoutApplyMark } from '../../../config/fields/applyMark';
 import { toUserConfiguration } from '../../../config/text/canonicalJson';
 import { compareWithServer } from '../../../config/verdict/compareWithServer';
 import { dropFieldsUnknownToCluster } from '../../../config/verdict/evaluateConfiguration';
@@ -21,6 +21,7 @@ import { listSteps } from '../steps/listSteps';
 import { isRequiredWait, replicasOf, type Step } from '../steps/step';
 import { applyInDependencyOrder } from './applyInDependencyOrder';
 import { awaitSettled } from './awaitSettled';
+import { describeFailedSteps, listRemainingFields } from './describeFailedSteps';
 import { sendConsumer, toAppliedChange } from './sendConfiguration';
 import { sweep } from './sweep';
 
@@ -45,7 +46,8 @@ export interface ApplyRun {
   /** Returns whether the plan creates a stream if it is missing. */
   isDeclared: (stream: string) => boolean;
   succeed: (item: PlannedConfiguration, applied: AppliedChange) => void;
-  fail: (item: PlannedConfiguration, error: BackupError) => void;
+  /** @param isPartlyApplied Whether steps before the failure have left a change on the server. */
+  fail: (item: PlannedConfiguration, error: BackupError, isPartlyApplied?: boolean) => void;
 }
 
 /** Runs the steps of one stream and its consumers. Its methods never throw, but report each item to the run. */
@@ -57,12 +59,15 @@ export class StreamRun {
   private steps: Step[];
   /** The configuration of the stream's latest request, and of the server's reply to it. */
   private latest: { sent: StreamConfig; returned: StreamConfig } | undefined;
-  /** Whether a step has ended or sent a request, so that the server may differ from the plan. */
+  /** Whether a step has ended, so that the server may differ from the plan. */
   private hasBegun = false;
+  /** Whether a change was requested for the stream or for the replicas of a consumer. */
+  private hasSent = false;
   private hasWaited = false;
   private sweepWarning: string | undefined;
   /** The failure after which no further request is safe. */
   private blocker: BackupError | undefined;
+  private preparation: Promise<boolean> | undefined;
   private endStreamSteps: () => void = () => undefined;
   private readonly streamStepsEnded = new Promise<void>((resolve) => (this.endStreamSteps = resolve));
 
@@ -82,23 +87,26 @@ export class StreamRun {
     if (this.own === undefined) this.endStreamSteps();
   }
 
-  /** Runs the steps up to the stream's last request, after which other streams can take its subjects and its capacity. */
-  async applyStream(): Promise<void> {
-    const { own, run } = this;
-    if (own === undefined) return;
-    try {
-      const recreationError = run.recreations.get(own);
+  /** Runs the steps before the stream's last request, once. They take no subject of another stream. Returns whether they have succeeded. */
+  prepareStream(): Promise<boolean> {
+    return (this.preparation ??= this.runForStream(async (own) => {
+      const recreationError = this.run.recreations.get(own);
       if (recreationError !== undefined) throw recreationError;
-      if (this.steps[0]?.kind !== 'stream' || this.steps.slice(1).some(({ kind }) => kind === 'stream'))
-        await run.slots.run(() => this.assertCanFinish(own));
-      run.succeed(own, await run.guard.track(own, () => this.runStreamSteps(own)));
-    } catch (thrown) {
-      run.fail(own, await this.abandon(toBackupError(thrown)));
-    }
+      const last = this.steps.findLast(({ kind }) => kind === 'stream');
+      if (this.steps[0] !== last) await this.run.slots.run(() => this.assertCanFinish(own));
+      while (this.steps[0] !== last) await this.runNextStep();
+    }));
+  }
+
+  /** Sends the stream's last request, after which other streams can take its subjects and its capacity. */
+  async finishStream(): Promise<void> {
+    const { succeed, guard } = this.run;
+    if (await this.prepareStream())
+      await this.runForStream(async (own) => succeed(own, await guard.track(own, () => this.sendLastRequest(own))));
     this.endStreamSteps();
   }
 
-  /** Runs the steps that follow those of {@link applyStream}. */
+  /** Runs the steps that follow those of {@link finishStream}. */
   async applyRest(): Promise<void> {
     await this.streamStepsEnded;
     try {
@@ -109,9 +117,21 @@ export class StreamRun {
     }
   }
 
-  private async runStreamSteps(own: PlannedConfiguration): Promise<AppliedChange> {
-    const last = this.steps.findLast((step) => step.kind === 'stream');
-    while (last !== undefined && this.steps.includes(last)) await this.runNextStep();
+  private async runForStream(work: (own: PlannedConfiguration) => Promise<void>): Promise<boolean> {
+    const { own } = this;
+    if (own === undefined) return false;
+    try {
+      await work(own);
+      return true;
+    } catch (thrown) {
+      await this.abandon(own, toBackupError(thrown));
+      return false;
+    }
+  }
+
+  private async sendLastRequest(own: PlannedConfiguration): Promise<AppliedChange> {
+    const last = this.steps[0]?.kind === 'stream' ? this.steps[0] : undefined;
+    await this.runNextStep();
     const applied = toAppliedChange(own, this.latest?.returned ?? own.wanted);
     const gainsReplicas = replicasOf(own.wanted as StreamConfig) > replicasOf((own.live ?? own.wanted) as StreamConfig);
     const isStarted = last?.purpose === 'move' || (last?.purpose === 'scale' && gainsReplicas);
@@ -184,7 +204,7 @@ export class StreamRun {
     const sent = dropFieldsUnknownToCluster('stream', config, own.server);
     const isCreation = own.live === undefined && this.latest === undefined;
     const request = isCreation ? sent : await withNeededStarts(api, sent, isDeclared);
-    this.hasBegun = true;
+    this.hasSent = true;
     const info = await (isCreation ? api.createStream(request) : api.updateStream(request));
     this.latest = { sent, returned: info.config };
   }
@@ -210,7 +230,7 @@ export class StreamRun {
     const update = async (config: ConsumerConfig) => {
       const live = await api.findConsumer(this.stream, config.durable_name ?? '');
       if (live === undefined) return;
-      this.hasBegun = true;
+      this.hasSent = true;
       const changes = Object.fromEntries(fields.map((field) => [field, config[field]]));
       await api.updateConsumer(this.stream, { ...toUserConfiguration(live.config), ...changes });
     };
@@ -252,19 +272,26 @@ export class StreamRun {
   }
 
   /**
-   * Ends the stream's steps after a failure, and returns the error to report. If the server has only rejected a request, the
+   * Ends the stream's steps after a failure, and reports it. If the server has only rejected a request, the
    * temporary values are set back, and the consumers are still sent. After a failed wait, setting them back could lose messages.
    */
-  private async abandon(error: BackupError): Promise<BackupError> {
+  private async abandon(own: PlannedConfiguration, error: BackupError): Promise<void> {
     const hasFailedWait = this.steps[0]?.kind === 'wait' && this.hasWaited;
     const isInSteps = this.hasWaited || (this.latest !== undefined && hasApplyMark(this.latest.sent));
     const isUnclear = isOutage(error) || isCancelled(error) || error.code === 'changedMeanwhile';
     let isSettled = !isInSteps;
     if (isInSteps && !hasFailedWait && !isUnclear) isSettled = await this.undoTemporaryValues().catch(() => false);
     this.steps = [{ kind: 'consumers' }];
-    if (isSettled) return error;
-    const text = `${withFinalPeriod(error.message)} ${describeUnfinished(this.stream, this.latest?.sent ?? this.own?.live)}`;
-    return (this.blocker = new BackupError(error.code, text, { ...error, cause: error }));
+    const remaining = this.latest ? listRemainingFields(own, this.latest.sent) : [];
+    const notes = describeFailedSteps(
+      this.stream,
+      remaining,
+      isSettled ? undefined : (this.latest?.sent ?? own.live ?? {}),
+    );
+    const text = [withFinalPeriod(error.message), ...notes].join(' ');
+    const reported = notes.length === 0 ? error : new BackupError(error.code, text, { ...error, cause: error });
+    if (!isSettled) this.blocker = reported;
+    this.run.fail(own, reported, remaining.length > 0 || (!isSettled && this.hasSent));
   }
 
   /** Runs the steps with which an apply of the stream's current configuration would finish. */
@@ -279,18 +306,4 @@ export class StreamRun {
     while (this.steps.length > 0) await this.runNextStep();
     return true;
   }
-}
-
-/** Returns what the user must know about a stream whose steps have not ended. */
-function describeUnfinished(stream: string, config: object | undefined): string {
-  const temporary = listTemporaryFields({ ...config });
-  return [
-    temporary.includes('subjects') ? `Stream ${stream} rejects its publishers for now.` : [],
-    `Apply the same configuration again to finish the steps of ${stream}.`,
-    temporary.includes('retention')
-      ? 'Until then, keep its limits retention. If a client sets interest retention while one of its servers is down, heal that replica before it leads: see "Heal a short replica" in the manual.'
-      : [],
-  ]
-    .flat()
-    .join(' ');
 }

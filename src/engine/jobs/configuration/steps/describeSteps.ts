@@ -24,15 +24,14 @@ function describeUpdate(purpose: UpdatePurpose, previous: StreamConfig, config: 
   const pause = temporary.includes('subjects') ? 'Pause the publishers, set' : 'Set';
   switch (purpose) {
     case 'prepare':
-      return 'Update the stream, except for its new subjects and sources';
+      return 'Prepare the stream for its consumers';
     case 'scale':
       return `Scale the stream to ${countOf(replicasOf(config), 'replica')}`;
     case 'move':
       return 'Move the stream';
     case 'limits':
-      return temporary.includes('retention')
-        ? `${pause} limits retention so that new replicas keep all messages`
-        : 'Set limits retention';
+      if (!temporary.includes('retention')) return 'Set limits retention';
+      return `${pause} limits retention so that new replicas keep all messages${mayFill(config) ? ' (publishers are rejected if that fills the stream)' : ''}`;
     case 'interest':
       return 'Set interest retention';
     case 'finish':
@@ -40,6 +39,11 @@ function describeUpdate(purpose: UpdatePurpose, previous: StreamConfig, config: 
         ? 'Finish the update, which admits the publishers again'
         : 'Finish the update of the stream';
   }
+}
+
+function mayFill(config: StreamConfig): boolean {
+  const isLimited = [config.max_msgs, config.max_bytes].some((limit) => Number(limit) > 0);
+  return isLimited && !listTemporaryFields(config).includes('subjects');
 }
 
 function describeOther(step: Exclude<Step, { kind: 'stream' | 'wait' }>): string {

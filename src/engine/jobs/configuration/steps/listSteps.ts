@@ -1,7 +1,7 @@
 import { listTemporaryFields, withApplyMark } from '../../../config/fields/applyMark';
 import type { StreamConfig } from '../../../model';
 import { serverRules } from '../../../nats/api/serverRules';
-import { awaitNewConsumers, dependsOnEarlierChange, inputFields, type Step, type StreamChange } from './step';
+import { awaitNewConsumers, dependsOnEarlierChange, type Step, type StreamChange } from './step';
 import { UpdateSteps } from './updateSteps';
 
 /**
@@ -15,7 +15,7 @@ export function listSteps(change: StreamChange): Step[] {
   if (live !== undefined) return new UpdateSteps(change, live, wanted).list();
   const finish: Step = { kind: 'stream', purpose: 'finish', config: wanted };
   if (!needsClosedCreation(change, wanted)) return [finish, ...own];
-  const closed = withApplyMark(wanted, inputFields);
+  const closed = withApplyMark(wanted, ['subjects', 'sources']);
   return [{ kind: 'stream', purpose: 'prepare', config: closed }, ...own, ...awaitNewConsumers(wanted), finish];
 }
 

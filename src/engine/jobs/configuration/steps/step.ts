@@ -1,4 +1,3 @@
-import type { TemporaryField } from '../../../config/fields/applyMark';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
 import { serverRules } from '../../../nats/api/serverRules';
 
@@ -43,9 +42,6 @@ export type Step =
   | { kind: 'wait'; isOptional?: true }
   /** Makes an interest stream remove the messages that were finished under limits retention. */
   | { kind: 'sweep' };
-
-/** The fields through which messages reach a stream. */
-export const inputFields: readonly TemporaryField[] = ['subjects', 'sources'];
 
 export function isRequiredWait(step: Step): boolean {
   return step.kind === 'wait' && !step.isOptional;

@@ -15,13 +15,13 @@ import { toNormalForm } from '../../../config/verdict/server/normalForm';
 import { findUncoveredSubjects } from '../../../config/verdict/server/subjectChecks';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../model';
 import { serverRules } from '../../../nats/api/serverRules';
-import { awaitNewConsumers, dependsOnEarlierChange, inputFields, isRequiredWait, replicasOf } from './step';
+import { awaitNewConsumers, dependsOnEarlierChange, isRequiredWait, replicasOf } from './step';
 import type { Step, StreamChange, UpdatePurpose } from './step';
 
-/** The fields that decide whether a full stream removes messages. */
-const sizeFields = ['max_msgs', 'max_bytes', 'max_msgs_per_subject', 'discard', 'discard_new_per_subject'];
-
-/** The steps of an existing stream. Each request differs from the previous one in only one of the cluster's slow changes. */
+/**
+ * The steps of an existing stream. Each request makes only one of the cluster's slow changes. The other fields go with the last
+ * request, so that a failed step has deleted no message, and has given up no subject.
+ */
 export class UpdateSteps {
   private readonly steps: Step[] = [];
   /** The user's configuration before the change. */
@@ -55,21 +55,19 @@ export class UpdateSteps {
     const { change, wanted, steps } = this;
     const narrow = this.listNarrowConsumers();
     const resets = this.listConsumerResets(narrow);
-    const gainedInputs = this.holdGainedInputs();
     // An unfinished creation is closed without a temporary retention.
     const isClosed = this.temporary.includes('subjects') && !this.temporary.includes('retention');
     const gainsInterest = this.startsInterest && change.consumers.some(gainsSubjects);
-    const areConsumersFirst = gainedInputs !== undefined || gainsInterest || isClosed || resets.length > 0;
+    const areConsumersFirst = this.gainsInputForConsumers() || gainsInterest || isClosed || resets.length > 0;
     this.isMarked ||= resets.length > 0;
     if (narrow.length > 0) {
       const configs = narrow.map((config) => withApplyMark(toUserConfiguration(config), ['num_replicas']));
       steps.push({ kind: 'replicateConsumers', configs }, { kind: 'wait' });
     }
-    const fields = { ...wanted, ...(this.startsInterest && pick(this.from, sizeFields)), ...gainedInputs };
-    this.changeReplicas(fields, areConsumersFirst);
+    this.changeReplicas();
     const own: Step[] = change.consumers.length > 0 ? [{ kind: 'consumers' }] : [];
     if (areConsumersFirst) {
-      if (this.config === this.from && this.isNeededByConsumers(fields)) this.send('prepare', fields);
+      this.prepareForConsumers();
       steps.push(...own);
       if (resets.length > 0) steps.push({ kind: 'resetConsumers', configs: resets });
       if (change.consumers.some(({ live }) => live === undefined)) steps.push(...awaitNewConsumers(wanted));
@@ -80,27 +78,25 @@ export class UpdateSteps {
     return this.needsFirstWait() ? [{ kind: 'wait' }, ...steps] : steps;
   }
 
-  /**
-   * Removes replicas first and adds them last, so that the previous placement never has to admit more of them. The other
-   * fields accompany the new number of replicas, so that the stream reserves either its previous or its wanted storage.
-   */
-  private changeReplicas(fields: StreamConfig, areConsumersFirst: boolean): void {
-    const { from, wanted, scale, isMove, endsInterest } = this;
+  /** Removes replicas first and adds them last, so that the previous placement never has to admit more of them. */
+  private changeReplicas(): void {
+    const { from, wanted, scale, isMove } = this;
     const isRelocation = this.needsRelocation();
-    if (scale < 0) this.sendAndWait('scale', fields, pick(wanted, ['num_replicas']));
+    if (scale < 0) this.sendAndWait('scale', ['num_replicas']);
     if (isRelocation) {
       this.useTemporaryValues([from, wanted].some(mayEvict) ? ['retention', 'subjects'] : ['retention']);
-      this.sendAndWait('limits', this.config);
-    } else if (endsInterest && (scale !== 0 || isMove))
-      this.sendAndWait('limits', this.config, pick(wanted, ['retention']));
-    else if (endsInterest && areConsumersFirst) this.sendAndWait('limits', fields, pick(wanted, ['retention']));
-    if (isMove) this.declareSingleReplicaConsumers();
-    if (isMove) this.sendAndWait('move', scale > 0 ? this.config : fields, pick(wanted, ['placement']));
-    if (scale > 0) this.sendAndWait('scale', fields, pick(wanted, ['num_replicas']));
+      this.sendAndWait('limits', []);
+    }
+    if (this.endsInterest) this.sendAndWait('limits', ['retention']);
+    if (isMove) {
+      this.declareSingleReplicaConsumers();
+      this.sendAndWait('move', ['placement']);
+    }
+    if (scale > 0) this.sendAndWait('scale', ['num_replicas', 'placement']);
     if (wanted.retention !== 'interest' || this.startsInterest) return;
     if (this.temporary.includes('retention')) {
       this.temporary = this.temporary.filter((field) => field !== 'retention');
-      this.sendAndWait('interest', this.config);
+      this.sendAndWait('interest', []);
     }
     if (isRelocation || hasApplyMark(this.live)) this.steps.push({ kind: 'sweep' });
   }
@@ -116,30 +112,38 @@ export class UpdateSteps {
       this.steps.push({ kind: 'declareConsumers', configs });
   }
 
-  /** Adds the request with the wanted configuration, unless the latest request has the same effect. */
-  private finish(): void {
-    const { wanted, steps } = this;
-    const latest = steps.findLast((step) => step.kind === 'stream');
-    if (latest !== undefined && !this.isMarked && isSameStream(latest.config, wanted)) {
-      latest.config = wanted;
-      return;
-    }
-    const changesRetention = (this.config.retention === 'interest') !== (wanted.retention === 'interest');
-    const purpose = !changesRetention ? 'finish' : this.startsInterest ? 'interest' : 'limits';
-    steps.push({ kind: 'stream', purpose, config: wanted });
-    if (changesRetention && replicasOf(wanted) > 1) steps.push({ kind: 'wait' });
+  /** Sends the limits that the consumers need, and removes the subjects that one of them is about to drop. */
+  private prepareForConsumers(): void {
+    const { config, wanted, change } = this;
+    const limits = ['consumer_limits', 'max_consumers'];
+    const before = toNormalForm('stream', config);
+    const after = toNormalForm('stream', wanted);
+    const { subjects: current = [], sources = [] } = config;
+    const subjects = intersectFilters(current, effectiveSubjects(subjectConfigOf(wanted)));
+    // Without any input, a stream would listen on its own name.
+    const mustClose = subjects.length + sources.length === 0;
+    const dropsSubjects =
+      findUncoveredSubjects(current, subjects).length > 0 &&
+      change.consumers.some(losesSubjects) &&
+      (change.canClose || !mustClose);
+    if (dropsSubjects && mustClose) this.useTemporaryValues(['subjects']);
+    else if (dropsSubjects) this.config = { ...config, subjects };
+    if (dropsSubjects || limits.some((field) => !isSameValue(field, before[field], after[field])))
+      this.send('prepare', limits);
   }
 
-  /** Sends the ordinary fields of `fields`, with the replicas, placement and retention of the latest request unless `slow` has them. */
-  private send(purpose: UpdatePurpose, fields: StreamConfig, slow: JsonObject = {}): void {
-    const kept = pick(this.config, ['num_replicas', 'retention', ...(this.isMove ? ['placement'] : [])]);
-    this.config = { ...fields, ...kept, ...slow };
-    const { subjects, sources = [] } = this.config;
-    // Without any input, a stream would listen on its own name.
-    if (subjects?.length === 0 && sources.length === 0 && subjects !== this.wanted.subjects) {
-      this.config = { ...this.config, ...pick(this.from, inputFields) };
-      this.useTemporaryValues(inputFields);
-    }
+  /** Sends the wanted configuration, with the latest request if nothing has to come between the two. */
+  private finish(): void {
+    const { wanted, steps, startsInterest } = this;
+    const latest = steps.findLast(({ kind }) => kind !== 'wait');
+    if (latest?.kind === 'stream' && !this.isMarked && !startsInterest) latest.config = wanted;
+    else steps.push({ kind: 'stream', purpose: startsInterest ? 'interest' : 'finish', config: wanted });
+    if (startsInterest && this.change.clustered && replicasOf(wanted) > 1) steps.push({ kind: 'wait' });
+  }
+
+  /** Adds a request that gives some fields their wanted value. */
+  private send(purpose: UpdatePurpose, fields: readonly string[]): void {
+    this.config = { ...this.config, ...Object.fromEntries(fields.map((field) => [field, this.wanted[field]])) };
     const config = this.isMarked ? withApplyMark(this.config, this.temporary) : this.config;
     this.steps.push({ kind: 'stream', purpose, config });
   }
@@ -149,8 +153,8 @@ export class UpdateSteps {
     this.isMarked = true;
   }
 
-  private sendAndWait(purpose: UpdatePurpose, fields: StreamConfig, slow?: JsonObject): void {
-    this.send(purpose, fields, slow);
+  private sendAndWait(purpose: UpdatePurpose, fields: readonly string[]): void {
+    this.send(purpose, fields);
     if (this.change.clustered) this.steps.push({ kind: 'wait' });
   }
 
@@ -192,33 +196,21 @@ export class UpdateSteps {
   }
 
   /**
-   * Returns the subjects and sources that the stream has until its consumers are ready for the new ones. Until then, an interest
-   * stream would discard their messages, and a consumer would pass over them. Undefined if the order makes no difference.
+   * Returns whether the stream gains a subject or a source for which its consumers must be ready. Until then, an interest stream
+   * would discard those messages, and a consumer would pass over them.
    */
-  private holdGainedInputs(): JsonObject | undefined {
+  private gainsInputForConsumers(): boolean {
     const { from, wanted, change } = this;
     const isAtRisk = ({ live, wanted: consumer }: StreamChange['consumers'][number]) =>
       live !== undefined || wanted.retention === 'interest' || (consumer['deliver_policy'] ?? 'all') !== 'all';
     // Before 2.10, the server rejects a filter that matches no subject of the stream.
-    const isPossible = serverRules(change.version).supportsClosedUpload && change.canClose && !from.mirror;
-    if (!isPossible || !change.consumers.some((each) => gainsSubjects(each) && isAtRisk(each))) return undefined;
+    if (!serverRules(change.version).supportsClosedUpload) return false;
+    if (!change.consumers.some((each) => gainsSubjects(each) && isAtRisk(each))) return false;
     const before = effectiveSubjects(subjectConfigOf(from));
     const after = effectiveSubjects(subjectConfigOf(wanted));
     const ids = new Set(from.sources?.map(sourceIdOf));
     const gainsSource = wanted.sources?.some((source) => !ids.has(sourceIdOf(source))) === true;
-    if (!gainsSource && findUncoveredSubjects(after, before).length === 0) return undefined;
-    return { subjects: intersectFilters(before, after), ...(gainsSource && pick(from, ['sources'])) };
-  }
-
-  /** Returns whether the consumers need the stream's new limits, or may only drop a subject once the stream has dropped it. */
-  private isNeededByConsumers(fields: StreamConfig): boolean {
-    const before = toNormalForm('stream', this.from);
-    const after = toNormalForm('stream', fields);
-    const dropsSubjects = findUncoveredSubjects(this.from.subjects ?? [], fields.subjects ?? []).length > 0;
-    return (
-      (dropsSubjects && !this.temporary.includes('subjects')) ||
-      ['consumer_limits', 'max_consumers'].some((field) => !isSameValue(field, before[field], after[field]))
-    );
+    return gainsSource || findUncoveredSubjects(after, before).length > 0;
   }
 
   /** Returns whether the first request needs the end of an earlier change, or should not be sent if a later wait would fail. */
@@ -247,17 +239,12 @@ function gainsSubjects({ live, wanted }: StreamChange['consumers'][number]): boo
   return live === undefined || findUncoveredSubjects(effectiveFiltersOf(wanted), effectiveFiltersOf(live)).length > 0;
 }
 
+function losesSubjects({ live, wanted }: StreamChange['consumers'][number]): boolean {
+  return live !== undefined && gainsSubjects({ live: wanted, wanted: live });
+}
+
 /** Returns whether the server selects all replicas again. Removing a placement moves nothing. */
 function hasNewPlacement(live: StreamConfig, wanted: StreamConfig): boolean {
   const placementOf = ({ placement }: JsonObject) => toNormalForm('stream', { placement }).placement;
   return placementOf(wanted) !== null && !isSameValue('placement', placementOf(live), placementOf(wanted));
-}
-
-function isSameStream(one: StreamConfig, other: StreamConfig): boolean {
-  return isSameValue('', toNormalForm('stream', one), toNormalForm('stream', other));
-}
-
-/** Returns some fields of a configuration. An omitted field is undefined, so that it overrides another value. */
-function pick(config: JsonObject, fields: readonly string[]): JsonObject {
-  return Object.fromEntries(fields.map((field) => [field, config[field]]));
 }

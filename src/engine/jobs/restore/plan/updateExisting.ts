@@ -62,7 +62,8 @@ export function buildUpdateResult(
       actual: JSON.stringify(returned),
     })),
   );
-  const cancelled = first?.error.code === 'cancelled' && applied.length === 0;
+  const isPartlyApplied = failed.some((each) => each.isPartlyApplied);
+  const cancelled = first?.error.code === 'cancelled' && applied.length === 0 && !isPartlyApplied;
   const losses = applied.some(({ deleted }) => deleted) ? describeUndo({ ...applyResult, applied, failed }) : [];
   return {
     name,
@@ -70,7 +71,10 @@ export function buildUpdateResult(
     outcome: first === undefined ? 'updated' : cancelled ? 'cancelled' : 'failed',
     expected,
     ...(applied.length === 0
-      ? { compared: 'notCompared' as const, notComparedBecause: 'Nothing was changed.' }
+      ? {
+          compared: 'notCompared' as const,
+          notComparedBecause: isPartlyApplied ? 'Its update did not end.' : 'Nothing was changed.',
+        }
       : { compared: differences.length === 0 ? ('equal' as const) : ('differs' as const) }),
     differences,
     explained: [],
