@@ -103,7 +103,7 @@ export interface PlannedChange {
 export interface PlannedDeletion {
   stream: string;
   consumer?: string;
-  /** `absent` if it no longer exists, and `refused` if another change of the plan cannot be applied. */
+  /** `absent` if it no longer exists, and `refused` if another item of the plan is rejected or left different. */
   action: 'delete' | 'absent' | 'refused';
   /** Present if it is deleted before the other changes, because one of them needs its subjects or its capacity. */
   isFirst?: true;

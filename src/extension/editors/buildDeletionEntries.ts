@@ -9,7 +9,7 @@ export function buildDeletionEntries({ plan, result }: PlanPage): PlanEntry[] {
     const { stream, consumer, action, isFirst, deletes, warnings } = deletion;
     const outcome = result?.deleted?.find((each) => each.stream === stream && each.consumer === consumer);
     const plannedWarnings = [
-      ...(action === 'refused' ? [t('It is kept, because another change cannot be applied.')] : []),
+      ...(action === 'refused' ? [t('It is kept, because another change is not applied.')] : []),
       ...(isFirst ? [t('It is deleted first, because another change needs its subjects or its capacity.')] : []),
       ...warnings,
     ];

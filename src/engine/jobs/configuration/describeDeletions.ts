@@ -9,7 +9,11 @@ export function describePlannedDeletions(deletions: readonly PlannedDeletion[]):
     const { action, isFirst, deletes, warnings } = deletion;
     const name = describeName(deletion);
     if (action === 'absent') return `  already deleted: ${name}`;
-    if (action === 'refused') return `  cannot delete ${name}, because another change cannot be applied`;
+    if (action === 'refused')
+      return [
+        `  cannot delete ${name}, because another change is not applied`,
+        ...warnings.map((note) => `    ${note}`),
+      ];
     const notes = [
       ...(deletes ? [`Deletes ${formatMessageCount(deletes)}: ${deletes.reason}`] : []),
       ...(isFirst ? ['It is deleted first, because another change needs its subjects or its capacity.'] : []),

@@ -58,7 +58,10 @@ export async function applyWithDeletions(
     return server;
   });
   server = omitStreamFromIdentity(server, ...(result.recreated ?? []).map(({ stream }) => stream));
-  const hasSucceeded = result.failed.length === 0 && [...outcomes.values()].every(({ error }) => error === undefined);
+  const hasSucceeded =
+    result.failed.length === 0 &&
+    result.applied.every(({ differences }) => differences.length === 0) &&
+    [...outcomes.values()].every(({ error }) => error === undefined);
   if (hasSucceeded) for (const item of pending.filter((each) => !outcomes.has(each))) await remove(item);
   const deleted = (plan.deletions ?? [])
     .filter(({ deletion }) => deletion.action !== 'absent')
@@ -148,7 +151,10 @@ function listRecoverySteps(
 }
 
 function toWithheldDeletion({ deletion }: DeletionItem): AppliedDeletion {
-  const text = `Did not delete ${describeName(deletion)}, because another change was not applied.`;
+  const advice = deletion.action === 'refused' ? deletion.warnings : [];
+  const text = [`Did not delete ${describeName(deletion)}, because another change was not applied.`, ...advice].join(
+    ' ',
+  );
   return {
     ...entityNameOf(deletion),
     warnings: [],

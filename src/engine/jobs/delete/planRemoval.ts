@@ -54,7 +54,7 @@ export async function addRemovalWarnings(
     inParallel(plan.deletions ?? [], maxConcurrentApiRequests, async (item) => {
       if (item.liveStream === undefined || !streams.includes(item.deletion.stream)) return item;
       const warnings = (await planIntakeWarnings(api, item.liveStream, 'delete')).map(textOfWarning);
-      return { ...item, deletion: { ...item.deletion, warnings } };
+      return { ...item, deletion: { ...item.deletion, warnings: [...item.deletion.warnings, ...warnings] } };
     }),
   );
   return { ...plan, deletions };

@@ -217,6 +217,48 @@ describe('the guards of apply --delete', () => {
     assert.deepEqual(await listConsumers(), ['old']);
   });
 
+  it('deletes nothing while another item is left different @quick', async () => {
+    await setUp({ retention: 'interest' });
+    write({ 'new.json': consumer('new', { filter_subject: 'orders.paid' }) });
+    await tool.apply(0);
+    remove('old.json');
+    write({ 'new.json': consumer('new', { filter_subject: 'orders.*' }) });
+    const args = ['apply', 'nats', '--delete', 'ORDERS/old', '--confirm', 'ORDERS', '--directory', 'backups'];
+    assert.match((await run(0, ...args, '--dry-run')).out, /cannot delete consumer old[^]*--update-streams/);
+    assert.match((await run(3, ...args, '--yes')).out, /Did not delete consumer old.*--update-streams/);
+    assert.deepEqual([await count(), await listConsumers()], [20, ['new', 'old']]);
+  });
+
+  it('keeps the origin of a new follower, and names the follower once it has caught up @quick', async () => {
+    await setUp();
+    remove('old.json', 'orders.json');
+    const sources = [{ name: 'ORDERS' }];
+    const args = ['--update-streams', '--delete', 'ORDERS', '--yes', '--confirm', 'ORDERS', '--directory', 'backups'];
+    write({ 'sales.json': { ...orders, name: 'SALES', sources } });
+    assert.match((await run(2, 'apply', 'nats', ...args)).log, /because SALES has yet to copy its messages/);
+    write({ 'sales.json': { name: 'SALES', sources }, 'other.json': { ...other, sources } });
+    assert.match((await run(2, 'apply', 'nats', ...args)).log, /because (OTHER and SALES|SALES and OTHER) have yet/);
+    await tool.apply(0);
+    await eventually(async () => assert.equal(await count('SALES'), 20));
+    write({ 'sales.json': { ...orders, name: 'SALES', sources }, 'other.json': other });
+    assert.match(await retire(0, 'ORDERS'), /It is the origin of SALES\. /);
+    assert.equal(await count('SALES'), 20);
+  });
+
+  it('advises a separate deletion if a consumer prevents the recreation of its stream @quick', async () => {
+    await setUp();
+    write({ 'new.json': consumer('new') });
+    await tool.apply(0);
+    remove('old.json');
+    write({ 'orders.json': { ...orders, retention: 'workqueue' } });
+    assert.match(await retire(3, 'ORDERS/old', '--recreate'), /Did not delete.*with the previous file of ORDERS/);
+    write({ 'orders.json': orders });
+    await retire(0, 'ORDERS/old');
+    write({ 'orders.json': { ...orders, retention: 'workqueue' } });
+    await retire(0, 'ORDERS/old', '--recreate');
+    assert.deepEqual([await count(), await listConsumers()], [20, ['new']]);
+  });
+
   it('does not make room for a successor in an interest stream, which would drop its messages', async () => {
     await setUp({ retention: 'interest', max_consumers: 1 });
     remove('old.json');

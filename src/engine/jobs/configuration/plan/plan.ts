@@ -121,10 +121,10 @@ export interface ConfigurationPlan extends Pick<RestoreConfigurationResult, 'pro
 
 /**
  * Returns the plan with `updateStreams` set to the given value, which determines whether existing items that differ are
- * updated or only reported.
+ * updated or only reported. A plan with deletions is returned unchanged, because they depend on that value.
  */
 export function withUpdateStreams(plan: ConfigurationPlan, updateStreams: boolean): ConfigurationPlan {
-  if (plan.updateStreams === updateStreams) return plan;
+  if (plan.updateStreams === updateStreams || plan.deletions) return plan;
   return { ...plan, updateStreams, items: plan.switched, switched: plan.items };
 }
 

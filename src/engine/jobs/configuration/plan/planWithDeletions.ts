@@ -1,10 +1,13 @@
 import { entityKey, type EntityName } from '../../../config/names/entityKey';
-import type { StreamInfo } from '../../../model';
+import { originStreamNamesOf } from '../../../config/names/origins';
+import type { StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { joinNames } from '../../../util/text/format';
+import { optionName } from '../../../util/userTerms';
 import { countMessagesOfDeletion } from './messagesAtRisk';
 import { isSent, listPendingDeletions, type DeletionItem, type PlannedConfiguration } from './plan';
 import type { PlanAccount } from './readPlanAccount';
-import { findDeletionItem } from './requestedDeletions';
+import { deletionRefusal, findDeletionItem } from './requestedDeletions';
 import type { StreamInterest } from './streamInterest';
 
 /** The two ways to plan a source's configurations against a state of the account. */
@@ -16,9 +19,9 @@ interface Planners<Planned> {
 
 /**
  * Plans configurations together with the named deletions. A deletion comes last, unless a change would be rejected while its stream or
- * consumer exists. If any change is rejected nevertheless, nothing is deleted.
+ * consumer exists. If any change is rejected nevertheless, or is left different, nothing is deleted.
  *
- * @throws BackupError as {@link findDeletionItem}
+ * @throws BackupError as {@link findDeletionItem} and {@link warnOfFollowers}
  */
 export async function planWithDeletions<Planned extends { items: PlannedConfiguration[] }>(
   api: JetStreamApi,
@@ -30,15 +33,19 @@ export async function planWithDeletions<Planned extends { items: PlannedConfigur
   const found = names.map((name) => findDeletionItem(name, account));
   const first = await findObstacles(account, listPendingDeletions({ deletions: found }), planners);
   const planned = await planners.plan(withoutItems(account, first));
-  if (planned.items.some(({ change }) => change.action === 'refused')) {
-    const deletions = found.map((item) =>
-      item.live === undefined ? item : { ...item, deletion: { ...item.deletion, action: 'refused' as const } },
-    );
+  if (planned.items.some(({ change }) => change.action === 'refused' || change.action === 'differs')) {
+    const deletions = found.map((item) => (item.live === undefined ? item : withhold(item, planned.items)));
     return { ...(first.length === 0 ? planned : await planners.plan(account)), deletions };
   }
-  const ordered = found.map((item) =>
-    first.includes(item) ? { ...item, deletion: { ...item.deletion, isFirst: true as const } } : item,
-  );
+  const kept = withoutItems(account, found);
+  const ordered = found.map((item) => ({
+    ...item,
+    deletion: {
+      ...item.deletion,
+      ...(first.includes(item) && { isFirst: true as const }),
+      warnings: warnOfFollowers(item, kept, planned.items),
+    },
+  }));
   return { ...planned, deletions: await annotateDeletions(api, ordered, planned.items, account.streams, signal) };
 }
 
@@ -71,6 +78,51 @@ export async function annotateDeletions(
     annotated.push({ ...item, deletion: { ...deletion, ...(deletes && { deletes }) } });
   }
   return annotated;
+}
+
+/** Returns a deletion that is not carried out. Its warnings say how to proceed. */
+function withhold(item: DeletionItem, items: readonly PlannedConfiguration[]): DeletionItem {
+  const { stream } = item.deletion;
+  const warnings: string[] = [];
+  if (items.some(({ change }) => change.action === 'differs'))
+    warnings.push(`A deletion needs all updates, so use the option ${optionName('updateStreams')}.`);
+  if (items.some(({ change }) => change.action === 'refused' && entityKey(change) === stream))
+    warnings.push(
+      `If this consumer prevents the change of its stream, first apply the deletion with the previous file of ${stream}.`,
+    );
+  return { ...item, deletion: { ...item.deletion, action: 'refused', warnings } };
+}
+
+/**
+ * Names the streams that will still mirror or source a deleted stream.
+ *
+ * @param kept The account without the deleted items.
+ * @throws BackupError `invalidOption` if a follower is only attached by this plan, so that it has copied nothing yet.
+ */
+function warnOfFollowers(
+  { deletion }: DeletionItem,
+  kept: PlanAccount,
+  items: readonly PlannedConfiguration[],
+): string[] {
+  const { stream, consumer, action } = deletion;
+  if (consumer !== undefined || action !== 'delete') return [];
+  const configs = new Map(kept.assigned.map(({ config }) => [config.name, config]));
+  const listFollowers = () =>
+    [...configs.values()].filter((config) => originStreamNamesOf(config).includes(stream)).map(({ name }) => name);
+  const current = listFollowers();
+  for (const { change, wanted } of items.filter(isSent))
+    if (change.kind === 'stream') configs.set(change.stream, wanted as StreamConfig);
+  const followers = listFollowers();
+  const added = followers.filter((name) => !current.includes(name));
+  if (added.length > 0)
+    throw deletionRefusal(
+      deletion,
+      `${joinNames(added)} ${added.length === 1 ? 'has' : 'have'} yet to copy its messages. First apply the files without this deletion, ` +
+        `and give no other stream the subjects of ${stream}. Delete it when its messages are copied`,
+    );
+  return followers.length === 0
+    ? []
+    : [`It is the origin of ${joinNames(followers)}. Messages that are not copied by then never arrive there.`];
 }
 
 /** Returns the fewest deletions without which more changes would be rejected. */

@@ -30,20 +30,26 @@ export function readRequestedDeletions(
       consumer === undefined ? each.stream === stream : entityKey(each) === entityKey(name),
     );
     if (!isWholeFolder)
-      throw refusal(
+      throw deletionRefusal(
         name,
         `${request.file ?? source.path} is not a whole configuration folder. Apply the folder instead`,
       );
     if (problem !== undefined)
-      throw refusal(name, `${problem.file} cannot be read, and may define it. Correct or remove that file first`);
-    if (defined !== undefined) throw refusal(name, `${defined.file} still needs it. Remove that file first`);
+      throw deletionRefusal(
+        name,
+        `${problem.file} cannot be read, and may define it. Correct or remove that file first`,
+      );
+    if (defined !== undefined) throw deletionRefusal(name, `${defined.file} still needs it. Remove that file first`);
     if (isExcludedConsumer(name, request))
-      throw refusal(name, `it matches a pattern of ${optionName('excludeConsumers')}. Remove that pattern first`);
+      throw deletionRefusal(
+        name,
+        `it matches a pattern of ${optionName('excludeConsumers')}. Remove that pattern first`,
+      );
     if (!isStreamSelected(stream, selection))
-      throw refusal(name, `the selection of streams omits ${stream}. Select it too`);
-    if (stream.startsWith('$MQTT_')) throw refusal(name, 'the server manages it for MQTT');
+      throw deletionRefusal(name, `the selection of streams omits ${stream}. Select it too`);
+    if (stream.startsWith('$MQTT_')) throw deletionRefusal(name, 'the server manages it for MQTT');
     if (isFenceName(stream))
-      throw refusal(name, 'it belongs to an unfinished operation. Finish or roll back that operation');
+      throw deletionRefusal(name, 'it belongs to an unfinished operation. Finish or roll back that operation');
   }
   return [...names.values()].filter(({ stream, consumer }) => consumer === undefined || !names.has(stream));
 }
@@ -69,9 +75,9 @@ export function findDeletionItem(name: EntityName, account: LiveAccount): Deleti
     );
   // Servers before 2.10 accept a slash in a name.
   if (account.streams.has(`${stream}/${consumer}`))
-    throw refusal(name, 'its name also identifies a stream. Use VS Code or the NATS CLI instead');
+    throw deletionRefusal(name, 'its name also identifies a stream. Use VS Code or the NATS CLI instead');
   if (account.ephemeral.get(stream)?.some((each) => each.name === consumer))
-    throw refusal(name, 'the server manages it, and removes it when it is no longer used');
+    throw deletionRefusal(name, 'the server manages it, and removes it when it is no longer used');
   const liveStream = account.streams.get(stream)?.config;
   const live = consumer === undefined ? liveStream : account.consumers.get(stream)?.get(consumer);
   return { deletion: { ...name, action: live === undefined ? 'absent' : 'delete', warnings: [] }, live, liveStream };
@@ -93,7 +99,8 @@ function parseName(text: string): EntityName {
   return { stream, ...(consumer !== undefined && { consumer }) };
 }
 
-function refusal(name: EntityName, reason: string): BackupError {
+/** Creates the error that refuses a whole apply because of one of its deletions. */
+export function deletionRefusal(name: EntityName, reason: string): BackupError {
   const text = `Nothing was changed. Cannot delete ${describeName(name)}, because ${reason}.`;
   return new BackupError('invalidOption', text, { option: 'delete' });
 }
