@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
+import { AckPolicy } from 'nats';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { assessApply } from '../../../src/engine/jobs/configuration/assessConfiguration';
 import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
@@ -8,6 +9,7 @@ import type { StreamConfig } from '../../../src/engine/model';
 import { useTempDir } from '../../support/disk/tempDir';
 import { useConfigurationRuns } from '../../support/engine/configurationRun';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
+import { eventually } from '../../support/eventually';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
@@ -28,10 +30,14 @@ eachServerTiered('the count of deleted messages', (server) => {
     return await runs.plan(config);
   }
 
-  async function apply(plan: ConfigurationPlan, stream: string) {
+  async function apply(
+    plan: ConfigurationPlan,
+    stream: string,
+    afterBackup?: () => Promise<ConfigurationPlan['server']>,
+  ) {
     const safety = { safetyFolder: temp('safety'), parallel: 1, toolVersion: '0.0.0' };
     const request = { settings: settings(), confirmed: [stream], undoFolder: temp('undo'), safety };
-    return (await finishRun((ctx) => applyConfiguration(request, plan, ctx))).result;
+    return (await finishRun((ctx) => applyConfiguration(request, plan, ctx, undefined, afterBackup))).result;
   }
 
   it('includes the messages that arrive after the plan, in the confirmation and in the result @quick', async () => {
@@ -76,13 +82,39 @@ eachServerTiered('the count of deleted messages', (server) => {
 
   it('names the deleted messages that arrived after the safety backup', async () => {
     const plan = await planAfter(15, { name: 'LATE', max_msgs: 10 });
-    const safety = { safetyFolder: temp('safety'), parallel: 1, toolVersion: '0.0.0' };
-    const request = { settings: settings(), confirmed: ['LATE'], undoFolder: temp('undo'), safety };
-    const publishAfterBackup = () => publish('LATE', 30).then(() => plan.server);
-    const { result } = await finishRun((ctx) => applyConfiguration(request, plan, ctx, undefined, publishAfterBackup));
+    const result = await apply(plan, 'LATE', () => publish('LATE', 30).then(() => plan.server));
     assert.match(
       assessApply(result).details.join('\n'),
       /Deleted 35 messages from LATE\. Except for 20 messages that arrived after its safety backup/,
     );
+  });
+
+  it('omits the messages that a busy interest stream finishes during the update @quick', async () => {
+    const stream = { name: 'BUSY', subjects: ['BUSY.*'], retention: 'interest' } satisfies StreamConfig;
+    await runs.change(stream);
+    await withClient(server().url, async (nc, jsm) => {
+      const filter = { filter_subject: 'BUSY.slow', ack_policy: AckPolicy.Explicit };
+      await jsm.consumers.add('BUSY', { durable_name: 'slow', ...filter });
+      await publish('BUSY.slow', 50);
+      const planExpiry = () => runs.plan({ ...stream, max_age: 100e6, duplicate_window: 100e6 });
+      await eventually(async () => assert.equal((await planExpiry()).items[0]?.change.deletes?.messages, 50));
+      const done = new AbortController();
+      const keepPublishing = async () => {
+        while (!done.signal.aborted) await nc.jetstream().publish('BUSY.finished');
+      };
+      const applying = apply(await planExpiry(), 'BUSY').finally(() => done.abort());
+      const [{ applied }] = await Promise.all([applying, keepPublishing()]);
+      assert.deepEqual([applied[0]?.deleted?.messages, applied[0]?.unsaved], [50, undefined]);
+    });
+  });
+
+  it('includes the messages that a queue receives after its safety backup @quick', async () => {
+    const stream = { name: 'QUEUE', retention: 'workqueue' } satisfies StreamConfig;
+    await runs.change(stream);
+    await publish('QUEUE', 15);
+    const plan = await runs.plan({ ...stream, max_msgs: 10 });
+    const { applied } = await apply(plan, 'QUEUE', () => publish('QUEUE', 30).then(() => plan.server));
+    const { deleted, unsaved } = applied[0] ?? {};
+    assert.deepEqual([deleted?.messages, deleted?.exact, unsaved], [35, true, 20]);
   });
 });

@@ -1,13 +1,14 @@
 import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { entityKey } from '../../config/names/entityKey';
-import type { StreamState } from '../../model';
+import { skipUnlessCanceled } from '../../errors';
+import type { StreamInfo, StreamState } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { AppliedChange, MessagesAtStake } from '../../results/configurationResults';
 import type { OperationContext } from '../run/operationContext';
 import { assertCanBackUpFirst, backUpLosingStreams } from './backUpLosingStreams';
 import type { Consent } from './plan/assertStillAsPlanned';
 import { listLosingStreams } from './plan/confirmations';
-import { readStreams, recountMessagesAtRisk } from './plan/messagesAtRisk';
+import { countMessagesBelow, readStreams, recountMessagesAtRisk } from './plan/messagesAtRisk';
 import { isSent, type ApplyRequest, type ConfigurationPlan, type PlannedConfiguration } from './plan/plan';
 
 type LossFields = Pick<AppliedChange, 'deleted' | 'savedIn' | 'unsaved'>;
@@ -16,6 +17,7 @@ type LossFields = Pick<AppliedChange, 'deleted' | 'savedIn' | 'unsaved'>;
 export class LossGuard {
   private constructor(
     private readonly api: JetStreamApi,
+    private readonly signal: AbortSignal,
     readonly consent: Consent,
     /** Folders of the safety backups, by stream. */
     private readonly backups: ReadonlyMap<string, string>,
@@ -49,7 +51,7 @@ export class LossGuard {
     }
     const consent = { confirmed, mayLoseMessages: backUpFirst ? [...backups.keys()] : confirmed };
     const counts = new Map(items.map(({ change }) => [entityKey(change), change.deletes]));
-    return new LossGuard(api, consent, backups, counts);
+    return new LossGuard(api, ctx.signal, consent, backups, counts);
   }
 
   /** Runs `send`, which applies an item, and adds the messages that it has deleted to its result. */
@@ -57,41 +59,57 @@ export class LossGuard {
     const { stream } = item.change;
     const counted = this.counts.get(entityKey(item.change));
     if (counted === undefined) return await send();
-    const readState = async () => (await this.api.findStream(stream).catch(() => undefined))?.state;
-    const before = await readState();
-    const applied = await send();
-    const after = await readState();
-    const deleted = reconcileCounts(item, counted, before && after ? countRemoved(before, after) : 0);
+    const readInfo = () => this.api.findStream(stream).catch(() => undefined);
     const savedIn = this.backups.get(stream);
-    const unsaved = savedIn && after ? Math.min(deleted.messages, await countUnsaved(savedIn, after)) : 0;
+    const savedEnd = savedIn === undefined ? undefined : await readEndOfBackup(savedIn, stream);
+    const before = await readInfo();
+    const current = before && !hasOnlyLimits(item) ? await this.recount(item, before) : undefined;
+    const saved =
+      before && savedEnd ? await countMessagesBelow(this.api, before, savedEnd).catch(skipUnlessCanceled) : undefined;
+    const applied = await send();
+    const after = (await readInfo())?.state;
+    const deleted = reconcileCounts(item, counted, current, before && after ? countRemoved(before.state, after) : 0);
+    // The oldest messages go first, so only the rest can be newer than the backup. The first sequence also passes acknowledged ones.
+    const unsaved =
+      after && savedEnd ? Math.min(deleted.messages - (saved?.messages ?? 0), Number(after.firstSeq - savedEnd)) : 0;
     return { ...applied, deleted, ...(savedIn && { savedIn }), ...(unsaved > 0 && { unsaved }) };
+  }
+
+  private async recount(item: PlannedConfiguration, info: StreamInfo): Promise<MessagesAtStake | undefined> {
+    const [recounted] = await recountMessagesAtRisk(this.api, [item], new Map([[info.config.name, info]]), this.signal);
+    return recounted?.change.deletes;
   }
 }
 
+/** Returns whether an item is a stream from which no acknowledgment removes a message, before or after its update. */
+function hasOnlyLimits({ change, live, wanted }: PlannedConfiguration): boolean {
+  return change.kind === 'stream' && [live, wanted].every((config) => (config?.['retention'] ?? 'limits') === 'limits');
+}
+
+/** Counts the messages that have left a stream for any reason, including acknowledgments. */
 function countRemoved(before: StreamState, after: StreamState): number {
   return before.messages + Number(after.lastSeq - before.lastSeq) - after.messages;
 }
 
 /**
  * Returns the messages that an update has deleted. The server enforces limits before it replies, so their effect can be measured.
- * It removes other messages later, and acknowledgments can remove some concurrently, so a measurement can only confirm or raise their count.
+ * It removes other messages later, and acknowledgments remove some concurrently, so in a queue a measurement can only confirm a count.
+ *
+ * @param current The count directly before the request. It omits the messages that several changes delete only together.
  */
 function reconcileCounts(
-  { change, live, wanted }: PlannedConfiguration,
+  item: PlannedConfiguration,
   counted: MessagesAtStake,
+  current: MessagesAtStake | undefined,
   measured: number,
 ): MessagesAtStake {
-  const hasOnlyLimits = [live, wanted].every((config) => (config?.['retention'] ?? 'limits') === 'limits');
-  if (change.kind === 'stream' && hasOnlyLimits && measured > 0) return { ...counted, messages: measured, exact: true };
-  return {
-    ...counted,
-    messages: Math.max(counted.messages, measured),
-    exact: counted.exact && counted.messages === measured,
-  };
+  if (hasOnlyLimits(item) && measured > 0) return { ...counted, messages: measured, exact: true };
+  if (current === undefined || current.messages < counted.messages) return { ...counted, exact: false };
+  return { ...current, exact: current.exact && counted.exact && current.messages <= measured };
 }
 
-/** Counts the sequences between the end of a safety backup and the first message that its stream still has. */
-async function countUnsaved(backup: string, { firstSeq }: StreamState): Promise<number> {
-  const [saved] = (await readManifest(backup).catch(() => undefined))?.streams ?? [];
-  return saved === undefined ? 0 : Number(firstSeq - 1n - BigInt(saved.lastSeq));
+/** Returns the first sequence that a safety backup lacks. */
+async function readEndOfBackup(backup: string, stream: string): Promise<bigint | undefined> {
+  const saved = (await readManifest(backup).catch(() => undefined))?.streams.find(({ name }) => name === stream);
+  return saved && BigInt(saved.lastSeq) + 1n;
 }

@@ -451,7 +451,7 @@ function consumerRetentionOf(before: JsonObject, after: JsonObject, { rules }: J
 }
 
 /** Counts the messages below a sequence. The count is an upper bound if the stream has too many gaps to list. */
-async function countMessagesBelow(
+export async function countMessagesBelow(
   api: JetStreamApi,
   info: StreamInfo,
   sequence: bigint,
