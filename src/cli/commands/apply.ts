@@ -1,6 +1,7 @@
 import { relative, sep } from 'node:path';
 import {
   applyConfiguration,
+  assertDeletionPermissions,
   assessApply,
   assessDryRun,
   collectSteps,
@@ -82,7 +83,8 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
     await checkSafetyBackups(invocation, { settings, location }, plan, ctx);
   };
   if (flags['dry-run']) {
-    const failure = flags.check && (findUnconfirmed(invocation, destroyed) ?? (await findObstacle(checkSafety)));
+    const check = () => checkSafety().then(() => assertDeletionPermissions(settings, plan, ctx));
+    const failure = flags.check && (findUnconfirmed(invocation, destroyed) ?? (await findObstacle(check)));
     return { ...dryRun, details: lines, ...failure, result: toDryRunResult(plan) };
   }
   if (changeCount > 0) {
@@ -140,10 +142,10 @@ function findUnconfirmed({ flags }: Invocation, streams: readonly string[]): Che
   };
 }
 
-/** Returns the failure of `--check` if the same command without `--dry-run` could not save the current state. */
-async function findObstacle(checkSafety: () => Promise<void>): Promise<CheckFailure | undefined> {
+/** Returns the failure of `--check` if the same command without `--dry-run` could not start. */
+async function findObstacle(check: () => Promise<void>): Promise<CheckFailure | undefined> {
   try {
-    await checkSafety();
+    await check();
     return undefined;
   } catch (thrown) {
     const { code, message, steps = [] } = toPlainError(thrown);

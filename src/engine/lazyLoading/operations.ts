@@ -29,6 +29,7 @@ export const verifyBackup = lazy(loadReading, 'verifyBackup');
 
 export const applyConfiguration = lazy(loadChanging, 'applyConfiguration');
 export const assertCanBackUpFirst = lazy(loadChanging, 'assertCanBackUpFirst');
+export const assertDeletionPermissions = lazy(loadChanging, 'assertDeletionPermissions');
 export const awaitReplicas = lazy(loadChanging, 'awaitReplicas');
 export const cleanUpRestore = lazy(loadChanging, 'cleanUpRestore');
 export const copySet = lazy(loadChanging, 'copySet');

@@ -1,10 +1,14 @@
 import { readManifest } from '../../backupSet/manifest/manifestFile';
-import { entityNameOf } from '../../config/names/entityKey';
+import { withoutApplyMark } from '../../config/fields/applyMark';
+import { entityKey, entityNameOf } from '../../config/names/entityKey';
+import { effectiveSubjects, filtersOverlap } from '../../config/names/subjects';
 import { BackupError, fromPlainError, toPlainError } from '../../errors';
-import type { StreamConfig } from '../../model';
+import type { JsonObject, StreamConfig } from '../../model';
+import { maxConcurrentApiRequests } from '../../nats/api/jetstreamApi';
 import { assertWritable } from '../../nats/connection/readOnly';
 import { createSafetyMergeStep, type NextStep } from '../../nextStep';
 import type { AppliedDeletion, MessagesAtStake, RestoreConfigurationResult } from '../../results/configurationResults';
+import { Semaphore } from '../../util/async/semaphore';
 import { joinNames } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
 import { assertCanBackUpFirst, noSafetyBackupError } from '../configuration/backUpLosingStreams';
@@ -13,15 +17,19 @@ import { assertLiveConfigUnchanged } from '../configuration/plan/assertStillAsPl
 import { listNamesToConfirm } from '../configuration/plan/confirmations';
 import { countMessagesOfDeletion, wholeStreamReason } from '../configuration/plan/messagesAtRisk';
 import {
+  isSent,
   listPendingDeletions,
   type ApplyRequest,
   type ConfigurationPlan,
   type DeletionItem,
 } from '../configuration/plan/plan';
+import { affectsReplicas } from '../configuration/plan/readPlanAccount';
 import { describeName } from '../configuration/plan/requestedDeletions';
+import { awaitSettled } from '../configuration/send/awaitSettled';
 import type { OperationContext } from '../run/operationContext';
 import { omitStreamFromIdentity, type KnownServer } from '../server/knownServer';
 import { withApi } from '../server/withApi';
+import { assertDeletionPermissions } from './assertDeletionPermissions';
 import { removeFromStreams, type Removal } from './removeFromStreams';
 
 /** Applies the creations and updates of a plan. It calls `beforeChanges` unless it stops before its first change. */
@@ -31,7 +39,7 @@ type ApplyChanges = (beforeChanges: () => Promise<KnownServer>) => Promise<Resto
  * Applies a plan with its deletions. Those that a change depends on come first, and the others follow only if every change has
  * succeeded.
  *
- * @throws BackupError if nothing was changed: `confirmationRequired`, the reason why a safety backup is impossible, or the failure
+ * @throws BackupError if nothing was changed: `confirmationRequired`, `permissionDenied`, the reason why a safety backup is impossible, or the failure
  * of a deletion that comes first.
  */
 export async function applyWithDeletions(
@@ -45,7 +53,7 @@ export async function applyWithDeletions(
   const outcomes = new Map<DeletionItem, AppliedDeletion>();
   let { server } = plan;
   const remove = async (item: DeletionItem) => {
-    const outcome = await deleteItem(request, server, item, ctx);
+    const outcome = await deleteItem(request, { ...plan, server }, item, ctx);
     outcomes.set(item, outcome);
     if (outcome.consumer === undefined) server = omitStreamFromIdentity(server, outcome.stream);
     return outcome;
@@ -63,13 +71,21 @@ export async function applyWithDeletions(
     result.applied.every(({ differences }) => differences.length === 0) &&
     [...outcomes.values()].every(({ error }) => error === undefined);
   if (hasSucceeded) for (const item of pending.filter((each) => !outcomes.has(each))) await remove(item);
-  const deleted = (plan.deletions ?? [])
+  const reported = (plan.deletions ?? [])
     .filter(({ deletion }) => deletion.action !== 'absent')
-    .map((item) => outcomes.get(item) ?? toWithheldDeletion(item));
-  return deleted.length === 0 ? result : { ...result, deleted };
+    .map((item) => {
+      const outcome = outcomes.get(item) ?? toWithheldDeletion(item);
+      const { savedIn, deleted } = outcome;
+      if (savedIn === undefined) return outcome;
+      return {
+        ...outcome,
+        steps: listRecoverySteps(item, isReplaced(item, plan, result), savedIn, deleted !== undefined),
+      };
+    });
+  return reported.length === 0 ? result : { ...result, deleted: reported };
 }
 
-/** A deletion must not precede a successor that then fails for a missing confirmation. */
+/** A deletion must not precede a successor that then fails for a missing confirmation or permission. */
 async function assertMayStart(request: ApplyRequest, plan: ConfigurationPlan, ctx: OperationContext): Promise<void> {
   const { settings, confirmed, backUpFirst = true } = request;
   assertWritable(settings);
@@ -79,26 +95,33 @@ async function assertMayStart(request: ApplyRequest, plan: ConfigurationPlan, ct
     throw new BackupError('confirmationRequired', text, { option: 'confirm' });
   }
   if (backUpFirst) await assertCanBackUpFirst(settings, plan, ctx);
+  await assertDeletionPermissions(settings, plan, ctx);
 }
 
 /** Deletes a stream or consumer if its configuration is still the planned one. Never throws. */
 async function deleteItem(
   { settings, safety, backUpFirst = true }: ApplyRequest,
-  server: KnownServer,
+  plan: ConfigurationPlan,
   item: DeletionItem,
   ctx: OperationContext,
 ): Promise<AppliedDeletion> {
   const name = entityNameOf(item.deletion);
   const { stream, consumer } = name;
+  const { server } = plan;
+  const followsReplicaChange = !item.deletion.isFirst && changesReplicas(plan, stream);
+  const toComparable = (config: JsonObject = {}) =>
+    followsReplicaChange ? { ...withoutApplyMark(config), num_replicas: 0 } : config;
   try {
     if (safety === undefined)
       throw new BackupError('internal', `Stream ${stream} has no folder for its safety backup.`);
     const found = await withApi({ settings, server }, ctx.signal, async (api) => {
+      if (followsReplicaChange && api.clustered)
+        await awaitSettled(api, stream, { signal: ctx.signal, slots: new Semaphore(maxConcurrentApiRequests) });
       const info = await api.findStream(stream);
       const current = info && consumer !== undefined ? await api.findConsumer(stream, consumer) : info;
       if (info === undefined || current === undefined) return undefined;
-      assertLiveConfigUnchanged({ change: name, live: item.live }, current.config);
-      return { config: info.config, counted: await countMessagesOfDeletion(api, info, item, ctx.signal) };
+      assertLiveConfigUnchanged({ change: name, live: toComparable(item.live) }, toComparable(current.config));
+      return { counted: await countMessagesOfDeletion(api, info, item, ctx.signal) };
     });
     // Another client has deleted it since the plan was created.
     if (found === undefined) return { ...name, warnings: [] };
@@ -114,8 +137,7 @@ async function deleteItem(
       };
     }
     const deleted = consumer === undefined && savedIn ? await countSaved(savedIn, found.counted) : found.counted;
-    const steps = savedIn && listRecoverySteps(item, found.config, savedIn, deleted !== undefined);
-    return { ...name, ...(deleted && { deleted }), ...(savedIn && steps && { savedIn, steps }), warnings };
+    return { ...name, ...(deleted && { deleted }), ...(savedIn && { savedIn }), warnings };
   } catch (thrown) {
     const error = toPlainError(thrown);
     return {
@@ -126,6 +148,29 @@ async function deleteItem(
   }
 }
 
+/** Returns whether a plan makes a change for which its steps or the server can rewrite the replicas of a stream's consumers. */
+function changesReplicas({ items }: ConfigurationPlan, stream: string): boolean {
+  const own = items.find((item) => isSent(item) && item.change.kind === 'stream' && item.change.stream === stream);
+  return own !== undefined && affectsReplicas(own.live, own.wanted);
+}
+
+/** Returns whether a successor has taken the place of an early deletion. After a failure, that takes an applied item in its place. */
+function isReplaced(
+  { deletion: { stream, consumer, isFirst }, liveStream }: DeletionItem,
+  { items }: ConfigurationPlan,
+  { applied, failed }: RestoreConfigurationResult,
+): boolean {
+  if (!isFirst || failed.length === 0) return isFirst === true;
+  if (consumer !== undefined) return applied.some((each) => each.kind === 'consumer' && each.stream === stream);
+  const appliedKeys = new Set(applied.map(entityKey));
+  return items.some(
+    ({ change, wanted }) =>
+      change.kind === 'stream' &&
+      appliedKeys.has(change.stream) &&
+      filtersOverlap(effectiveSubjects(wanted as StreamConfig), effectiveSubjects(liveStream!)),
+  );
+}
+
 /** Returns the messages of a deleted stream. Its safety backup also has those that arrived after they were counted. */
 async function countSaved(backup: string, counted: MessagesAtStake | undefined): Promise<MessagesAtStake | undefined> {
   const messages = (await readManifest(backup).catch(() => undefined))?.streams[0]?.messages;
@@ -134,15 +179,15 @@ async function countSaved(backup: string, counted: MessagesAtStake | undefined):
 
 /** Returns the steps that bring back a deleted stream or consumer. A successor that has taken its place would prevent them. */
 function listRecoverySteps(
-  { deletion: { stream, consumer, isFirst } }: DeletionItem,
-  config: StreamConfig,
+  { deletion: { stream, consumer }, liveStream }: DeletionItem,
+  hasSuccessor: boolean,
   source: string,
   hasLostMessages: boolean,
 ): NextStep[] {
-  if (consumer === undefined && isFirst) return hasLostMessages ? [createStaticCopyStep(config, source)] : [];
+  if (consumer === undefined && hasSuccessor) return hasLostMessages ? [createStaticCopyStep(liveStream!, source)] : [];
   if (consumer === undefined)
     return [{ kind: 'restore', source, streams: [stream], goal: `bring back stream ${stream}` }];
-  if (isFirst) return [];
+  if (hasSuccessor) return [];
   const goal = `bring back the messages of ${stream} after you have restored consumer ${consumer}`;
   return [
     { kind: 'restoreConsumer', stream, consumer, source, needsStartSequence: true },

@@ -118,6 +118,27 @@ export async function assertMayDelete(api: JetStreamApi, unusedName: string): Pr
 }
 
 /**
+ * Tests the permission to delete any stream, or any consumer of `stream`. The request names one that does not exist.
+ *
+ * @throws BackupError as {@link dryRunStream}
+ */
+export async function assertMayDeleteAny(api: JetStreamApi, stream?: string): Promise<void> {
+  const tokens = stream === undefined ? ['STREAM', 'DELETE'] : ['CONSUMER', 'DELETE', stream];
+  const operation = `Checking the permission to delete ${stream === undefined ? 'streams' : `consumers of ${stream}`}`;
+  await requestExpectingRejection(api.connection, [...tokens, generateUnusedName()], operation, {});
+}
+
+/**
+ * Tests the permission to create a stream. The server rejects the body, which has no name and is invalid.
+ *
+ * @throws BackupError as {@link dryRunStream}
+ */
+export async function assertMayCreate(api: JetStreamApi, stream: string): Promise<void> {
+  const operation = `Checking the permission to create stream ${stream}`;
+  await requestExpectingRejection(api.connection, ['STREAM', 'CREATE', stream], operation, { duplicate_window: -1 });
+}
+
+/**
  * Tests the permission to take a snapshot of a stream. The server rejects a request without a deliver subject.
  *
  * @throws BackupError as {@link dryRunStream}

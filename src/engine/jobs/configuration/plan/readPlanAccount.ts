@@ -72,7 +72,8 @@ export async function readPlanAccount(
   };
 }
 
-function affectsReplicas(live: JsonObject | undefined, wanted: JsonObject): boolean {
+/** Returns whether a stream's update can change its replicas or those of its consumers. */
+export function affectsReplicas(live: JsonObject | undefined, wanted: JsonObject): boolean {
   if (live === undefined) return false;
   const isChanged = (field: string) => !isSameValue(field, live[field], wanted[field]);
   return hasApplyMark(live) || ['num_replicas', 'placement', 'retention'].some(isChanged);
