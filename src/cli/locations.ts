@@ -47,12 +47,18 @@ export function findBackupLocation({ flags, directory }: Invocation, source?: Id
   return flags.directory === undefined && isInLocation ? dirname(dirname(path)) : directory;
 }
 
-/** Returns the backups that `--directory` and `--name` select. Nothing is read until an operation needs them. */
-export function createKnownBackups(invocation: Invocation): KnownBackups {
+/**
+ * Returns the backups that `--directory` and `--name` select. Nothing is read until an operation needs them.
+ *
+ * @param safetyLocation A further location to read.
+ */
+export function createKnownBackups(invocation: Invocation, safetyLocation = invocation.directory): KnownBackups {
   const reader = new CatalogReader();
   const readCatalog = async (signal: AbortSignal) => {
     const name = await resolveBackupName(invocation);
-    return await reader.read([joinPath(invocation.directory, contextFolderName(name))], name, { signal });
+    const locations = [...new Set([invocation.directory, safetyLocation])];
+    const folders = locations.map((location) => joinPath(location, contextFolderName(name)));
+    return await reader.read(folders, name, { signal });
   };
   return { readCatalog, manifests: reader.manifests };
 }
@@ -72,7 +78,7 @@ export function findSafetyLocation(invocation: Invocation, source?: IdentifiedSo
  * @throws BackupError `invalidOption`
  */
 export async function assertUsableSafetyLocation(
-  { flags, directory }: Invocation,
+  { flags, directory, source = directory }: Invocation,
   { location, context }: { location: string; context: string },
   isCreatedByDefault: boolean,
 ): Promise<void> {
@@ -82,7 +88,8 @@ export async function assertUsableSafetyLocation(
     (await canWriteToFolder(location)) && (await canWriteToFolder(join(location, contextFolderName(context))));
   if (isWritable && (isChosen || isCreatedByDefault)) return;
   const problem = isWritable ? 'no local backup location is known' : `${location} is not writable`;
-  const advice = 'Specify a writable, persistent folder with --safety-directory.';
+  const needsOwnFolder = !isWritable || [directory, source].some((path) => !traitsOf(path).isOnDisk);
+  const advice = `Specify a writable, persistent folder with ${needsOwnFolder ? '--safety-directory' : '--directory'}.`;
   throw new BackupError(
     'invalidOption',
     `Nothing was changed. The current state must be saved first, but ${problem}. ${advice}`,

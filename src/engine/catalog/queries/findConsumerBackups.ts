@@ -19,22 +19,32 @@ export interface ConsumerBackup {
   consumers: SavedConsumers;
 }
 
+interface SearchOptions {
+  /** Time in milliseconds since 1970 that the restore points must precede. */
+  before?: number | undefined;
+  /** Number of restore points whose manifests are read at most. Default: the recent ones. */
+  max?: number;
+  /** Whether to search safety backups too. Those of a replace and salvaged sets may have other sequences, and never count. */
+  includesSafety?: boolean;
+}
+
 /**
  * Yields the good restore points of a stream that have consumers, newest first.
  *
- * @param before Time in milliseconds since 1970 that the restore points must precede.
- * @param max Number of restore points whose manifests are read at most. Default: the recent ones.
  * @throws BackupError if the object store fails.
  */
 export async function* findConsumerBackups(
   catalog: Catalog,
   manifests: ManifestCache,
   stream: string,
-  { before = Infinity, max = recentBackupCount }: { before?: number | undefined; max?: number } = {},
+  { before = Infinity, max = recentBackupCount, includesSafety = false }: SearchOptions = {},
 ): AsyncGenerator<ConsumerBackup, void> {
   const points = (catalog.histories.get(stream)?.points ?? [])
     .filter(isDataRestorePoint)
-    .filter(({ set, time, consumers }) => set.safety === undefined && time < before && consumers !== undefined)
+    .filter(
+      ({ set: { safety } }) => safety === undefined || (includesSafety && safety !== 'replace' && safety !== 'salvage'),
+    )
+    .filter(({ time, consumers }) => time < before && consumers !== undefined)
     .filter((point) => catalog.isGood(point));
   for (const point of points.reverse().slice(0, max)) {
     const manifest = await manifests.read(point.set.directory).catch(ignoreUnreadable);

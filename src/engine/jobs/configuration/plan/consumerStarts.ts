@@ -82,7 +82,8 @@ export class ConsumerStarts {
     }
     if (this.backups === undefined) return undefined;
     const catalog = await this.backups.readCatalog(this.signal);
-    for await (const { point, consumers } of findConsumerBackups(catalog, this.manifests, stream))
+    const found = findConsumerBackups(catalog, this.manifests, stream, { includesSafety: true });
+    for await (const { point, consumers } of found)
       if (consumers.has(consumer)) return { backup: point.set.directory, sequence: consumers.get(consumer) };
     return undefined;
   }
