@@ -21,6 +21,11 @@ import { skippedFolderNames } from '../read/findBackups';
 import { readFileConfigurations, readFolderConfigurations, readSurroundingFiles } from './fromFiles';
 import { readSetConfigurations, type SetConfigurations } from './fromSet';
 
+export interface SourceHints extends StreamHints {
+  /** Whether a folder without configurations is a valid source. One with a skipped template never is. */
+  mayBeEmpty?: boolean;
+}
+
 /**
  * Reads the configurations at a path. The path can be a backup set or part of one, a folder of `stream_*.json` files
  * (from this extension or the legacy `nats backup`), a stream folder, an account folder from the NATS CLI, a folder
@@ -35,7 +40,7 @@ export async function readConfigurations(
   source: string,
   signal?: AbortSignal,
   copies?: CopyHolder,
-  hints: StreamHints = {},
+  hints: SourceHints = {},
 ): Promise<ConfigurationSource> {
   const classified = classifySource(source, { noun: 'configuration', signal, copies });
   const reading = classified.then((each) => readClassifiedConfigurations(each, hints, signal));
@@ -44,7 +49,7 @@ export async function readConfigurations(
 
 async function readClassifiedConfigurations(
   source: ClassifiedSource,
-  hints: StreamHints,
+  hints: SourceHints,
   signal: AbortSignal | undefined,
 ): Promise<ConfigurationSource> {
   const { path } = source;
@@ -78,13 +83,14 @@ function createRootReader(
   return async () => await readFolderConfigurations(await listFolder(root));
 }
 
-async function readFolderSource(listing: FolderListing, hints: StreamHints): Promise<ConfigurationSource> {
+async function readFolderSource(listing: FolderListing, hints: SourceHints): Promise<ConfigurationSource> {
   const { path } = listing;
   const collected = preferJsonFiles(
     await inferConsumerStreams(await readFolderConfigurations(listing), hints, createRootReader(path, hints)),
   );
-  const { found, problems, archives } = collected;
-  if (found.length + problems.length + archives.length === 0) throw noConfigurationError(listing, collected);
+  const { found, problems, archives, warnings = [] } = collected;
+  const isEmpty = found.length + problems.length + archives.length === 0;
+  if (isEmpty && (!hints.mayBeEmpty || warnings.length > 0)) throw noConfigurationError(listing, collected);
   assertSingleBackup(path, collected);
   const files =
     found.some(({ form }) => isStandaloneFile(form)) ||

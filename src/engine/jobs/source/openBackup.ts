@@ -1,5 +1,4 @@
 import type { ConfigurationSource } from '../../backupSet/configuration/configurationSource';
-import type { StreamHints } from '../../backupSet/configuration/inferConsumerStreams';
 import { withReadLock } from '../../backupSet/location/locationOf';
 import { withAddress } from '../../backupSet/location/s3/downloadArchive';
 import { identifySource, type IdentifiedSource } from '../../backupSet/manifest/identifySource';
@@ -7,7 +6,7 @@ import { ManifestCache } from '../../backupSet/manifest/manifestCache';
 import { awaitSource, classifySource, type ClassifiedSource } from '../../backupSet/read/classifySource';
 import { inspectClassifiedSource } from '../../backupSet/read/inspectSource';
 import type { BackupSource } from '../../backupSet/read/source';
-import { readConfigurations } from '../../backupSet/sources/readConfigurations';
+import { readConfigurations, type SourceHints } from '../../backupSet/sources/readConfigurations';
 import { CopyHolder } from '../../disk/temporary/copyHolder';
 import { createTemporaryFile, type TemporaryEntry } from '../../disk/temporary/temporaryFolder';
 import { isBackupError } from '../../errors';
@@ -92,7 +91,7 @@ export class OpenedBackup {
    *
    * @throws BackupError as `readConfigurations`
    */
-  readConfigurations(signal?: AbortSignal, hints?: StreamHints): Promise<ConfigurationSource> {
+  readConfigurations(signal?: AbortSignal, hints?: SourceHints): Promise<ConfigurationSource> {
     return readConfigurations(this.path, signal, this.copies, hints);
   }
 

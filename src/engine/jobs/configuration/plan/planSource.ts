@@ -51,7 +51,8 @@ export async function planConfiguration(
   checkRecreation?: CheckRecreation,
 ): Promise<ConfigurationPlan> {
   const { signal } = ctx;
-  const source = await readConfigurationSource(request, ctx);
+  // The deletion of a folder's last stream leaves no file.
+  const source = await readConfigurationSource({ ...request, mayBeEmpty: (request.delete ?? []).length > 0 }, ctx);
   assertNotServerOwned(source.serverOwned, request);
   const selected = selectConfigurations(source.configurations, request);
   const isFolder = isWholeFolder(source, request);

@@ -6,7 +6,8 @@ import type {
   SourceConfiguration,
 } from '../../../backupSet/configuration/configurationSource';
 import { deduplicateConfigurations } from '../../../backupSet/configuration/deduplicateConfigurations';
-import { inferConsumerStreams, type StreamHints } from '../../../backupSet/configuration/inferConsumerStreams';
+import { inferConsumerStreams } from '../../../backupSet/configuration/inferConsumerStreams';
+import type { SourceHints } from '../../../backupSet/sources/readConfigurations';
 import { hasWrongReplicas } from '../../../config/fields/consumerSettings';
 import { assertFieldSpelling, withOverrides, type RestoreOverrides } from '../../../config/fields/overrides';
 import {
@@ -47,6 +48,8 @@ export interface ConfigurationSourceRequest extends SourceSelection, StreamHintR
   overrides?: RestoreOverrides;
   /** Total size in bytes of the archives to read in a single source. Each further archive is a problem. Default: no limit. */
   maxArchiveBytes?: number;
+  /** Whether a folder without configurations is a valid source. Default: false. */
+  mayBeEmpty?: boolean;
 }
 
 const maxConcurrentArchives = 2;
@@ -118,7 +121,7 @@ async function readAllSources(
   ctx: OperationContext,
 ): Promise<ConfigurationSource> {
   const choices = sourceSelectionsOf(request);
-  const hints = createStreamHints(request, ctx.signal);
+  const hints = { ...createStreamHints(request, ctx.signal), mayBeEmpty: request.mayBeEmpty === true };
   if (choices.length === 1) return await readSingleSource(request, hints, ctx);
   const found: FoundConfiguration[] = [];
   const problems: ConfigurationProblem[] = [];
@@ -156,7 +159,7 @@ function commonAncestor([first = '', ...others]: readonly string[]): string {
 
 async function readSingleSource(
   request: ConfigurationSourceRequest,
-  hints: StreamHints,
+  hints: SourceHints,
   ctx: OperationContext,
 ): Promise<ConfigurationSource> {
   const backup = openBackup(request.source);
@@ -166,7 +169,7 @@ async function readSingleSource(
 async function readOpenedSource(
   backup: OpenedBackup,
   { streams, maxArchiveBytes = Infinity }: ConfigurationSourceRequest,
-  hints: StreamHints,
+  hints: SourceHints,
   ctx: OperationContext,
 ): Promise<ConfigurationSource> {
   const source = await backup.readConfigurations(ctx.signal, hints);
