@@ -327,7 +327,8 @@ export const commandTable = {
       'identity',
     ],
     flagHelp: {
-      confirm: 'Allow a deletion from this stream, its recreation or sealing, or a consumer that skips its messages',
+      confirm:
+        'Allow a deletion from this stream, its recreation or sealing, a pause of its publishers, or a consumer that skips its messages',
       check: 'With --dry-run, exit with 2 if a --confirm is missing or a safety backup is impossible',
     },
     examples: [

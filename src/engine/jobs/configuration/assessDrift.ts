@@ -37,6 +37,7 @@ export function assessDrift(
     ...toFindings('warning', drifted.flatMap(describeDrift)),
     ...toFindings('note', compared.flatMap(describeIgnoredValues)),
     ...toFindings('note', suggestExclusion(compared)),
+    ...toFindings('note', suggestDeletion(compared)),
     ...warnings.map((advice) => ({ severity: 'warning' as const, ...advice })),
     ...toFindings('error', gaps, stepsFieldOf(problems)),
   ];
@@ -61,6 +62,15 @@ function suggestExclusion(compared: readonly Compared[]): string[] {
   if (listUnsavedConsumers(compared).length === 0) return [];
   return [
     `If an application creates these consumers, specify their names in the option ${optionName('excludeConsumers')}. In a name, * matches any text.`,
+  ];
+}
+
+function suggestDeletion(compared: readonly Compared[]): string[] {
+  const item = compared.find(({ state }) => state === 'onlyLive');
+  if (item === undefined) return [];
+  const name = item.consumer === undefined ? item.stream : `${item.stream}/${item.consumer}`;
+  return [
+    `To delete an item that has no file, apply the folder and name the item, as in ${optionName('delete')} ${name}.`,
   ];
 }
 
