@@ -1,5 +1,11 @@
 import { createInterface } from 'node:readline/promises';
-import { BackupError, type Confirmation, type ConfirmationKind } from '../engine';
+import {
+  BackupError,
+  formatMessageCount,
+  sumLossesByStream,
+  type Confirmation,
+  type ConfirmationKind,
+} from '../engine';
 import { countOf, groupBy } from '../engine/helpers';
 import { formatFlag, quote } from './formatFlags';
 import { clearProgress, printPlan, toTerminalText } from './output';
@@ -20,24 +26,33 @@ interface PlanToApprove {
   merged?: readonly string[];
   /** The effects of configuration changes on entries of `destroyed`. */
   confirmations?: readonly Confirmation[] | undefined;
+  /** Returns `confirmations` with current counts. It is called before each name is typed, because a prompt can stay open for long. */
+  recount?: (() => Promise<readonly Confirmation[]>) | undefined;
   /** Throws if the plan cannot run. It is called after the plan is printed, so that the user answers no prompt in vain. */
   check?: () => Promise<void>;
 }
 
-/** The wording of each effect: as a clause about one stream or consumer, and as a sentence about a number of streams. */
+/**
+ * The wording of each effect: as a clause about one stream or consumer, and as a sentence about a number of streams.
+ * `loss` counts the deleted messages, if they are known.
+ */
 const effectTexts: Readonly<
-  Record<ConfirmationKind, { clause: (effect: Confirmation) => string; total?: (streams: string) => string }>
+  Record<
+    ConfirmationKind,
+    { clause: (effect: Confirmation, loss?: string) => string; total?: (streams: string) => string }
+  >
 > = {
   deletesStream: {
-    clause: ({ stream }) => `Stream ${stream} will be deleted`,
+    clause: ({ stream }, loss) => `Stream ${stream} will be deleted${loss ? `, with ${loss}` : ''}`,
     total: (streams) => `The plan deletes ${streams}.`,
   },
   deletesConsumer: {
-    clause: ({ stream, consumer }) => `Stream ${stream} will lose its consumer ${consumer}`,
+    clause: ({ stream, consumer }, loss) =>
+      `Stream ${stream} will lose its consumer ${consumer}${loss ? `, with ${loss}` : ''}`,
     total: (streams) => `The plan deletes consumers of ${streams}.`,
   },
   deletesMessages: {
-    clause: ({ stream }) => `Messages of ${stream} will be deleted`,
+    clause: ({ stream }, loss) => (loss ? `${stream} will lose ${loss}` : `Messages of ${stream} will be deleted`),
     total: (streams) => `The plan deletes messages of ${streams}.`,
   },
   seals: {
@@ -90,6 +105,16 @@ function listEffects(
   return own.length > 0 ? own : [{ kind: merged.includes(stream) ? 'recreates' : 'deletesMessages', stream }];
 }
 
+/** Words the effects on one stream. The messages that several updates delete are added up. */
+function describeEffects(effects: readonly Confirmation[]): string {
+  const [total] = sumLossesByStream(effects.filter(({ kind }) => kind === 'deletesMessages'));
+  const sentences = effects.map((effect) => {
+    const loss = effect.kind === 'deletesMessages' ? total : effect.deletes;
+    return `${effectTexts[effect.kind].clause(effect, loss && formatMessageCount(loss))}.`;
+  });
+  return [...new Set(sentences)].join(' ');
+}
+
 /** Asks a yes-or-no question. Resolves to false if there is no terminal. */
 export async function confirmOnTerminal(question: string, signal: AbortSignal): Promise<boolean> {
   if (!process.stdin.isTTY || !process.stderr.isTTY) return false;
@@ -122,8 +147,11 @@ async function promptForApproval(
     if (context !== undefined && !isAnswered) await requireName(question, context);
     if (context === undefined && !/^y(es)?$/i.test((await ask(`${question} [y/N]`)) ?? '')) throw cancellation();
     for (const name of streams.filter((each) => context === undefined || !merged.includes(each))) {
-      const clauses = new Set(listEffects(plan, name).map((effect) => effectTexts[effect.kind].clause(effect)));
-      await requireName(`${[...clauses].join('. ')}. Type its name to confirm:`, name);
+      const confirmations = (await plan.recount?.()) ?? plan.confirmations;
+      await requireName(
+        `${describeEffects(listEffects({ confirmations, merged }, name))} Type its name to confirm:`,
+        name,
+      );
     }
   } finally {
     terminal.close();

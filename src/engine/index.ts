@@ -116,6 +116,7 @@ export {
   offerRecreation,
   toDryRunResult,
 } from './jobs/configuration/assessConfiguration';
+export { formatMessageCount } from './jobs/configuration/describeDeletions';
 export { canUndo } from './jobs/configuration/describeUndo';
 export { assessDrift, listUnsavedConsumers, toDriftResult } from './jobs/configuration/assessDrift';
 export type { BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
@@ -135,8 +136,10 @@ export {
   listConfirmations,
   listLosingStreams,
   listNamesToConfirm,
+  sumLossesByStream,
   type Confirmation,
   type ConfirmationKind,
+  type StreamLoss,
 } from './jobs/configuration/plan/confirmations';
 export {
   countChanges,

@@ -17,6 +17,7 @@ import {
   listNamesToConfirm,
   offerRecreation,
   planConfiguration,
+  recountPlan,
   toDryRunResult,
   toPlainError,
   undoFolderOf,
@@ -60,7 +61,7 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
     overrides,
     updateStreams,
     recreate: flags.recreate === true,
-    backups: createKnownBackups(invocation),
+    backups: createKnownBackups(invocation, location),
     safetyFolder: location,
     delete: flags.delete,
     selection: { streams: invocation.streams, exclude: invocation.exclude },
@@ -91,9 +92,10 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
     const question = `Apply ${countOf(changeCount, 'change')} to ${plan.context}?`;
     const alternatives = await describeNextSteps(invocation, collectSteps(toApply), ctx.signal);
     const confirmations = listConfirmations(plan);
+    const recount = async () => listConfirmations(await recountPlan(settings, plan, ctx));
     await approvePlan(
       invocation,
-      { lines: [...lines, ...alternatives], question, destroyed, confirmations, check: checkSafety },
+      { lines: [...lines, ...alternatives], question, destroyed, confirmations, recount, check: checkSafety },
       ctx.signal,
     );
   }

@@ -6,6 +6,7 @@ import {
   describeSafetyBackups,
   isMissingAfterOutage,
   listConfirmations,
+  recountPlan,
   restore,
   textOfWarning,
   undoFolderOf,
@@ -73,9 +74,11 @@ export async function runRestorePlan(
     const commands = await describeNextSteps(invocation, advice, ctx.signal);
     const shown = screen?.formatPlan(plan, [...notes, ...gaps], commands) ?? [...lines, ...commands];
     const confirmations = configuration && listConfirmations(configuration);
+    const recount =
+      configuration && (async () => listConfirmations(await recountPlan(request.settings, configuration, ctx)));
     await approvePlan(
       invocation,
-      { lines: shown, question, destroyed, merged: listMergedNames(plan), confirmations },
+      { lines: shown, question, destroyed, merged: listMergedNames(plan), confirmations, recount },
       ctx.signal,
     );
   }

@@ -3,6 +3,7 @@ import {
   createsEmptyStream,
   describeKnownServer,
   listConfirmations,
+  sumLossesByStream,
   type PlannedChange,
   type RestoreConfigurationResult,
 } from '../../engine';
@@ -13,7 +14,6 @@ import { describeOnlyOnServer } from '../ui/texts/describeOnlyOnServer';
 import { describeSources } from '../ui/texts/describeSource';
 import { countOf, formatFirstNames, formatItemName, joinWithAnd } from '../ui/format';
 import { t } from '../ui/l10n';
-import { sumLossesByStream } from '../ui/texts/sumLossesByStream';
 import { buildDeletionEntries } from './buildDeletionEntries';
 import { arrangeButtons, escapeLine, styled, type LineStyle, type PageButton, type PageLine } from './page/pageLine';
 import { renderPlanEntries, type PlanEntry, type PlanSection } from './planEntries';

@@ -2,9 +2,11 @@ import {
   listConfirmations,
   listLosingStreams,
   listNamesToConfirm,
+  sumLossesByStream,
   type ApplyRequest,
   type ConfigurationPlan,
   type Confirmation,
+  type StreamLoss,
 } from '../../../engine';
 import { escapeInvisible, groupBy } from '../../../engine/helpers';
 import { countOf, formatFirstNames, formatItemName } from '../../ui/format';
@@ -13,7 +15,6 @@ import { runPromptSteps } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
 import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import { confirmationTexts } from '../../ui/texts/confirmationTexts';
-import { sumLossesByStream, type StreamLoss } from '../../ui/texts/sumLossesByStream';
 
 /** Maximum number of streams listed in the dialog. The plan document shows all of them. */
 const maxListedStreams = 10;
@@ -47,7 +48,9 @@ export async function confirmEffects(
     return t('{0} Type the name of the stream to confirm.', describeEffects(own).join(' '));
   };
   const steps = createTypedConfirmationSteps(confirmed, formatPrompt, describeEffects(effects).join(' '));
-  const title = confirmationTexts[gravest.kind].title(plan.context);
+  const title = effects.every(({ kind }) => kind === gravest.kind)
+    ? confirmationTexts[gravest.kind].title(plan.context)
+    : t('Confirm changes in {0}', plan.context);
   return (await runPromptSteps(title, () => steps)) ? { confirmed, backUpFirst } : undefined;
 }
 

@@ -7,7 +7,7 @@ interface ConfirmationTexts {
   headline?: (names: string) => string;
   /** The dialog that precedes the typed names. Absent if the effect loses nothing. */
   dialog?: { question: (context: string) => string; button: string };
-  /** The title of the prompts for the names. */
+  /** The title of the prompts for the names, if the plan has no other kind of effect. */
   title: (context: string) => string;
   /** The sentence for the dialog and the prompts. */
   describe: (names: string, loss: string) => string;

@@ -76,7 +76,7 @@ for (const version of [newestV1Version, newestVersion]) {
     it('ends the drift of a consumer without a file, and succeeds again @quick', async () => {
       await setUp();
       remove('old.json');
-      await run(5, 'drift', 'nats');
+      assert.match((await run(5, 'drift', 'nats')).out, /apply .* --delete ORDERS\/old/);
       assert.match(await retire(0, 'ORDERS/old'), /Deleted consumer old of ORDERS\. Its safety backup is/);
       await run(0, 'drift', 'nats');
       assert.match(await tool.apply(0, '--delete', 'ORDERS/old'), /already deleted: consumer old of ORDERS/);
@@ -282,12 +282,62 @@ describe('the guards of apply --delete', () => {
     remove('old.json', 'orders.json');
     rmSync(tool.folder('jetstream-backups'), { recursive: true, force: true });
     const { log } = await run(2, 'apply', 'nats', '--delete', 'ORDERS', '--yes', '--confirm', 'ORDERS');
+    assert.match(log, /persistent folder with --directory/);
     assert.deepEqual(await listStreams(), ['ORDERS', 'OTHER']);
     assert.match(
       await tool.runInShell(findPrintedCommand(log)),
       /Deleted stream ORDERS, with 20 messages\. That cannot be undone/,
     );
     assert.deepEqual([await listStreams(), existsSync(tool.folder('backups'))], [['OTHER'], false]);
+  });
+
+  for (const flag of ['--directory', '--safety-directory']) {
+    it(`offers the position in the safety backup in ${flag} if a deleted consumer would return without it @quick`, async () => {
+      const late = { 'late.json': consumer('late', { deliver_policy: 'new' }) };
+      write(late);
+      await setUp();
+      if (flag === '--directory') await run(0, 'backup', flag, 'backups');
+      remove('late.json');
+      const output = await tool.apply(0, '--delete', 'ORDERS/late', '--confirm', 'ORDERS', flag, 'backups');
+      const [, safetyBackup] = /Its safety backup is (\S+)/.exec(output) ?? [];
+      write(late);
+      const refusal = await tool.apply(2, flag, 'backups');
+      assert.ok(refusal.includes(`its position in the backup ${safetyBackup},`), refusal);
+      assert.deepEqual(await listConsumers(), ['old']);
+    });
+  }
+
+  it('deletes the last stream of a folder, which is otherwise rejected as empty @quick', async () => {
+    await setUp();
+    remove('old.json', 'orders.json', 'other.json');
+    assert.match((await run(1, 'apply', 'nats', '--yes')).log, /the folder is empty/);
+    await retire(0, 'ORDERS', '--dry-run');
+    await retire(0, 'ORDERS');
+    assert.deepEqual(await listStreams(), ['OTHER']);
+    assert.match(await retire(0, 'ORDERS'), /already deleted: stream ORDERS/);
+  });
+
+  it('counts the messages again before it asks for the name on a terminal @quick', async function () {
+    if (process.platform !== 'linux') this.skip();
+    await setUp();
+    remove('other.json');
+    write({ 'orders.json': { ...orders, max_msgs: 15 } });
+    const publishAndAgree = async () => {
+      await withClient(tool.url(), async (nc) => {
+        for (const subject of ['orders.new', 'other', 'other']) await nc.jetstream().publish(subject);
+      });
+      return 'y';
+    };
+    const args = ['apply', 'nats', '--update-streams', '--delete', 'OTHER', '--directory', 'backups'];
+    const { screen } = await answerOnTerminal(tool, args, {
+      '[y/N]': publishAndAgree,
+      'Stream OTHER will be deleted': 'OTHER',
+      'ORDERS will': 'ORDERS',
+    });
+    assert.match(
+      screen,
+      /Deletes 5 messages[^]*be deleted, with 2 messages\. Type[^]*ORDERS will lose 6 messages\. Type/,
+    );
   });
 
   it('asks for the name of the stream on a terminal', async function () {
