@@ -410,6 +410,8 @@ export interface ClusterInfo {
   replicas: ReplicaInfo[];
   /** Status of a replica change in progress, as worded by the server (2.14.7+). */
   change?: string;
+  /** The servers that the change is to end on (2.15+). Absent if the server has not selected any. */
+  targets?: string[];
 }
 
 export interface StreamInfo {

@@ -55,7 +55,10 @@ eachServer('the consequences in a configuration plan', (server, version) => {
 
   it('include that a source with a wider filter continues at its position @versions @quick', async () => {
     const change = await createSourcing('WIDE');
-    assert.match(await change({ filter_subject: 'WIDE.*' }), /Earlier messages .* are not copied/);
+    assert.match(
+      await change({ filter_subject: 'WIDE.*' }),
+      isLegacy ? /keeps its position/ : /continues after the last/,
+    );
     await publish('WIDE.c');
     assert.deepEqual(await listCopies('WIDE_COPY', 'WIDE.c'), ['WIDE.a', 'WIDE.a', 'WIDE.c']);
   });
@@ -63,7 +66,7 @@ eachServer('the consequences in a configuration plan', (server, version) => {
   it('include that a source with a new transform continues at its position', async function () {
     if (isLegacy) this.skip();
     const change = await createSourcing('MAP');
-    assert.match(await change({ subject_transforms: [{ src: 'MAP.a', dest: 'mapped' }] }), /continues at its position/);
+    assert.match(await change({ subject_transforms: [{ src: 'MAP.a', dest: 'mapped' }] }), /continues after the last/);
     await publish('MAP.a');
     assert.deepEqual(await listCopies('MAP_COPY', 'mapped'), ['MAP.a', 'MAP.a', 'mapped']);
   });
@@ -102,7 +105,7 @@ eachServer('the consequences in a configuration plan', (server, version) => {
     await change({});
     await publish('BACK.a', 'BACK.c');
     await listCopies('BACK_COPY', 'BACK.c');
-    assert.match(await change({ filter_subject: 'BACK.a' }), /unless it has had this filter before/);
+    assert.match(await change({ filter_subject: 'BACK.a' }), /had this filter before.* twice/);
     assert.deepEqual((await listCopies('BACK_COPY', 'BACK.a')).slice(2), ['BACK.a', 'BACK.c', 'BACK.a']);
   });
 

@@ -24,10 +24,18 @@ function temporaryValuesOf({ name }: JsonObject): Record<TemporaryField, JsonVal
   return { retention: 'limits', subjects, sources: null, num_replicas: 0 };
 }
 
-/** Marks a configuration, and gives some of its fields their temporary value. */
-export function withApplyMark<T extends JsonObject>(config: T, fields: readonly TemporaryField[]): T {
+/**
+ * Marks a configuration, and gives some of its fields their temporary value.
+ *
+ * @param previous Values from before the apply, for {@link toConfigurationBeforeApply}.
+ */
+export function withApplyMark<T extends JsonObject>(
+  config: T,
+  fields: readonly TemporaryField[],
+  previous?: JsonObject,
+): T {
   const pick = (values: JsonObject) => Object.fromEntries(fields.map((field) => [field, values[field] ?? null]));
-  const metadata = { ...metadataOf(config), [applyMarkKey]: stringifyJson(pick(config)) };
+  const metadata = { ...metadataOf(config), [applyMarkKey]: stringifyJson({ ...pick(config), previous }) };
   return withoutNullFields({ ...config, ...pick(temporaryValuesOf(config)), metadata }) as T;
 }
 
@@ -53,6 +61,20 @@ export function withoutApplyMark<T extends JsonObject>(config: T): T {
     ...Object.fromEntries(listTemporaryFields(config).map((field) => [field, own[field]])),
     metadata: others.length === 0 ? null : Object.fromEntries(others),
   }) as T;
+}
+
+/** Returns the replicas and the placement that a stream had before its unfinished apply, or else those that it has. */
+export function previousValuesOf(config: JsonObject): JsonObject {
+  const { previous } = readMark(config);
+  const values = isObject(previous) ? previous : config;
+  return { num_replicas: values['num_replicas'] ?? null, placement: values['placement'] ?? null };
+}
+
+/** Returns the configuration that undoes an apply, including the steps of an interrupted one that it finishes. */
+export function toConfigurationBeforeApply<T extends JsonObject>(config: T): T {
+  return 'previous' in readMark(config)
+    ? withoutNullFields({ ...withoutApplyMark(config), ...previousValuesOf(config) })
+    : withoutApplyMark(config);
 }
 
 function readMark(config: JsonObject): JsonObject {

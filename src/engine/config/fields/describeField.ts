@@ -32,8 +32,10 @@ export function describeField(kind: ConfigurationKind, path: readonly string[], 
  * @returns Undefined if the numbers need no explanation or would be rounded to the same text, or if the field is not a quantity.
  */
 export function describeChange(kind: ConfigurationKind, { field, from, to }: ComparedField): string | undefined {
-  if (field === `metadata.${applyMarkKey}`)
-    return 'An apply has not ended. If it was interrupted, the next one finishes it.';
+  if (field === `metadata.${applyMarkKey}`) {
+    const pause = JSON.stringify([from, to]).includes('subjects') ? ' Publishers are rejected until then.' : '';
+    return `The mark of an unfinished apply, which the next apply finishes.${pause}`;
+  }
   const meaning = findIntegerMeaning(kind, field);
   if (meaning === undefined) return undefined;
   const values = [from, to].map((value) => integersOf(value));

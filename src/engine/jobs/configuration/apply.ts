@@ -1,5 +1,5 @@
 import { saveConfigurations } from '../../backupSet/configuration/saveConfigurations';
-import { withoutApplyMark } from '../../config/fields/applyMark';
+import { toConfigurationBeforeApply } from '../../config/fields/applyMark';
 import { hasPlaceholderSubject } from '../../config/names/pausedSubject';
 import { BackupError, toPlainError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
@@ -146,10 +146,10 @@ function collectUndoConfigurations(items: PlannedConfiguration[]): {
   const streams = new Map<string, StreamConfig>();
   const consumers = new Map<string, ConsumerConfig[]>();
   for (const { change, live, liveStream } of items) {
-    if (liveStream !== undefined) streams.set(change.stream, withoutApplyMark(liveStream));
+    if (liveStream !== undefined) streams.set(change.stream, toConfigurationBeforeApply(liveStream));
     if (live === undefined) continue;
-    if (change.kind === 'stream') streams.set(change.stream, withoutApplyMark(live) as StreamConfig);
-    else consumers.set(change.stream, [...(consumers.get(change.stream) ?? []), withoutApplyMark(live)]);
+    if (change.kind === 'stream') streams.set(change.stream, toConfigurationBeforeApply(live) as StreamConfig);
+    else consumers.set(change.stream, [...(consumers.get(change.stream) ?? []), toConfigurationBeforeApply(live)]);
   }
   // An undo must not restore the placeholder subject of an interrupted replace.
   return { streams: [...streams.values()].filter((config) => !hasPlaceholderSubject(config)), consumers };

@@ -70,7 +70,9 @@ function outlineChanges({ items, context, server }: ConfigurationPlan): string[]
     const notes = all.flatMap((change) => list(change).map((text) => ({ ...change, text })));
     return [...groupBy(notes, ({ text }) => text)].map(([text, group]) => `${nameAll(group)}: ${text}`);
   };
-  rows.push(...groupCautions(changes, (change) => (change.procedure ? [numberSteps(change).join(' ')] : [])));
+  const stepped = changes.filter(({ procedure }) => procedure);
+  for (const group of groupBy(stepped, (change) => numberSteps(change).join()).values())
+    rows.push(`  Steps for ${nameAll(group)}:`, ...numberSteps(group[0]!).map((text) => `    ${text}`));
   const lines = [...rows, ...groupCautions(changes, listCautions)];
   if (lines.reduce((sum, { length }) => sum + Math.ceil(length / 80), 0) <= maxOutlineRows) return lines;
   const sent = items.filter(isSent).map(({ change }) => change);

@@ -153,7 +153,14 @@ export function toClusterInfo(value: JsonValue | undefined): ClusterInfo | undef
   const status = textOf(objectOf(objectOf(cluster['desired'])['status'])['description']);
   // A change has no status until its leader has taken it up.
   const change = status || (isObject(cluster['desired']) ? 'a change of the replicas is starting' : '');
-  return { name, replicas, ...(leader === '' ? {} : { leader }), ...(change === '' ? {} : { change }) };
+  const targets = listOf(objectOf(cluster['desired'])['replicas']).map((each) => textOf(objectOf(each)['name']));
+  return {
+    name,
+    replicas,
+    ...(leader && { leader }),
+    ...(change && { change }),
+    ...(targets.length > 0 && { targets }),
+  };
 }
 
 function toReplica(replica: JsonObject): ReplicaInfo {

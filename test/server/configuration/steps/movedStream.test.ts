@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { StreamInfo } from 'nats';
 import { serverRules } from '../../../../src/engine/nats/api/serverRules';
 import { InterestCluster } from '../../../support/application/interestCluster';
@@ -78,14 +79,15 @@ for (const version of natsServerVersions.slice(-2)) {
         child.kill('SIGKILL');
         await ended;
         await cluster.awaitReplicas(3);
-        assert.match((await tool.run(5, 'drift', 'nats')).out, /An apply has not ended/, update);
+        assert.match((await tool.run(5, 'drift', 'nats')).out, /unfinished apply.*Publishers are rejected/, update);
         await tool.run(0, 'export', 'exported');
         await tool.run(0, 'backup', '--stream', 'Q01', '--directory', 'backups');
         const files = readdirSync(tool.folder(), { recursive: true, encoding: 'utf8' });
         for (const file of files.filter((each) => /(stream_Q01|backup)\.json$/.test(each)))
           assert.doesNotMatch(readFileSync(tool.folder(file), 'utf8'), /"limits"|CLOSED|unfinished/, file);
       }
-      await tool.apply(0, ...confirmAll());
+      const [, undo = ''] = /previous configuration is in (\S+)/.exec(await tool.apply(0, ...confirmAll())) ?? [];
+      assert.doesNotMatch(readFileSync(join(undo, 'stream_Q01.json'), 'utf8'), /placement/);
       await tool.run(0, 'drift', 'nats');
       assert.deepEqual(await countLostAfterMove(), {});
     });

@@ -154,7 +154,10 @@ function describeSourceConsequences(
     // A work queue no longer has the messages that were copied from it.
     if (isWorkQueue || !earlier.some((other) => shareSubjects(other, source))) return [];
     if (canContinue(source, replaced))
-      return `The source ${name} continues at its position, unless it has had this filter before. Earlier messages that match only the new filter are not copied.`;
+      return (
+        `The source ${name} continues after the last message that it has copied, and copies nothing from before that. ` +
+        'If it has had this filter before, as in an undo, it returns to the position of that time, and copies the later messages twice.'
+      );
     return describeSecondCopy(source, isLocal ? liveStreams.get(name) : undefined);
   });
   return [...new Set(warnings)];

@@ -147,7 +147,9 @@ export class Planner {
     const compared = compareWithServer(source.kind, live, source.config, server);
     // An obsolete start is not a difference, so only a plan with updates shows it.
     const obsolete = (updateStreams && source.kind === 'stream' && this.live.obsoleteStarts.get(source.stream)) || [];
-    const changes = [...compared.changes, ...obsolete.map(describeStartRemoval)];
+    // The start of a source that changes is replaced anyway.
+    const hasSourceChange = compared.changes.some(({ field }) => field === 'sources');
+    const changes = [...compared.changes, ...(hasSourceChange ? [] : obsolete.map(describeStartRemoval))];
     if (!compared.needsUpdate && obsolete.length === 0) return createItem('unchanged', changes);
     // Finishing an interrupted apply changes nothing that the user has configured.
     const isOnlyUnfinished =

@@ -2,16 +2,21 @@ import type { SourceConfiguration } from '../../../backupSet/configuration/confi
 import type { AddedStart } from '../../../config/fields/addedStarts';
 import { hasApplyMark, withoutApplyMark } from '../../../config/fields/applyMark';
 import { diffConfigurations, isSameValue } from '../../../config/fields/differences';
+import { parseEntityKey } from '../../../config/names/entityKey';
 import { objectField } from '../../../config/verdict/server/normalForm';
 import type { JsonObject, StreamInfo, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { inParallel } from '../../../util/async/inParallel';
+import { poll } from '../../../util/async/retry';
 import type { OperationContext } from '../../run/operationContext';
 import { assignedStreamsOf, leaderlessStreamError, listUnavailableStreams } from '../../server/findAssignedStream';
 import { readLiveAccount, type LiveAccount } from '../read/liveAccount';
 import { findUnfinishedSwaps } from './findUnfinishedSwaps';
 import { findObsoleteStarts } from './obsoleteStarts';
 import type { ConfigurationRequest } from './plan';
+
+/** Maximum number of readings. Each takes four seconds if a consumer does not respond. */
+const maxReadings = 3;
 
 export interface PlanAccount extends LiveAccount {
   /** The added starts that an update removes, by stream. */
@@ -62,8 +67,15 @@ export async function readPlanAccount(
   await inParallel(followers, maxConcurrentApiRequests, async (info) => {
     obsoleteStarts.set(info.config.name, await findObsoleteStarts(api, info, (origin) => declared.has(origin)));
   });
+  // The consumers of a stream whose apply was just interrupted can be electing their leaders.
+  const isUnfinished = (key: string) => hasApplyMark(configs.get(parseEntityKey(key).stream) ?? {});
+  let readings = 0;
+  const live = await poll(() => readLiveAccount(api, { streams, errors }, (stream) => names.has(stream), ctx), {
+    delayMs: 500,
+    isDone: ({ readErrors }) => (readings += 1) >= maxReadings || ![...readErrors.consumer.keys()].some(isUnfinished),
+  });
   return {
-    ...(await readLiveAccount(api, { streams, errors }, (stream) => names.has(stream), ctx)),
+    ...live,
     obsoleteStarts,
     assigned: [
       ...assignedStreamsOf(listing).map(({ config }) => ({ config: withoutApplyMark(config) })),

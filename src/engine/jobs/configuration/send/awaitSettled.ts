@@ -5,6 +5,7 @@ import { throwIfAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
 import { poll } from '../../../util/async/retry';
 import type { Semaphore } from '../../../util/async/semaphore';
+import { joinNames } from '../../../util/text/format';
 import { replicasOf } from '../steps/step';
 
 const pollIntervalMs = 250;
@@ -56,8 +57,17 @@ export async function awaitSettled(
     abort: { signal, what },
     isDone: (found) => found === undefined || watch.stalledMs > stallTimeoutMs,
   });
-  if (obstacle !== undefined)
-    throw new BackupError('timeout', `The replicas of stream ${stream} have stopped making progress. ${obstacle}`);
+  if (obstacle === undefined) return;
+  const { absentServers: absent, isChanging } = watch;
+  const text = [
+    `The replicas of stream ${stream} have stopped making progress.`,
+    obstacle,
+    absent.length > 0 ? `Check these servers, and start them if they are down: ${joinNames(absent)}.` : [],
+    isChanging && api.rules.coordinatesReplicaChanges
+      ? `To give up the change instead, send an empty request to $JS.API.STREAM.CANCEL_MOVE.${stream} with the NATS CLI, and then apply the previous configuration.`
+      : [],
+  ];
+  throw new BackupError('timeout', text.flat().join(' '));
 }
 
 /**
@@ -85,6 +95,11 @@ class ReplicaWatch {
   private readonly currentReadings = new Map<string, number>();
   private previousConsumers = new Set<string>();
 
+  /** The servers that had no current replica of the stream in the latest reading, although they should have one. */
+  absentServers: string[] = [];
+  /** Whether the server reported a change of the stream's replicas in that reading. */
+  isChanging = false;
+
   get stalledMs(): number {
     return performance.now() - this.lastProgressTime;
   }
@@ -96,6 +111,10 @@ class ReplicaWatch {
       if (lag < (this.lags.get(name) ?? 0)) this.recordProgress(this.startTime + this.catchUpMs);
       this.lags.set(name, lag);
     }
+    const current = [cluster.leader, ...cluster.replicas.flatMap((each) => (each.current ? each.name : []))];
+    const expected = new Set([...serversOf(cluster), ...(cluster.targets ?? [])]);
+    this.absentServers = [...expected].filter((name) => !current.includes(name));
+    this.isChanging = cluster.change !== undefined;
     const count = serversOf(cluster).length;
     const hasOtherCount = count !== replicasOf(config) && `It has ${count} instead of ${replicasOf(config)} replicas.`;
     return this.checkGroup('The stream', cluster, hasOtherCount);

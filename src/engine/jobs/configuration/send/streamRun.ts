@@ -10,7 +10,6 @@ import type { AppliedChange } from '../../../results/configurationResults';
 import { throwIfAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
 import type { Semaphore } from '../../../util/async/semaphore';
-import { withFinalPeriod } from '../../../util/text/format';
 import { reportWait, type OperationContext } from '../../run/operationContext';
 import { isOutage } from '../../server/outages';
 import { assertStillAsPlanned, type Consent } from '../plan/assertStillAsPlanned';
@@ -21,7 +20,7 @@ import { listSteps } from '../steps/listSteps';
 import { isRequiredWait, replicasOf, type Step } from '../steps/step';
 import { applyInDependencyOrder } from './applyInDependencyOrder';
 import { awaitSettled } from './awaitSettled';
-import { describeFailedSteps, listRemainingFields } from './describeFailedSteps';
+import { listRemainingFields, withStepState } from './failedSteps';
 import { sendConsumer, toAppliedChange } from './sendConfiguration';
 import { sweep } from './sweep';
 
@@ -283,14 +282,14 @@ export class StreamRun {
     if (isInSteps && !hasFailedWait && !isUnclear) isSettled = await this.undoTemporaryValues().catch(() => false);
     this.steps = [{ kind: 'consumers' }];
     const remaining = this.latest ? listRemainingFields(own, this.latest.sent) : [];
-    const notes = describeFailedSteps(
-      this.stream,
-      remaining,
-      isSettled ? undefined : (this.latest?.sent ?? own.live ?? {}),
-    );
-    const text = [withFinalPeriod(error.message), ...notes].join(' ');
-    const reported = notes.length === 0 ? error : new BackupError(error.code, text, { ...error, cause: error });
-    if (!isSettled) this.blocker = reported;
+    const unfinished = isSettled ? undefined : (this.latest?.sent ?? own.live ?? {});
+    const reported = withStepState(error, { stream: this.stream, remaining, unfinished });
+    // The consumers get the short form, because each of them repeats it.
+    if (!isSettled)
+      this.blocker = new BackupError(
+        error.code,
+        `The consumers of ${this.stream} were not applied, because its steps have not ended.`,
+      );
     this.run.fail(own, reported, remaining.length > 0 || (!isSettled && this.hasSent));
   }
 

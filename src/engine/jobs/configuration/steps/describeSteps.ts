@@ -64,6 +64,6 @@ function describeOther(step: Exclude<Step, { kind: 'stream' | 'wait' }>): string
     case 'declareConsumers':
       return 'Update the consumers without a change, so that they can move';
     case 'sweep':
-      return 'Remove the messages that were finished meanwhile';
+      return 'Remove the messages that no consumer needs';
   }
 }

@@ -1,6 +1,7 @@
 import {
   hasApplyMark,
   listTemporaryFields,
+  previousValuesOf,
   withApplyMark,
   withoutApplyMark,
   type TemporaryField,
@@ -144,7 +145,9 @@ export class UpdateSteps {
   /** Adds a request that gives some fields their wanted value. */
   private send(purpose: UpdatePurpose, fields: readonly string[]): void {
     this.config = { ...this.config, ...Object.fromEntries(fields.map((field) => [field, this.wanted[field]])) };
-    const config = this.isMarked ? withApplyMark(this.config, this.temporary) : this.config;
+    const config = this.isMarked
+      ? withApplyMark(this.config, this.temporary, previousValuesOf(this.live))
+      : this.config;
     this.steps.push({ kind: 'stream', purpose, config });
   }
 
