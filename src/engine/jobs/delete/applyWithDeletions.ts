@@ -1,5 +1,5 @@
 import { readManifest } from '../../backupSet/manifest/manifestFile';
-import { withoutApplyMark } from '../../config/fields/applyMark';
+import { hasApplyMark, withoutApplyMark } from '../../config/fields/applyMark';
 import { entityKey, entityNameOf } from '../../config/names/entityKey';
 import { effectiveSubjects, filtersOverlap } from '../../config/names/subjects';
 import { BackupError, fromPlainError, toPlainError } from '../../errors';
@@ -23,7 +23,7 @@ import {
   type ConfigurationPlan,
   type DeletionItem,
 } from '../configuration/plan/plan';
-import { affectsReplicas } from '../configuration/plan/readPlanAccount';
+import { replicaFields } from '../configuration/plan/readPlanAccount';
 import { describeName } from '../configuration/plan/requestedDeletions';
 import { awaitSettled } from '../configuration/send/awaitSettled';
 import type { OperationContext } from '../run/operationContext';
@@ -151,7 +151,8 @@ async function deleteItem(
 /** Returns whether a plan makes a change for which its steps or the server can rewrite the replicas of a stream's consumers. */
 function changesReplicas({ items }: ConfigurationPlan, stream: string): boolean {
   const own = items.find((item) => isSent(item) && item.change.kind === 'stream' && item.change.stream === stream);
-  return own !== undefined && affectsReplicas(own.live, own.wanted);
+  const fields = own?.change.changes.map(({ field }) => field) ?? [];
+  return hasApplyMark(own?.live ?? {}) || replicaFields.some((field) => fields.includes(field));
 }
 
 /** Returns whether a successor has taken the place of an early deletion. After a failure, that takes an applied item in its place. */

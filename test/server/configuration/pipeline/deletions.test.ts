@@ -3,6 +3,7 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { AckPolicy, type JetStreamManager, type NatsConnection } from 'nats';
 import type { RestoreConfigurationResult } from '../../../../src/engine';
 import { applyConfiguration, planConfiguration } from '../../../../src/engine/jobs/recreate/configurationOperations';
+import { isServerVersionAtLeast } from '../../../../src/engine/util/serverVersion';
 import { groupDigits } from '../../../../src/engine/util/text/format';
 import { answerOnTerminal } from '../../../support/cli/answerOnTerminal';
 import {
@@ -443,7 +444,8 @@ eachCluster('apply in a cluster', (cluster) => {
     ['scale-down', 3, { num_replicas: 1 }],
     ['new retention', 1, { retention: 'interest' }],
   ] as const) {
-    it(`deletes a consumer whose replicas the ${change} of its stream has changed${replicas === 3 ? ' @quick' : ''}`, async () => {
+    it(`deletes a consumer whose replicas the ${change} of its stream has changed${replicas === 3 ? ' @quick' : ''}`, async function () {
+      if ('retention' in fields && !isServerVersionAtLeast(cluster().version, 10)) this.skip();
       select(cluster().url);
       const name = `CHANGED${replicas}`;
       const stream = { name, subjects: [name], num_replicas: 3 };

@@ -86,7 +86,7 @@ function withhold(item: DeletionItem, items: readonly PlannedConfiguration[]): D
   const warnings: string[] = [];
   if (items.some(({ change }) => change.action === 'differs'))
     warnings.push(`A deletion needs all updates, so use the option ${optionName('updateStreams')}.`);
-  if (items.some(({ change }) => change.action === 'refused' && entityKey(change) === stream))
+  if (items.some(({ change }) => change.action === 'refused' && !change.recreation && entityKey(change) === stream))
     warnings.push(
       `If this consumer prevents the change of its stream, first apply the deletion with the previous file of ${stream}.`,
     );

@@ -18,6 +18,9 @@ import type { ConfigurationRequest } from './plan';
 /** Maximum number of readings. Each takes four seconds if a consumer does not respond. */
 const maxReadings = 3;
 
+/** The fields of a stream whose update can change its replicas or those of its consumers. */
+export const replicaFields = ['num_replicas', 'placement', 'retention'];
+
 export interface PlanAccount extends LiveAccount {
   /** The added starts that an update removes, by stream. */
   obsoleteStarts: ReadonlyMap<string, AddedStart[]>;
@@ -84,9 +87,8 @@ export async function readPlanAccount(
   };
 }
 
-/** Returns whether a stream's update can change its replicas or those of its consumers. */
-export function affectsReplicas(live: JsonObject | undefined, wanted: JsonObject): boolean {
+function affectsReplicas(live: JsonObject | undefined, wanted: JsonObject): boolean {
   if (live === undefined) return false;
   const isChanged = (field: string) => !isSameValue(field, live[field], wanted[field]);
-  return hasApplyMark(live) || ['num_replicas', 'placement', 'retention'].some(isChanged);
+  return hasApplyMark(live) || replicaFields.some(isChanged);
 }
