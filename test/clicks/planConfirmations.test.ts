@@ -86,9 +86,10 @@ describe('the confirmation of a plan', () => {
     await vscode.waitForInputPrompt(/ORDERS will lose 5 messages/);
     await vscode.typeInput('ORDERS');
     await vscode.waitForInputPrompt(/EVENTS will be sealed/);
+    await vscode.page.getByText('Confirm changes in prod (2/2)').waitFor();
     await vscode.screenshot('effects-confirmation');
     await vscode.typeInput('EVENTS');
-    await vscode.waitForNotification(/1 created, 2 updated/);
+    await vscode.waitForNotification(/1 created, 2 updated, 5 messages deleted/);
     await vscode.screenshot('effects-applied');
   });
 

@@ -94,12 +94,12 @@ function buildReviewButtons(page: PlanPage): PageButton[] {
   ];
 }
 
-/** Builds the buttons for the first steps that the plan advises, or that bring back the streams and consumers that it has deleted. */
+/** Builds the buttons for the first steps that the plan advises, or that bring back the streams, consumers and messages that it has deleted. */
 function buildAdviceButtons(page: PlanPage): PageButton[] {
   const { plan, state, result } = page;
   const toButtons = (holders: Parameters<typeof collectSteps>[0]) =>
     toStepButtons(collectSteps(holders).slice(0, maxAdviceButtons), plan.context);
-  if (state === 'applied') return toButtons(result?.deleted ?? []);
+  if (state === 'applied') return toButtons([...(result?.deleted ?? []), ...(result?.applied ?? [])]);
   if (state !== 'open') return [];
   return [
     ...toButtons([...listChanges(plan, 'create'), ...plan.problems, ...(plan.warnings ?? [])]),

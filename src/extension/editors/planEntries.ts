@@ -14,6 +14,7 @@ import {
 import { groupBy, groupDigits } from '../../engine/helpers';
 import { countOf, formatItemName, withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
+import { describeLoss } from '../ui/texts/describeLoss';
 import { styled, type PageLine } from './page/pageLine';
 
 /** The section of a plan document that lists a stream or consumer, according to its planned action or its outcome. */
@@ -133,9 +134,9 @@ function measureFieldColumn(rows: readonly { field: string }[]): number {
   return Math.min(24, Math.max(0, ...rows.map(({ field }) => field.length)));
 }
 
-function describeDeletion(part: PlanSection, { messages, exact, reason }: MessagesAtStake): string {
-  const count = countOf(messages, 'message');
-  const countText = exact ? count : t('up to {0}', count);
+function describeDeletion(part: PlanSection, loss: MessagesAtStake): string {
+  const { exact, reason } = loss;
+  const countText = describeLoss(loss);
   if (part === 'update' || part === 'delete') return t('DELETES {0}: {1}', countText, reason);
   if (part !== 'updated' && part !== 'deleted') return t('Would delete {0}: {1}', countText, reason);
   return exact ? t('Deleted {0}: {1}', countText, reason) : t('Deletes {0}: {1}', countText, reason);

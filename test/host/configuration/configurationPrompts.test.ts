@@ -168,12 +168,16 @@ describe('interactive configuration commands', () => {
       assert.deepEqual(await readOrders(), { maxMsgs: -1, maxAge: 0, messages: 500 });
 
       await prompts.type(confirmation, 'ORDERS');
-      const summary = /Configuration of prompted: 1 updated/;
+      const summary = /Configuration of prompted: 1 updated, 400 messages deleted\./;
       await prompts.waitFor('notification', summary);
       await running;
       assert.deepEqual(await readOrders(), { maxMsgs: 100, maxAge: 0, messages: 100 });
       const set = readdirSync(sample.path()).find((name) => /^\d/.test(name)) ?? '';
       assert.match(readFileSync(sample.path(set, 'data', 'ORDERS', 'backup.json'), 'utf8'), /"messages": ?500/);
+
+      await eventually(() =>
+        assert.ok(workspace.textDocuments.some((document) => document.getText().includes(`Merge ORDERS from ${set}…`))),
+      );
 
       // Undo restores the limit, but not the messages.
       await prompts.notification(summary, 'Undo');

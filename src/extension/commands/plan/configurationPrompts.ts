@@ -24,6 +24,7 @@ import { t } from '../../ui/l10n';
 import { createStepActions, type NotificationAction } from '../../ui/notify';
 import { pickOne } from '../../ui/questions/ask';
 import { chooseFolder } from '../../ui/questions/dialogs';
+import { describeLoss, sumLosses } from '../../ui/texts/describeLoss';
 import { describeOnlyOnServer } from '../../ui/texts/describeOnlyOnServer';
 import { formatUndoTitle } from '../../ui/texts/formatUndoTitle';
 import { describeSources } from '../../ui/texts/describeSource';
@@ -286,6 +287,8 @@ export class ConfigurationPrompts {
     const actions: NotificationAction[] = [
       ...createStepActions([...result.failed, ...(result.deleted ?? [])], context),
       ...(canUndo(result) ? [{ title: formatUndoTitle(result), run: () => this.undo(page) }] : []),
+      // Deleted messages can return only after the undo.
+      ...createStepActions(result.applied, context),
       ...(tabsOf(page.uri).some(({ isActive }) => isActive)
         ? []
         : [{ title: t('Show Plan'), run: () => this.services.plans.show(page) }]),
@@ -333,9 +336,11 @@ function summarizeAppliedPlan(context: string, result: RestoreConfigurationResul
   const created = applied.filter(({ action }) => action === 'create').length;
   const updated = applied.length - created;
   const skipped = result.plan.filter(({ action }) => action === 'differs').length;
+  const losses = applied.flatMap((change) => change.deleted ?? []);
   const countTexts = [
     created > 0 ? t('{0} created', created) : '',
     updated > 0 ? t('{0} updated', updated) : '',
+    losses.length > 0 ? t('{0} deleted', describeLoss(sumLosses(losses))) : '',
     deleted > 0 ? t('{0} deleted', deleted) : '',
     skipped > 0 ? t('{0} left different because updates are off', skipped) : '',
   ];

@@ -15,6 +15,7 @@ import { runPromptSteps } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
 import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import { confirmationTexts } from '../../ui/texts/confirmationTexts';
+import { describeLoss, sumLosses } from '../../ui/texts/describeLoss';
 
 /** Maximum number of streams listed in the dialog. The plan document shows all of them. */
 const maxListedStreams = 10;
@@ -104,11 +105,6 @@ function listLosses(losses: readonly StreamLoss[]): string[] {
   return [...lines, t('… and {0}: {1}', countOf(others.length, 'more stream'), describeLoss(sumLosses(others)))];
 }
 
-function sumLosses(losses: readonly StreamLoss[]): Pick<StreamLoss, 'messages' | 'exact'> {
-  const messages = losses.reduce((sum, loss) => sum + loss.messages, 0);
-  return { messages, exact: losses.every(({ exact }) => exact) };
-}
-
 /**
  * Formats the first three reasons why a stream loses messages and counts the rest. A stream can have a reason for each
  * of a thousand consumers, which would not fit in a dialog. The plan document shows all reasons.
@@ -116,9 +112,4 @@ function sumLosses(losses: readonly StreamLoss[]): Pick<StreamLoss, 'messages' |
 function formatLossReasons({ reasons }: StreamLoss): string {
   const overflowNote = reasons.length > 3 ? [t('and {0}', countOf(reasons.length - 3, 'more change'))] : [];
   return [...reasons.slice(0, 3), ...overflowNote].join('; ');
-}
-
-function describeLoss({ messages, exact }: Pick<StreamLoss, 'messages' | 'exact'>): string {
-  const count = countOf(messages, 'message');
-  return exact ? count : t('up to {0}', count);
 }
