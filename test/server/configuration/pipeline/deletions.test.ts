@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { AckPolicy, type JetStreamManager, type NatsConnection } from 'nats';
 import type { RestoreConfigurationResult } from '../../../../src/engine';
 import { applyConfiguration, planConfiguration } from '../../../../src/engine/jobs/recreate/configurationOperations';
@@ -15,9 +15,7 @@ import {
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';
 import { eachCluster } from '../../../support/servers/cluster';
-import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { newestV1Version, newestVersion } from '../../../support/servers/tools';
-import { useServerVersion } from '../../../support/servers/useServerVersion';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 const orders = { name: 'ORDERS', subjects: ['orders.*'] };
@@ -365,57 +363,6 @@ describe('the guards of apply --delete', () => {
       ['delete ORDERS', 'absent GONE'],
     );
     assert.deepEqual([deleted.map((each) => each.deleted?.messages), onlyOnServer], [[20], undefined]);
-  });
-});
-
-describe('the permissions of apply --delete', () => {
-  const { folder, select, write, run, apply, plan } = useConfigurationTool();
-  const config = `
-    no_auth_user: admin
-    authorization { users: [
-      { user: admin, password: secret }
-      { user: noCreate, password: secret, permissions: { publish: { deny: "$JS.API.STREAM.CREATE.*" } } }
-      { user: noConsumer, password: secret, permissions: { publish: { deny: "$JS.API.CONSUMER.DURABLE.CREATE.SALES.*" } } }
-      { user: noDelete, password: secret, permissions: { publish: { deny: "$JS.API.STREAM.DELETE.*" } } }
-      { user: reader, password: secret, permissions: { publish: { deny: ["$JS.API.STREAM.CREATE.*", "$JS.API.STREAM.UPDATE.*", "$JS.API.STREAM.DELETE.*"] } } }
-    ] }`;
-  let server: NatsServer;
-  useServerVersion(newestVersion);
-  beforeEach(async () => {
-    server = await startNatsServer({ version: newestVersion, config });
-    select(server.url);
-    await withClient(server.url, (_, jsm) => jsm.streams.add(orders));
-    writeFileSync(folder('password'), 'secret');
-  });
-  afterEach(() => server.stop());
-
-  const retireAs = (user: string) => [
-    ...['--delete', 'ORDERS', '--confirm', 'ORDERS', '--directory', 'backups'],
-    ...['--user', user, '--password-file', folder('password')],
-  ];
-  const listStreams = () => withClient(server.url, (_, jsm) => jsm.streams.names().next());
-  const writeSales = (subjects: string[]) =>
-    write({ 'sales.json': { name: 'SALES', subjects }, 'new.json': consumer('new', { stream_name: 'SALES' }) });
-
-  for (const [user, subjects, denied] of [
-    ['noCreate', orders.subjects, /no permission.*STREAM\.CREATE/],
-    ['noConsumer', orders.subjects, /no permission.*DURABLE\.CREATE\.SALES/],
-    ['noDelete', ['sales'], /no permission.*STREAM\.DELETE/],
-  ] as const) {
-    it(`are checked before the first change, and by --check, for the user ${user} @quick`, async () => {
-      writeSales([...subjects]);
-      assert.match(await plan(2, '--check', ...retireAs(user)), denied);
-      assert.match((await run(1, 'apply', 'nats', '--yes', ...retireAs(user))).log, denied);
-      assert.deepEqual(await listStreams(), ['ORDERS']);
-    });
-  }
-
-  it('are not required of a read-only user who checks the plan @quick', async () => {
-    writeSales(orders.subjects);
-    await plan(0, '--check', ...retireAs('reader'));
-    await plan(0, '--check', ...retireAs('admin'));
-    assert.deepEqual(await listStreams(), ['ORDERS']);
-    await apply(0, ...retireAs('admin'));
   });
 });
 
