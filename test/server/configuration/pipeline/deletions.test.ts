@@ -1,31 +1,18 @@
 import assert from 'node:assert/strict';
 import { existsSync, rmSync } from 'node:fs';
-import { AckPolicy, type JetStreamManager, type NatsConnection } from 'nats';
+import { AckPolicy, type NatsConnection } from 'nats';
 import type { RestoreConfigurationResult } from '../../../../src/engine';
 import { applyConfiguration, planConfiguration } from '../../../../src/engine/jobs/recreate/configurationOperations';
 import { isServerVersionAtLeast } from '../../../../src/engine/util/serverVersion';
 import { groupDigits } from '../../../../src/engine/util/text/format';
 import { answerOnTerminal } from '../../../support/cli/answerOnTerminal';
-import {
-  findPrintedCommand,
-  listPrintedCommands,
-  useConfigurationTool,
-  useToolWithServer,
-} from '../../../support/cli/useConfigurationTool';
+import { findPrintedCommand, useConfigurationTool } from '../../../support/cli/useConfigurationTool';
+import { consumer, orders, other, useRetirement } from '../../../support/cli/useRetirement';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';
 import { eachCluster } from '../../../support/servers/cluster';
 import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
-
-const orders = { name: 'ORDERS', subjects: ['orders.*'] };
-const other = { name: 'OTHER', subjects: ['other'] };
-const consumer = (name: string, fields: object = {}) => ({
-  stream_name: 'ORDERS',
-  durable_name: name,
-  ack_policy: 'explicit',
-  ...fields,
-});
 
 /** Runs `work` while a client publishes to ORDERS, and returns the number of acknowledged messages. */
 async function whilePublishing(nc: NatsConnection, work: () => Promise<unknown>): Promise<number> {
@@ -37,34 +24,6 @@ async function whilePublishing(nc: NatsConnection, work: () => Promise<unknown>)
   };
   const [count] = await Promise.all([publish(), work().finally(() => done.abort())]);
   return count;
-}
-
-/** Provides a server with the files of ORDERS, its consumer `old` and OTHER. Call this inside a `describe`. */
-function useRetirement(version: string) {
-  const tool = useToolWithServer(version);
-  const manage = <T>(body: (jsm: JetStreamManager) => Promise<T>) => withClient(tool.url(), (_, jsm) => body(jsm));
-  const remove = (...files: string[]) => files.forEach((file) => rmSync(tool.folder('nats', file)));
-  return {
-    ...tool,
-    manage,
-    remove,
-    setUp: async (streamFields: object = {}) => {
-      tool.write({ 'orders.json': { ...orders, ...streamFields }, 'old.json': consumer('old'), 'other.json': other });
-      await tool.apply(0);
-      await withClient(tool.url(), async (nc) => {
-        for (let id = 0; id < 20; id += 1) await nc.jetstream().publish('orders.new', `${id}`);
-      });
-    },
-    /** Applies the folder with one confirmed deletion. */
-    retire: (exitCode: number, name: string, ...args: string[]) =>
-      tool.apply(exitCode, '--delete', name, '--confirm', 'ORDERS', '--directory', 'backups', ...args),
-    listStreams: () => manage((jsm) => jsm.streams.names().next()),
-    listConsumers: () => manage(async (jsm) => (await jsm.consumers.list('ORDERS').next()).map(({ name }) => name)),
-    count: (stream = 'ORDERS') => manage(async (jsm) => (await jsm.streams.info(stream)).state.messages),
-    runPrintedCommands: async (output: string) => {
-      for (const command of listPrintedCommands(output)) await tool.runInShell(`${command} --yes --confirm ORDERS`);
-    },
-  };
 }
 
 for (const version of [newestV1Version, newestVersion]) {
