@@ -63,6 +63,7 @@ export { isExcludedConsumer, isExcludedProblem, type ConsumerExclusion } from '.
 export { entityKey, parseEntityKey, type EntityName } from './config/names/entityKey';
 export { findEntityNameProblem } from './config/names/entityName';
 export { originStreamNamesOf, relatedStreamName, selectNextBatch } from './config/names/origins';
+export { describeApplyMark } from './config/fields/applyMark';
 export { hasPlaceholderSubject } from './config/names/pausedSubject';
 export { isProbeName, withoutProbes } from './config/names/probeName';
 export { isServerOwnedConsumer, isUsersDurableConsumer } from './config/names/serverOwned';

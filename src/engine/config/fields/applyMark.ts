@@ -3,13 +3,14 @@
  * values, so that any later apply can finish the steps, and so that no backup or export records a temporary value.
  */
 import type { JsonObject, JsonValue } from '../../model';
+import type { ComparedField } from '../../results/configurationResults';
 import { isObject } from '../../util/isObject';
 import { parseJson, stringifyJson } from '../../util/json/losslessJson';
 import { isSameValue } from './differences';
 import { withoutNullFields } from './withoutNullFields';
 
 /** The metadata key of the mark. Its value is a JSON object with the user's values, in which null means omitted. */
-export const applyMarkKey = 'jetstream-backup.unfinished-apply';
+const applyMarkKey = 'jetstream-backup.unfinished-apply';
 
 /** A field of a stream, or for `num_replicas` of a consumer, that can have a temporary value. */
 export type TemporaryField = 'retention' | 'subjects' | 'sources' | 'num_replicas';
@@ -75,6 +76,13 @@ export function toConfigurationBeforeApply<T extends JsonObject>(config: T): T {
   return 'previous' in readMark(config)
     ? withoutNullFields({ ...withoutApplyMark(config), ...previousValuesOf(config) })
     : withoutApplyMark(config);
+}
+
+/** Returns the text that replaces the values of a differing field if that is the mark, and otherwise undefined. */
+export function describeApplyMark({ field, from, to }: ComparedField): string | undefined {
+  if (field !== `metadata.${applyMarkKey}`) return undefined;
+  const pause = JSON.stringify([from, to]).includes('subjects') ? ' Publishers are rejected until then.' : '';
+  return `The mark of an unfinished apply, which the next apply finishes.${pause}`;
 }
 
 function readMark(config: JsonObject): JsonObject {

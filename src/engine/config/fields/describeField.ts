@@ -2,7 +2,7 @@ import type { ConfigurationKind, ComparedField, FieldValue, PlainValue } from '.
 import type { Integer } from '../../model';
 import { isSecretFieldName } from '../../redact';
 import { formatBytes, formatDuration, groupDigits } from '../../util/text/format';
-import { applyMarkKey } from './applyMark';
+import { describeApplyMark } from './applyMark';
 import type { FieldUnit } from './fieldTypes';
 import { fieldAt } from './knownFields';
 import { listSourceEdits } from './listSourceEdits';
@@ -32,12 +32,8 @@ export function describeField(kind: ConfigurationKind, path: readonly string[], 
  * @returns Undefined if the numbers need no explanation or would be rounded to the same text, or if the field is not a quantity.
  */
 export function describeChange(kind: ConfigurationKind, { field, from, to }: ComparedField): string | undefined {
-  if (field === `metadata.${applyMarkKey}`) {
-    const pause = JSON.stringify([from, to]).includes('subjects') ? ' Publishers are rejected until then.' : '';
-    return `The mark of an unfinished apply, which the next apply finishes.${pause}`;
-  }
   const meaning = findIntegerMeaning(kind, field);
-  if (meaning === undefined) return undefined;
+  if (meaning === undefined) return describeApplyMark({ field, from, to });
   const values = [from, to].map((value) => integersOf(value));
   const isInformative = values.some((integers) => integers.some((value) => describeField(kind, [field], value)));
   if (!isInformative) return undefined;

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { FileDecoration, ThemeColor, Uri, window, type Disposable } from 'vscode';
-import type { FieldChange, ReplicaProblemKind } from '../../../engine';
+import { describeApplyMark, type FieldChange, type ReplicaProblemKind } from '../../../engine';
 import { redact } from '../../../engine/helpers';
 import type { DriftState } from '../../services/configuration/contextDrift';
 import { countOf } from '../../ui/format';
@@ -122,5 +122,5 @@ export function formatDriftLines(state: DriftState | undefined): TooltipLine[] {
 }
 
 function formatChangeLine({ field, from, to }: FieldChange): TooltipLine {
-  return [field, `${formatFieldValue(from)} → ${formatFieldValue(to)}`];
+  return [field, describeApplyMark({ field, from, to }) ?? `${formatFieldValue(from)} → ${formatFieldValue(to)}`];
 }
