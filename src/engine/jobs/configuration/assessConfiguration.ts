@@ -180,9 +180,12 @@ export function offerRecreation({ items }: ConfigurationPlan, source: string): N
 
 /** Assesses a plan that was not applied. The details are the problems and warnings of its files. */
 export function assessDryRun(plan: ConfigurationPlan, source: string, backsUpFirst: boolean): RunReport {
-  const { plan: changes, problems, warnings = [] } = toDryRunResult(plan);
+  const { plan: changes, problems, warnings = [], deletions = [] } = toDryRunResult(plan);
   return {
-    status: problems.length === 0 && changes.every(({ action }) => action !== 'refused') ? 'ok' : 'incomplete',
+    status:
+      problems.length === 0 && [...changes, ...deletions].every(({ action }) => action !== 'refused')
+        ? 'ok'
+        : 'incomplete',
     details: [
       ...problems.map(({ message }) => `  cannot read: ${message}`),
       ...warnings.map(({ text }) => `  Warning: ${text}`),

@@ -184,7 +184,7 @@ describe('the guards of apply --delete', () => {
     remove('old.json');
     write({ 'new.json': consumer('new', { filter_subject: 'orders.*' }) });
     const args = ['apply', 'nats', '--delete', 'ORDERS/old', '--confirm', 'ORDERS', '--directory', 'backups'];
-    assert.match((await run(0, ...args, '--dry-run')).out, /cannot delete consumer old[^]*--update-streams/);
+    assert.match((await run(3, ...args, '--dry-run')).out, /cannot delete consumer old[^]*--update-streams/);
     assert.match((await run(3, ...args, '--yes')).out, /Did not delete consumer old.*--update-streams/);
     assert.deepEqual([await count(), await listConsumers()], [20, ['new', 'old']]);
   });
