@@ -19,7 +19,7 @@ describe('steps that stall on a server which the plan did not know to be down', 
     await cluster.stop();
   });
 
-  it('name that server, and can be given up as the error advises', async () => {
+  it('name that server, and can be canceled as the error advises', async () => {
     const names = ['MOVED', 'SCALED'];
     const write = (changes: Record<string, object> = {}) => {
       for (const name of names) {

@@ -40,7 +40,7 @@ export async function applyItems(
 }
 
 /**
- * Sends the last request of each stream in its turn. A stream gives up a subject only when its receiver is ready for its own last
+ * Sends the last request of each stream in its turn. A stream releases a subject only when its receiver is ready for its own last
  * request, so that no stream's steps lie between the two.
  */
 async function finishInOrder(

@@ -64,7 +64,7 @@ export async function awaitSettled(
     obstacle,
     absent.length > 0 ? `Check these servers, and start them if they are down: ${joinNames(absent)}.` : [],
     isChanging && api.rules.coordinatesReplicaChanges
-      ? `To give up the change instead, send an empty request to $JS.API.STREAM.CANCEL_MOVE.${stream} with the NATS CLI, and then apply the previous configuration.`
+      ? `To cancel the change instead, send an empty request to $JS.API.STREAM.CANCEL_MOVE.${stream} with the NATS CLI, and then apply the previous configuration.`
       : [],
   ];
   throw new BackupError('timeout', text.flat().join(' '));

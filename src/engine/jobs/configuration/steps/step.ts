@@ -1,7 +1,7 @@
 import type { ConsumerConfig, StreamConfig } from '../../../model';
 import { serverRules } from '../../../nats/api/serverRules';
 
-/** What one apply changes in a stream and its consumers. */
+/** The changes of one apply to a stream and its consumers. */
 export interface StreamChange extends StreamFacts {
   /** Undefined if the stream is created. */
   live: StreamConfig | undefined;

@@ -21,7 +21,7 @@ import type { Step, StreamChange, UpdatePurpose } from './step';
 
 /**
  * The steps of an existing stream. Each request makes only one of the cluster's slow changes. The other fields go with the last
- * request, so that a failed step has deleted no message, and has given up no subject.
+ * request, so that a failed step has deleted no message, and has released no subject.
  */
 export class UpdateSteps {
   private readonly steps: Step[] = [];
