@@ -7,6 +7,7 @@ import type { JsonObject } from '../../../../src/engine/model';
 import { isServerVersionAtLeast } from '../../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
+import { eventually } from '../../../support/eventually';
 import { eachServerTiered } from '../../../support/servers/eachServer';
 import { startRelay } from '../../../support/servers/network/relay';
 import { requestApi } from '../../../support/streams/consumerClients';
@@ -66,7 +67,9 @@ eachServerTiered('a commit that adds a subject to a stream and its consumer @ver
 
   async function assertEveryJobIsPending(): Promise<void> {
     assert.ok(published > 0);
-    assert.equal((await jsm.consumers.info('JOBS', 'worker')).num_pending, published);
+    assert.equal((await jsm.streams.info('JOBS')).state.messages, published);
+    // The server signals a message to its consumers after it has acknowledged it.
+    await eventually(async () => assert.equal((await jsm.consumers.info('JOBS', 'worker')).num_pending, published));
   }
 
   if (!isServerVersionAtLeast(version, 10)) {
