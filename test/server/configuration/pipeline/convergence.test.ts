@@ -6,6 +6,7 @@ import { applyConfiguration } from '../../../../src/engine/jobs/configuration/ap
 import { assessApply } from '../../../../src/engine/jobs/configuration/assessConfiguration';
 import { backupConfiguration } from '../../../../src/engine/jobs/configuration/backupConfiguration';
 import { compareConfiguration } from '../../../../src/engine/jobs/configuration/compare/compareLive';
+import { listNamesToConfirm } from '../../../../src/engine/jobs/configuration/plan/confirmations';
 import { planConfiguration } from '../../../../src/engine/jobs/configuration/plan/planSource';
 import type { OperationContext } from '../../../../src/engine/jobs/run/operationContext';
 import type { ConsumerConfig, JsonObject } from '../../../../src/engine/model';
@@ -36,10 +37,10 @@ eachRuleGeneration('after a successful apply, a drift check, a second apply and 
       settings: plainSettings(server.url),
       source,
       updateStreams: true,
-      confirmed: [],
       undoFolder: temp('undo'),
     };
-    const result = await applyConfiguration(request, await planConfiguration(request, ctx), ctx);
+    const plan = await planConfiguration(request, ctx);
+    const result = await applyConfiguration({ ...request, confirmed: listNamesToConfirm(plan, ['seals']) }, plan, ctx);
     if (result.problems.length > 0 || result.plan.some(({ action }) => action === 'refused')) return undefined;
     const { status, details } = assessApply(result);
     if (status !== 'ok') return details;
