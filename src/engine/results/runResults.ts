@@ -381,6 +381,8 @@ export interface MergeReport {
    * newer one replaces, and those that the backup's own limits or retention would have removed by now.
    */
   omitted: { filtered: number; superseded: number; expired: number };
+  /** First sequence of the atomic batch that the filter's point falls into, and that the merge leaves out entirely. */
+  batchStart?: string;
   /** Number of a bucket's superseded entries that have a delete or purge marker. */
   behindMarkers?: number;
   /** Number of keys that have another value than in the backup. Present if a KV bucket is merged like a stream. */

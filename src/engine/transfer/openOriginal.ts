@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ArchivedConsumer } from '../archive/bytes/consumerState';
 import { highestSequence } from '../archive/bytes/limits';
 import { SequenceSet } from '../archive/bytes/sequenceSet';
-import { MessageIndexer } from '../archive/messages/messageIndex';
+import { findSectionsInRange, MessageIndexer } from '../archive/messages/messageIndex';
 import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
 import { readMessages, readSections } from '../archive/messages/readSections';
 import { findReusableBlocks, type ReusableBlock } from '../archive/messages/reusableBlocks';
@@ -105,7 +105,7 @@ export async function openOriginal(
     newestTimestamp: index.sections.reduce((newest, section) => Math.max(newest, section.newestTimestamp), 0),
     reusableBlocks: findReusableBlocks(index, archive).map(withProgress),
     async *readMessages(passCount, { firstSeq, lastSeq } = { firstSeq: 0n, lastSeq: highestSequence }) {
-      const sections = index.sections.filter((section) => section.lastSeq >= firstSeq && section.firstSeq <= lastSeq);
+      const sections = findSectionsInRange(index, { firstSeq, lastSeq });
       if (sections[0] !== undefined) firstSeqsRead.add(sections[0].firstSeq);
       const isInRange = ({ seq }: { seq: bigint }) => seq >= firstSeq && seq <= lastSeq;
       for await (const batch of readMessages(index, archive, sections, { inPlace: true })) {

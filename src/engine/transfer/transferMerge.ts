@@ -7,6 +7,7 @@ import { MergeLimits } from '../archive/merge/mergeLimits';
 import { markFailedJobs } from '../archive/merge/failedJobs';
 import { holdsSchedules } from '../archive/messages/holdsSchedules';
 import { createMessageFilter } from '../archive/messages/messageFilter';
+import { withWholeBatches } from '../archive/messages/withWholeBatches';
 import type { MessageBatches, MessageRecord } from '../archive/messages/messageSource';
 import type { ReusableBlock } from '../archive/messages/reusableBlocks';
 import type { LastMessage, StreamContent } from '../archive/write/streamContent';
@@ -55,7 +56,10 @@ export async function transferMerge(
       throw mergeRefusedError(sent.name, 'it or its backup holds message schedules, which would fire again');
   const configs = { merged: sent, backup: backup.config, live: live.config };
   const limits = new MergeLimits(configs, Date.now() * 1e6, task.configOption);
-  const { layout, omitted } = await selectMessages(task, backup, live, limits);
+  const { filter, batchStart } = await withWholeBatches(task.filter, backup.archive.index.sections, (range) =>
+    backup.archive.readMessages(passCount, range),
+  );
+  const { layout, omitted } = await selectMessages({ ...task, filter }, backup, live, limits);
   const { returning, history, shifts } = layout;
   const hasOutlivedBackup = Date.parse(task.created) * 1e6 <= backup.endTime;
   const isFresh = (shifts.newer > 0 || !hasOutlivedBackup) && history.lastOlderSeq === 0;
@@ -84,6 +88,7 @@ export async function transferMerge(
     omitted,
     ...(keys && { supersededKeys: keys.length, supersededNames: keys.slice(0, 10) }),
     redelivered: effects.reduce((sum, { repeated }) => sum + repeated, 0),
+    ...(batchStart !== undefined && { batchStart: String(batchStart) }),
     ...(hasGap && { gap: { first: String(backup.lastSeq + 1), last: String(history.firstNewerSeq - 1) } }),
     ...(isRenumbered && { renumbered: { messages: history.newerCount, by: shifts.newer } }),
     ...(isChanged && shifts.returning > 0 && { appendedAt: String(returning.first + shifts.returning) }),

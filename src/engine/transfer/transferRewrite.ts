@@ -6,6 +6,7 @@ import { createMessageFilter, keepsEntireRange } from '../archive/messages/messa
 import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
 import { createUnsavedConsumers, pinPosition, redefineConsumers } from '../archive/merge/redefineConsumers';
 import { OmittedEntryCounter } from '../archive/messages/omittedEntryCounter';
+import { withWholeBatches } from '../archive/messages/withWholeBatches';
 import { subjectCountOf, zeroTime, type LastMessage, type StreamContent } from '../archive/write/streamContent';
 import { readCompressionFormat } from '../disk/compressionFormat';
 import { requestKeys } from '../encryption/keyRequests';
@@ -33,14 +34,10 @@ export async function transferRewrite(
 ): Promise<RewriteTaskResult> {
   const original = await openOriginal(task, emit, signal, workerFile);
   const { summary } = original;
-  const {
-    filter = {},
-    format = summary.format,
-    rename,
-    consumers: configs = [],
-    continues,
-    isNewStream,
-  } = task.changes;
+  const { format = summary.format, rename, consumers: configs = [], continues, isNewStream } = task.changes;
+  const { filter, batchStart } = await withWholeBatches(task.changes.filter ?? {}, original.index.sections, (range) =>
+    original.readMessages(countPasses(format), range),
+  );
   const isKept = createMessageFilter(filter);
   const renamer = rename && new BucketRenamer(rename.from, rename.to);
   const counter = filter.until && task.bucketKind && new OmittedEntryCounter(task.bucketKind, filter);
@@ -102,6 +99,7 @@ export async function transferRewrite(
     state,
     dropped,
     ...(firstDroppedSeq !== undefined && { firstDroppedSeq }),
+    ...(batchStart !== undefined && { batchStart }),
     ...(counter && { omittedEntries: counter.summarize() }),
   };
 }

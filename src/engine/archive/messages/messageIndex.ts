@@ -5,6 +5,7 @@ import { archiveDamagedError } from '../bytes/archiveErrors';
 import { isUint64Greater, uint64FromHalves } from '../bytes/integers';
 import type { LiveRecords, MessageObserver } from '../bytes/messageObserver';
 import type { SequenceSet } from '../bytes/sequenceSet';
+import type { SequenceBounds } from './messageSource';
 import { SubjectBloomFilter } from './subjectBloomFilter';
 
 /** A run of consecutive records in an archive that is read as a unit. */
@@ -42,6 +43,10 @@ export interface MessageIndex {
   liveSequences: SequenceSet | undefined;
   /** Whether the set of live messages is known exactly. See {@link ArchiveSummary.exact}. */
   exact: boolean;
+}
+
+export function findSectionsInRange({ sections }: MessageIndex, { firstSeq, lastSeq }: SequenceBounds): Section[] {
+  return sections.filter((section) => section.lastSeq >= firstSeq && section.firstSeq <= lastSeq);
 }
 
 /**

@@ -64,7 +64,8 @@ function describePlannedStream({
     return `  ${action} ${label}${origin}: ${action === 'skip' ? 'nothing would return' : describeMerge(merge.report)}`;
   if (action === 'skip' || action === 'update') return `  ${action} ${label}: it already exists`;
   const contents = `${countOf(expected.messages, 'message')}, ${formatBytes(expected.bytes)}, ${countOf(expected.consumers, 'consumer')}, ${countOf(upload?.config.num_replicas || 1, 'replica')}`;
-  const filter = upload?.rewritten?.changes.filter;
+  const { changes, batchStart } = upload?.rewritten ?? {};
+  const filter = batchStart === undefined ? changes?.filter : { ...changes?.filter, until: { seq: batchStart - 1n } };
   const dropped =
     filtered === undefined || filter === undefined
       ? ''

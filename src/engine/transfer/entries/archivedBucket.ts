@@ -1,5 +1,5 @@
-import type { MessageIndex, Section } from '../../archive/messages/messageIndex';
-import type { MessageRecord } from '../../archive/messages/messageSource';
+import { findSectionsInRange, type MessageIndex, type Section } from '../../archive/messages/messageIndex';
+import type { MessageBatches, MessageRecord, SequenceBounds } from '../../archive/messages/messageSource';
 import { readMessages, readSections, type ArchiveBytes } from '../../archive/messages/readSections';
 import { hashTokens } from '../../archive/messages/subjectBloomFilter';
 import type { Bucket } from '../../model';
@@ -70,6 +70,11 @@ export class ArchivedBucket implements BucketSource {
       const id = this.subjects.idOfSubject(subjectOf(record));
       return this.table.findLatestSequence(id) === record.seq && acceptsId(id);
     });
+  }
+
+  /** Yields the messages of the sections that overlap a range. */
+  readRange(range: SequenceBounds): MessageBatches {
+    return readMessages(this.archive.index, this.archive.bytes, findSectionsInRange(this.archive.index, range));
   }
 
   private async *readMatches(

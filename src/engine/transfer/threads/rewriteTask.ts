@@ -68,6 +68,8 @@ export interface RewriteTaskResult {
   dropped: number;
   /** Lowest sequence that the filter dropped. Absent if it dropped nothing. */
   firstDroppedSeq?: bigint;
+  /** First sequence of the atomic batch that the filter's point falls into, and that it has dropped entirely. */
+  batchStart?: bigint;
   /** Present if a bucket was cut at a point in time. */
   omittedEntries?: OmittedEntries;
 }

@@ -49,3 +49,11 @@ export function describeMessageFilter({ until, subjects }: MessageFilter): strin
     ...(subjects === undefined ? [] : [`on ${subjects.join(', ')}`]),
   ].join(' ');
 }
+
+/** Says that a filter ends before an atomic batch, if it does. */
+export function describeSplitBatch(batchStart: bigint | string | undefined): string[] {
+  if (batchStart === undefined) return [];
+  return [
+    `The chosen point is inside an atomic batch, so the whole batch is left out, from sequence ${batchStart} on.`,
+  ];
+}

@@ -1,5 +1,6 @@
 import { lifetimeOf } from '../../../archive/bytes/messageTtl';
 import { createMessageFilter } from '../../../archive/messages/messageFilter';
+import { withWholeBatches } from '../../../archive/messages/withWholeBatches';
 import { MessageRecord } from '../../../archive/messages/messageSource';
 import type { MessageFilter, StreamConfig } from '../../../model';
 import type { MergeReport } from '../../../results/runResults';
@@ -34,7 +35,10 @@ export async function planBucketMerge(
   context: TaskContext,
 ): Promise<BucketResultsByKind['planBucketMerge']> {
   const { server } = target;
-  const isSelected = createRevisionFilter(backup, options.filter);
+  const { filter, batchStart } = await withWholeBatches(options.filter, backup.archive.index.sections, (range) =>
+    backup.readRange(range),
+  );
+  const isSelected = createRevisionFilter(backup, filter);
   const omitted = { filtered: 0, superseded: 0, expired: 0 };
   let behindMarkers = 0;
   const supersededNames: string[] = [];
@@ -92,6 +96,7 @@ export async function planBucketMerge(
     returned: entries.filter(({ action }) => action !== 'reject').length,
     kept: server.info.state.messages,
     omitted,
+    ...(batchStart !== undefined && { batchStart: String(batchStart) }),
     behindMarkers,
     supersededNames,
     // An object that is deleted under one of its IDs can be present under another.

@@ -1,5 +1,6 @@
 import type { ConsumerSnapshot, MessageFilter, StreamConfig } from '../../../../model';
 import { countOf, formatFirstNames } from '../../../../util/text/format';
+import { describeSplitBatch } from '../../rewrite/parseMessageFilter';
 import { findStoredBucket } from '../../rewrite/renameBucket';
 import type { RewrittenArchive } from '../../rewrite/rewriteArchive';
 import type { PlannedUpload } from '../restorePlan';
@@ -22,6 +23,7 @@ export function describeFilterEffects(upload: PlannedUpload): string[] {
   if (rewritten.dropped === 0) return ['The filter drops no message of the backup.', ...limit];
   return [
     ...(summary.messages === 0 ? [describeEmptyResult(upload, filter)] : []),
+    ...describeSplitBatch(rewritten.batchStart),
     ...describeSplitObjects(upload, filter),
     ...describeOriginEffects(config),
     `The sequences of dropped messages are not reused: new messages start at ${summary.lastSeq + 1n} or later.`,

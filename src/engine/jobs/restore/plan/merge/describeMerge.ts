@@ -1,3 +1,4 @@
+import { describeSplitBatch } from '../../rewrite/parseMessageFilter';
 import { isDeepStrictEqual } from 'node:util';
 import type { ConsumerEffect } from '../../../../archive/merge/mergedConsumer';
 import type { SourceStream } from '../../../../backupSet/read/source';
@@ -40,11 +41,12 @@ export function describeMergeOmissions(report: MergeReport): string[] {
 }
 
 function listOmissions(report: MergeReport): PlanWarning[] {
-  const { unit, omitted, gap } = report;
+  const { unit, omitted, gap, batchStart } = report;
   const describe = (count: number, reason: string) =>
     count === 0 ? [] : [`The merge leaves out ${countOf(count, unit)} ${reason}.`];
   return [
     ...describe(omitted.filtered, 'because of the filter, so a data loss stays open'),
+    ...describeSplitBatch(batchStart),
     ...describe(omitted.expired, "that the stream's limits or retention would have removed by now"),
     ...describeSuperseded(report),
     ...describe(
