@@ -300,6 +300,13 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
         isNatsCli: true,
       };
     }
+    case 'resetConsumer':
+      return {
+        goal: 'reset the consumer',
+        words: ['request'],
+        operands: [step.subject, `{"seq":${step.seq}}`],
+        isNatsCli: true,
+      };
     case 'deleteKey':
       return {
         goal: `delete the keys of ${step.bucket} that are deleted in its backup`,

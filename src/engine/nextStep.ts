@@ -31,6 +31,8 @@ type StepAction =
   | { kind: 'restoreEntries'; stream: string; source?: string; keys?: string[] }
   /** Deletes a key with the NATS CLI. Both names contain only the characters that it accepts. */
   | { kind: 'deleteKey'; bucket: string; key: string }
+  /** Moves the consumer of a follower back with a request of the NATS CLI, whose own command for that needs more permissions. */
+  | { kind: 'resetConsumer'; subject: string; seq: string }
   /** Resolves an interrupted operation. `location` is the folder with its record, if that is known. */
   | { kind: 'resolve'; stream: string; resolution: 'finish' | 'roll-back' | 'dismiss'; location?: string }
   /** Without `streams`, backs up all streams. */

@@ -58,7 +58,9 @@ export function actionOfStep({ existing = 'fail', renameTo }: RestoreStep): RowA
 export function toStepButtons(steps: readonly NextStep[], context?: string): StepButton[] {
   const buttons = new Map<string, StepButton>();
   // The confirmation of a plan offers the choice of `repeatWithoutBackup`.
-  const runnable = steps.filter((step) => step.kind !== 'deleteKey' && step.kind !== 'repeatWithoutBackup');
+  const runnable = steps.filter(
+    (step) => step.kind !== 'deleteKey' && step.kind !== 'resetConsumer' && step.kind !== 'repeatWithoutBackup',
+  );
   for (const button of runnable.map((step) => toButton(toCommand(step, context), context, step)))
     if (!buttons.has(button.title)) buttons.set(button.title, button);
   return [...buttons.values()];
@@ -92,7 +94,7 @@ function toButton(command: StepCommand, context: string | undefined, step?: Next
 }
 
 function toCommand(
-  step: Exclude<NextStep, { kind: 'deleteKey' | 'repeatWithoutBackup' }>,
+  step: Exclude<NextStep, { kind: 'deleteKey' | 'resetConsumer' | 'repeatWithoutBackup' }>,
   context: string | undefined,
 ): StepCommand {
   const select = (streams: readonly string[] | undefined) => streams?.map((stream) => ({ stream })) ?? [{}];

@@ -3,7 +3,7 @@ import type { JsonObject } from '../../model';
 import { parseReplyInSlices } from '../../util/json/jsonInSlices';
 import { parseReplyJson, stringifyJson } from '../../util/json/losslessJson';
 import { toNatsError } from '../connection/requestErrors';
-import type { ServerConnection } from '../connection/serverConnection';
+import type { ApiConnection } from '../connection/serverConnection';
 import { numberOf, objectOf, textOf } from './replies';
 
 /** The server's `err_code` values that callers handle specifically. */
@@ -84,7 +84,7 @@ export function isNameTaken(serverCode: number | undefined): boolean {
  * `streamExists`, `invalidOption` for an invalid token (nothing is sent), otherwise `serverError`
  */
 export async function apiRequest(
-  connection: ServerConnection,
+  connection: ApiConnection,
   tokens: readonly string[],
   operation: string,
   body?: JsonObject,
@@ -107,7 +107,7 @@ async function parseLongReply({ buffer, byteOffset, length }: Uint8Array, operat
  * @throws BackupError as {@link apiRequest}
  */
 export async function requestMessage(
-  connection: ServerConnection,
+  connection: ApiConnection,
   stream: string,
   operation: string,
   query: JsonObject,
@@ -151,7 +151,7 @@ export interface ApiRejection {
  * @throws BackupError as {@link apiRequest}, except for error replies
  */
 export async function requestExpectingRejection(
-  connection: ServerConnection,
+  connection: ApiConnection,
   tokens: readonly string[],
   operation: string,
   body: JsonObject,
@@ -163,7 +163,7 @@ export async function requestExpectingRejection(
 }
 
 async function sendRequest(
-  connection: ServerConnection,
+  connection: ApiConnection,
   tokens: readonly string[],
   operation: string,
   body: JsonObject | undefined,

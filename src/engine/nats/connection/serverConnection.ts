@@ -11,7 +11,7 @@ import { assertReadOnlyRequest } from './readOnly';
 import { toNatsError } from './requestErrors';
 import { isApiReply, ServerRequest } from './serverRequest';
 import type { ServerTransport } from './serverTransport';
-import { parseSubjectPrefixes, appendSubjectTokens, type Subject } from './subject';
+import { parseSubjectPrefixes, appendSubjectTokens, parseSubject, type Subject } from './subject';
 
 /**
  * Information that the connected server reports about itself. After a reconnect it may describe a different server.
@@ -209,8 +209,24 @@ export class ServerConnection {
    * context
    */
   apiSubject(...tokens: readonly string[]): Subject {
+    return this.buildApiSubject(this.prefixes.api, tokens);
+  }
+
+  /** Returns a view of this connection whose API requests go to another account or domain. */
+  withApiPrefix(prefix: string): ApiConnection {
+    const readLostReason = () => this.lostReason;
+    return {
+      apiSubject: (...tokens) => this.buildApiSubject(parseSubject(prefix), tokens),
+      request: (...request) => this.request(...request),
+      get lostReason() {
+        return readLostReason();
+      },
+    };
+  }
+
+  private buildApiSubject(prefix: Subject, tokens: readonly string[]): Subject {
     if (this.settings.readOnly === true) assertReadOnlyRequest(this.settings, tokens);
-    return appendSubjectTokens(this.prefixes.api, ...tokens);
+    return appendSubjectTokens(prefix, ...tokens);
   }
 
   /** Returns a unique subject for replies. */
@@ -487,3 +503,6 @@ function toReceivedMessage({ subject, data, reply, headers }: Msg): ReceivedMess
   const status = headers === undefined ? undefined : { code: headers.code, text: headers.description };
   return { subject, data, reply, status };
 }
+
+/** The part of a connection that sends JetStream API requests. */
+export type ApiConnection = Pick<ServerConnection, 'apiSubject' | 'request' | 'lostReason'>;

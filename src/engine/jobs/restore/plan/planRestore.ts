@@ -39,6 +39,7 @@ import { ArchiveLookup } from './effects/archiveLookup';
 import { planDependents } from './effects/dependents';
 import { describeConversion, describeUploadLoss, mayDropByTtl } from './effects/describeUploadLoss';
 import { describeFilterEffects } from './effects/filterWarnings';
+import { planOriginResets } from './effects/planOriginResets';
 import { warnOfRemoteFollowers } from './effects/warnOfRemoteFollowers';
 import { withOmittedEntries } from './effects/withOmittedEntries';
 import { isFilledByRun, streamNotEmptyError } from './emptyReplacement';
@@ -231,9 +232,12 @@ async function createPlan(
       const isEmpty = isEmptyOnly && !isFilled;
       return await planReplacement(api, annotated, live, listing.streams, request, { isEmpty, lookup });
     });
+    const withResets = await inParallel(planned, maxConcurrentApiRequests, (each) =>
+      planOriginResets(api, each, request),
+    );
     const probed = await planClosedSwaps(
       api,
-      await probeReplacements(api, planned, replaced, request),
+      await probeReplacements(api, withResets, replaced, request),
       listing,
       request,
     );

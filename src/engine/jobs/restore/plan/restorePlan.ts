@@ -231,6 +231,8 @@ export interface PlannedStream extends WarningFields {
   awaitedFollowers?: string[];
   /** Present if a follower may still be subscribed to a user's consumer of the stream. See `withFollowerWaits`. */
   followerWaitSeconds?: Record<'disconnect' | 'reconnect', number>;
+  /** Set if the upload reads its origins through named consumers, which can be ahead of it. */
+  namesConsumers?: true | undefined;
   /** Sourcing consumers of the backup that no stream will use again. They are deleted after the restore. */
   staleConsumers?: string[];
   /** Whether the stream's limits remove messages of the backup as soon as they are restored. */

@@ -64,6 +64,7 @@ import {
 import { awaitFollowerStep } from './awaitFollowerStep';
 import type { RestoreSuccessReply } from './compareRestoredStream';
 import { createCheckedRetry } from './createCheckedRetry';
+import { restoreWithOriginResets } from './resetOriginConsumers';
 import { RestoreFinisher } from './restoreFinisher';
 import { isSmallUpload } from './restoreScheduler';
 import { restoreWithFollowerStarts } from './resumeFollowers';
@@ -157,7 +158,7 @@ export class StreamRestorer {
     await awaitFollowerStep('disconnect', planned, this.request.followsDeletion ? undefined : permits.slot, this.ctx);
     await permits.slot?.acquire();
     return await restoreWithFollowerStarts(this.api, planned, (adjusted) =>
-      this.uploadAndFinish(adjusted, attempts, permits),
+      restoreWithOriginResets(this.api, adjusted, () => this.uploadAndFinish(adjusted, attempts, permits)),
     );
   }
 
