@@ -85,7 +85,7 @@ const restoreModes: readonly CommandMode[] = [
     description: "Replaces a lost stream with a copy of its mirror. The copy has the mirror's limits and consumers.",
     acceptsSource: false,
     flags: ['until', 'subject', 'keep-outputs', ...placement, ...replacement, 'parallel', ...everyRestoreMode],
-    examples: ['restore --from-mirror ORDERS_MIRROR --next-sequence auto'],
+    examples: ['restore --from-mirror ORDERS_MIRROR'],
   },
 ];
 
@@ -148,7 +148,7 @@ export const commandTable = {
     modes: restoreModes,
     examples: [
       'restore --context new --name prod --directory /mnt/backups',
-      'restore --stream LOGS --existing replace --next-sequence auto',
+      'restore --stream LOGS --existing replace',
       'restore 2026-03-01T02-30-00Z --replicas 1 --dry-run',
     ],
   },
@@ -174,7 +174,6 @@ export const commandTable = {
     flagHelp: {
       confirm: "Allow the merge or replace of this stream; '*' allows each that loses no message",
       existing: 'merge a lost stream that has new messages (default), or replace it',
-      'next-sequence': 'Give new messages sequences from n (default: auto)',
       parallel: parallelSwapHelp,
     },
     examples: [

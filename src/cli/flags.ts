@@ -107,7 +107,7 @@ export const flags = {
     ['fail', 'skip', 'update', 'merge', 'replace', 'replace-empty'],
     'fail (default), skip, update its configuration, merge the backup into it, replace it, or replace-empty if it has never held a message',
   ),
-  'next-sequence': text('n', 'Next sequence to assign; auto reuses none'),
+  'next-sequence': text('n', 'Next sequence: auto (default), backup or n'),
   'accept-damaged': list('name', 'Replace it even if its safety backup is damaged'),
   'assume-lost': list('name', 'Replace it without a backup if it is unresponsive'),
   'as-of': text('time', 'Read a versioned bucket as it was at this time'),

@@ -268,8 +268,6 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
         ...restoreFrom(undefined, [
           ...formatFlag('from-mirror', step.mirror),
           ...formatFlag('assume-lost', step.assumeLost),
-          '--next-sequence',
-          'auto',
         ]),
         saves: 'messages',
       };

@@ -41,7 +41,7 @@ function toRunFlags({
     tag: tags,
     until,
     subject: subjects,
-    'next-sequence': nextSequence || undefined,
+    'next-sequence': nextSequence === '' || nextSequence === 'auto' ? undefined : nextSequence,
   };
   const specified = Object.entries(flags).filter(([, value]) => value !== undefined);
   return { ...Object.fromEntries(specified), ...(outputs === 'active' && { 'keep-outputs': true }) };
@@ -52,8 +52,6 @@ export function formatRestoreFlags(step: RestoreStep, invocation: Invocation): s
   const kept = step.options ? toRunFlags(step.options) : inherited;
   // The step's choice is about the original stream, not about a copy.
   const existing = (kept['rename-to'] === undefined ? step.existing : undefined) ?? kept.existing;
-  // A suggested replace never reuses sequences.
-  const nextSequence = kept['next-sequence'] ?? (existing?.startsWith('replace') && !step.options ? 'auto' : undefined);
   const exclude = [...(step.streams === undefined ? (kept.exclude ?? []) : []), ...(step.exclude ?? [])];
   const options = {
     ...kept,
@@ -67,7 +65,7 @@ export function formatRestoreFlags(step: RestoreStep, invocation: Invocation): s
     ...formatFlag('exclude', exclude),
     ...formatFlag('existing', existing),
     ...formatFlag('assume-lost', step.assumeLost),
-    ...formatFlag('next-sequence', nextSequence),
+    ...formatFlag('next-sequence', kept['next-sequence']),
     ...repeatFlags(options, alternativeFlags),
   ];
 }

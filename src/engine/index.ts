@@ -309,7 +309,7 @@ export {
 export type { RollBackRequest, RollBackResult } from './jobs/restore/rollBackToPoint';
 export type { PointInTimePlan } from './jobs/restore/planPointInTime';
 export type { AnnotatedPlan } from './jobs/restore/planSelectedStreams';
-export { autoNextSequence, parseNextSequence, parseNextSequenceOption } from './jobs/restore/rewrite/nextSequence';
+export { parseNextSequence, parseNextSequenceOption } from './jobs/restore/rewrite/nextSequence';
 export { parseMessageFilter } from './jobs/restore/rewrite/parseMessageFilter';
 export { consumeTemporaryBackup } from './jobs/restore/temporaryBackup';
 export {

@@ -114,7 +114,7 @@ export interface RunOptions {
   /** The last sequence or time to restore, and the subjects to restore. */
   until?: string;
   subjects?: string[];
-  /** `auto` or a sequence. Empty if the streams keep the sequences of their backups. */
+  /** `auto`, `backup` or a sequence. An empty text means `auto`. */
   nextSequence: string;
   /** Default: inactive only in a copy next to its original. */
   outputs?: 'active' | 'inactive';

@@ -228,10 +228,10 @@ export interface RestoreStreamOptions extends Cancellable, BackingUpFirst, Writi
    */
   existing?: 'fail' | 'skip' | 'update' | 'replace' | 'replace-empty' | 'merge';
   /**
-   * The sequence of each stream's first new message. `auto` continues after both the backup and the replaced stream, so
-   * that connected clients miss no new message. A sequence as a string serves a lost stream, whose last sequence is
-   * unknown; a stream fails with `invalidOption` if it has already used that sequence. Mirrors are exempt. Default: the
-   * sequence after the backup. The result's `replaced.reusedSequences` then reports any sequences that are used again.
+   * The sequence of each stream's first new message. `auto` continues after the backup, the replaced stream and the followers
+   * in the account, so that they and connected clients miss no new message. A sequence as a string serves a lost stream with
+   * followers elsewhere; a stream fails with `invalidOption` if it has already used that sequence. `backup` continues after the
+   * backup, and the result's `replaced.reusedSequences` reports any sequences that are used again. Mirrors are exempt. Default: `auto`.
    */
   nextSequence?: string;
   /**

@@ -73,8 +73,8 @@ describe('a stream whose application is running', () => {
       await review.waitFor(/New messages continue/);
       await review.field('ORDERS', 'Next sequence').fill('5');
       await review.waitFor(/cannot continue at sequence 5/);
-      await review.field('ORDERS', 'Next sequence').fill('');
-      await review.waitFor('set "Next sequence" to auto');
+      await review.field('ORDERS', 'Next sequence').fill('backup');
+      await review.waitFor(/can succeed/);
       await review.field('ORDERS', 'Next sequence').fill('auto');
       await review.waitFor(/New messages continue/);
       await vscode.screenshot('in-use-review');

@@ -74,7 +74,7 @@ describe('commands that use two contexts', () => {
     const options = { from: 'old', to: 'new', streams: 'EVENTS', renameTo: 'LATER', config: { subjects: ['later'] } };
     await assert.rejects(
       async () => copy({ ...options, nextSequence: 'next' }),
-      /"nextSequence" must be auto or a sequence/,
+      /"nextSequence" must be auto, backup or a sequence/,
     );
     await copy({ ...options, nextSequence: '90001' });
     assert.equal((await withClient(to.url, (nc) => nc.jetstream().publish('later'))).seq, 90_001);

@@ -134,7 +134,7 @@ class AccountRunner {
     const { url, folder, isRepair } = this;
     const names = [...this.apps.keys()];
     const approval = ['--yes', ...names.flatMap((name) => ['--confirm', name])];
-    const command = isRepair ? ['repair'] : ['restore', '--existing', 'replace', '--next-sequence', 'auto'];
+    const command = isRepair ? ['repair'] : ['restore', '--existing', 'replace'];
     const code = await this.runWithFault(...command, ...approval);
     const { length } = (await findOperations(folder)).operations;
     assert.ok(code === null || length === 0, 'a run that was not killed left an operation unfinished');

@@ -37,11 +37,10 @@ export type TargetRequest = Omit<RestoreRequest, 'source' | 'streams'> & {
 const existingStreamHint =
   'Choose what happens to an existing stream with --existing, or use --rename-to. With --existing merge, it keeps its messages.';
 
-const emptyStreamHint =
-  'To replace the streams that have never held a message, use --existing replace-empty --next-sequence auto.';
+const emptyStreamHint = 'To replace the streams that have never held a message, use --existing replace-empty.';
 
 const expiryHint =
-  'To change max_age, pass --config a file that contains {"max_age": 0}, and add --stream and --existing replace --next-sequence auto.';
+  'To change max_age, pass --config a file that contains {"max_age": 0}, and add --stream and --existing replace.';
 
 /** Prints a restore plan, and runs it if the user approves. */
 export async function runRestorePlan(

@@ -435,7 +435,7 @@ export interface SeenMirror {
   origin: string;
   /**
    * State of the origin. `there`: it is available. `lost`: no server responds for it, but its name and subjects are
-   * still reserved. `reset`: it is available, but started again without the mirrored messages. `gone`: the account has
+   * still reserved. `reset`: it is available, but started again without mirrored messages. `gone`: the account has
    * no such stream. `elsewhere`: it is in another account or domain and cannot
    * be queried.
    */

@@ -264,7 +264,7 @@ export interface ReplacedStream {
    * Absent if the stream was not paused. A pause that has not ended is not counted; see `unfinished`.
    */
   pausedSeconds?: number;
-  /** The sequences that new messages get a second time. Absent if there are none, as with the option `nextSequence`. */
+  /** The sequences that new messages get a second time. Present only if the option `nextSequence` is `backup`. */
   reusedSequences?: { first: string; last: string };
   /**
    * Reasons why a message that arrived just before the deletion may be lost. Absent if the stream was first stopped

@@ -322,7 +322,7 @@ describe('A window that is reloaded while streams are closed', () => {
     await vscode.waitForNotification(notification);
 
     // The notification is already open while the tool replaces a stream.
-    const replace = ['--stream', 'S26', '--existing', 'replace', '--confirm', 'S26', '--next-sequence', 'auto'];
+    const replace = ['--stream', 'S26', '--existing', 'replace', '--confirm', 'S26'];
     await tool.run(0, 'restore', '--yes', '--server', url, '--name', 'shop', '--directory', location, ...replace);
     const kept = streams.slice(0, maxWaveStreams + 1);
     for (const stream of kept) await publish(url, stream, 'next');

@@ -29,7 +29,7 @@ describe("the tool on a developer's server", () => {
     const publish = (body: string) => withClient(url, (nc) => nc.jetstream().publish('ORDERS', body));
     const create = () => withClient(url, (_, jsm) => jsm.streams.add({ name: 'ORDERS' }));
     const restore = (existing: string, ...source: string[]) =>
-      run(0, 'restore', ...source, '--existing', existing, '--next-sequence', 'auto', '--confirm', 'ORDERS', '--yes');
+      run(0, 'restore', ...source, '--existing', existing, '--confirm', 'ORDERS', '--yes');
     const wipeAndRepair = async () => {
       await deleteStream(url, 'ORDERS');
       await create();

@@ -90,16 +90,10 @@ describe('a repair or restore on a terminal of 80 columns', () => {
     it('fits one screen if it replaces all of them', async () => {
       await runApplication('second', 5);
       const names = ['AUDIT', 'EVENTS', 'JOBS', 'KV_CONFIG', 'OBJ_FILES', 'ORDERS'];
-      const options = [
-        '--existing',
-        'replace',
-        '--next-sequence',
-        'auto',
-        ...names.flatMap((name) => ['--confirm', name]),
-      ];
+      const options = ['--existing', 'replace', ...names.flatMap((name) => ['--confirm', name])];
       const { rows, text } = await answer(0, ['restore', ...options], { '[y/N]': 'y' });
       assert.ok(rows.length < 24, text);
-      assert.match(text, /^Clients and mirrors that have stayed connected/m);
+      assert.match(text, /^Restart the clients that have stayed connected/m);
     });
 
     it('reports the repeats that arise while it waits for the answer', async () => {
@@ -160,9 +154,13 @@ describe('a repair or restore on a terminal of 80 columns', () => {
     it('states the reuse of sequences once before and once after a replace', async () => {
       await runApplication('second', 25);
       const streams = ['AUDIT', 'EVENTS'].flatMap((name) => ['--stream', name, '--confirm', name]);
-      const { rows, text } = await answer(0, ['restore', '--existing', 'replace', ...streams], { '[y/N]': 'y' });
+      const { rows, text } = await answer(
+        0,
+        ['restore', '--existing', 'replace', '--next-sequence', 'backup', ...streams],
+        { '[y/N]': 'y' },
+      );
       assert.ok(rows.length < 24, text);
-      assert.match(text, /^Sequences are used again[^]*--next-sequence[^]*\[y\/N\][^]*^Sequences are used again/m);
+      assert.match(text, /^Sequences are used again[^]*\[y\/N\][^]*^Sequences are used again/m);
       assert.equal(text.match(/silently/g)?.length, 2, text);
     });
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { DiscardPolicy, type KV, type StreamConfig } from 'nats';
+import { readFollower } from '../../support/application/followers';
 import { useApplicationTool } from '../../support/application/useApplicationTool';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { eventually } from '../../support/eventually';
@@ -8,10 +9,10 @@ import { eachServer } from '../../support/servers/eachServer';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
-import { withClient } from '../../support/streams/sampleStreams';
+import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
 const stream = 'KV_STATE';
-const replace = ['--existing', 'replace', '--next-sequence', 'auto'];
+const replace = ['--existing', 'replace'];
 
 function useStateBucket(url: () => string, replicas = 1) {
   const tool = useApplicationTool();
@@ -103,6 +104,35 @@ eachServer('the last sequence of a KV bucket', (server) => {
     await restoreBackup('--stream', stream, '--until', '2');
     assert.deepEqual(await readToEnd(), ['1 a=1', '4 b=1']);
   });
+
+  it('rejects a compare-and-set with a revision from before a replace', async () => {
+    await put('a=1');
+    await tool.backUp(url());
+    await put('a=2');
+    await tool.restore(url(), ...replace);
+    await put('a=3');
+    await assert.rejects(
+      withBucket((kv) => kv.update('a', 'outdated', 2)),
+      /wrong last sequence/,
+    );
+  });
+
+  for (const isMirrorLost of [false, true])
+    it(`stays without a message if ${isMirrorLost ? 'a restored' : 'an existing'} mirror has a newer value, which can replace the bucket`, async () => {
+      const mirror = { name: 'KV_COPY', mirror: { name: stream }, max_msgs_per_subject: 1 };
+      await put('a=1');
+      await tool.backUp(url());
+      await withClient(url(), (_, jsm) => jsm.streams.add(mirror));
+      await put('a=2');
+      await readFollower(url(), mirror.name, '2');
+      if (isMirrorLost) await tool.backUp(url(), '--stream', mirror.name);
+      await (isMirrorLost ? deleteAll() : deleteStream(url(), stream));
+      const { out } = await tool.run(0, ...tool.restoreArguments(url()));
+      assert.match(out, /KV_COPY has newer entries[^]*--from-mirror KV_COPY/);
+      assert.equal((await readState()).last_seq, 2);
+      await tool.restore(url(), '--from-mirror', mirror.name);
+      assert.deepEqual(await readToEnd(), ['2 a=2']);
+    });
 
   it('gets no further message if it has one', async () => {
     await put('a=1', 'b.x=1', 'c=1');

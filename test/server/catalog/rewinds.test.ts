@@ -252,10 +252,10 @@ for (const version of natsServerVersions) {
     useToolSite((started) => (site = started), version);
 
     const operations: Record<string, (sets: Record<'older' | 'newer', string>) => Promise<unknown>> = {
-      'a replace that reuses sequences': ({ older }) => restore(older, 'replace'),
-      'a replace that continues the sequences': ({ older }) => restore(older, 'replace', '--next-sequence', 'auto'),
+      'a replace that reuses sequences': ({ older }) => restore(older, 'replace', '--next-sequence', 'backup'),
+      'a replace that continues the sequences': ({ older }) => restore(older, 'replace'),
       'an unrecorded merge into the skipped sequences': async ({ older, newer }) => {
-        await restore(older, 'replace', '--next-sequence', 'auto');
+        await restore(older, 'replace');
         await site.backUp();
         site.copyFolder(newer, 'second');
         await restore(site.listSets('second')[0] ?? '', 'merge', '--directory', 'second');

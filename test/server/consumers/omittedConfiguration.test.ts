@@ -5,7 +5,6 @@ import type { SequenceInfo } from 'nats';
 import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { assessRestore, type RestoreRequest } from '../../../src/engine';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
-import { autoNextSequence } from '../../../src/engine/jobs/restore/rewrite/nextSequence';
 import { recreateConsumers } from '../../../src/engine/jobs/restore/upload/recreateConsumers';
 import { withApi } from '../../../src/engine/jobs/server/withApi';
 import { neverAborted } from '../../../src/engine/util/async/abort';
@@ -212,7 +211,7 @@ eachServer('consumers that are saved only in the manifest', (server, version) =>
     const { url } = server();
     const consumers = await createApplication(url, 'REPLACED', 1, {});
     const folders = { source: await backUpIntoManifest('REPLACED'), safetyFolder: folder('safety') };
-    const replace = await planReplace(url, 'REPLACED', folders, { nextSequence: autoNextSequence });
+    const replace = await planReplace(url, 'REPLACED', folders);
     await publishNumbered(url, 'REPLACED', 5);
     const { differences, actual } = await runReplace(replace);
     assert.deepEqual([differences, actual?.lastSeq], [[], '45']);

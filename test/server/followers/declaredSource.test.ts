@@ -10,7 +10,6 @@ import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
 const version = newestVersion;
 const replace = ['restore', '--stream', 'ORDERS', '--existing', 'replace', '--confirm', 'ORDERS', '--yes'];
-const continued = [...replace, '--next-sequence', 'auto'];
 const declaration = JSON.stringify({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
 
 describe(`an application that declares its sourcing stream on nats-server ${version}`, () => {
@@ -37,7 +36,7 @@ describe(`an application that declares its sourcing stream on nats-server ${vers
   it('can declare it directly after a replace that continues the sequences', async () => {
     await create();
     await publishAndCopy('bad');
-    const { out, log } = await tool.run(0, ...continued);
+    const { out, log } = await tool.run(0, ...replace);
     assert.doesNotMatch(out + log, /opt_start_seq/);
     assert.deepEqual([await declare('CREATE'), await declare('UPDATE')], [undefined, undefined]);
     await tool.restart();
@@ -55,15 +54,15 @@ describe(`an application that declares its sourcing stream on nats-server ${vers
       rmSync(folderIn(store), { recursive: true });
       cpSync(tool.folder('copy'), folderIn(store), { recursive: true });
     });
-    await tool.run(0, ...continued);
+    await tool.run(0, ...replace);
     await withClient(tool.url(), (nc) => nc.jetstream().publish('ORDERS', 'new'));
     assert.deepEqual(await publishAndCopy('last'), ['saved', 'lost', 'new', 'last']);
   });
 
   for (const [operation, command, config] of [
     ['a restore of both streams', ['restore', '--yes'], {}],
-    ['a replace that can reuse sequences', replace, {}],
-    ['the replace of a compressed origin', continued, { compression: StoreCompression.S2 }],
+    ['a replace that can reuse sequences', [...replace, '--next-sequence', 'backup'], {}],
+    ['the replace of a compressed origin', replace, { compression: StoreCompression.S2 }],
   ] as const)
     it(`gets advice that works after ${operation}`, async () => {
       await create(config);

@@ -129,6 +129,12 @@ describe(`a sourcing stream that the user may not update on nats-server ${newest
   const config = `authorization { users: [{ user: app, password: secret, permissions: ${permissions} }] }\nno_auth_user: app`;
   const site = useFollowedStream(newestVersion, 1, config);
 
+  it('is given the start to set in the plan of a restore', async () => {
+    await site.create(RetentionPolicy.Limits);
+    const { out } = await site.run(0, ...(await site.prepare('restore')), '--dry-run');
+    assert.match(out, /ORDERS_ARCHIVE will copy all of ORDERS again.*set opt_start_seq 31 on source ORDERS/s);
+  });
+
   it('keeps its origin from being recreated with a new identity', async () => {
     await site.create(RetentionPolicy.Limits);
     site.editFile('stream_ORDERS_consumer_worker.json', { mem_storage: true });

@@ -7,7 +7,7 @@ import { hasArchiveV2, newestV1Version, newestVersion } from '../../support/serv
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { matrixUnless } from '../../support/tiers';
 
-const replaceCommand = ['restore', '--stream', 'ORDERS', '--existing', 'replace', '--next-sequence', 'auto'];
+const replaceCommand = ['restore', '--stream', 'ORDERS', '--existing', 'replace'];
 
 function useSourceWithConsumer(version: string, replicas: number) {
   const site = useSwapSite(version, replicas);
@@ -133,11 +133,10 @@ describe("the plan for a source with a user's consumer on nats-server 2.14.9", (
     assert.doesNotMatch(out, /cannot copy/);
   });
 
-  it('gives the next sequence with which the source skips nothing', async () => {
+  it('continues the sequences of a missing origin, so that the source skips nothing', async () => {
     await site.copyPastBackup();
     await deleteStream(site.url(), 'ORDERS');
-    assert.match(await site.restore('--dry-run'), /will never receive.*set --next-sequence to 3/);
-    await site.restore('--next-sequence', '3');
+    assert.doesNotMatch(await site.restore(), /will never receive/);
     await site.assertContinued();
   });
 });

@@ -42,15 +42,6 @@ export function useFollowedStream(version: string, replicas: number, serverConfi
     const file = join(site.files(), name);
     writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), ...fields }));
   };
-  /** A plain restore changes no other stream, so its plan asks the user to set the start of a source. */
-  const followStartAdvice = async (command: string[]) => {
-    const { out } = await site.tool.run(0, ...command, '--dry-run', ...site.target());
-    const [, start] = /set opt_start_seq (\d+) on source ORDERS of ORDERS_ARCHIVE before/.exec(out) ?? [];
-    if (start === undefined) return;
-    const sources = [{ name: 'ORDERS', opt_start_seq: Number(start) }];
-    await withClient(site.url(), (_, jsm) => jsm.streams.update('ORDERS_ARCHIVE', { sources }));
-    editFile('stream_ORDERS_ARCHIVE.json', { sources });
-  };
 
   return {
     ...site,
@@ -81,13 +72,12 @@ export function useFollowedStream(version: string, replicas: number, serverConfi
       switch (operation) {
         case 'restore':
           await withClient(site.url(), (_, jsm) => jsm.streams.delete('ORDERS'));
-          await followStartAdvice(['restore', ...selection]);
           return ['restore', ...selection];
         case 'replace':
           await publish('bad', numbered('bad', 5));
           await assertFollowers();
           waiting = [...backlog];
-          return ['restore', ...selection, '--existing', 'replace', '--next-sequence', 'auto'];
+          return ['restore', ...selection, '--existing', 'replace'];
         case 'merge':
           await withClient(site.url(), (_, jsm) => jsm.streams.purge('ORDERS', { filter: 'ORDERS.lost' }));
           await publish('newer', numbered('newer', 5));

@@ -109,7 +109,7 @@ export const sweptJobs = {
   backup: defineBackup(),
   increment: defineBackup('--incremental'),
   restore: { command: ['restore'], arrange: ({ url }) => withClient(url, deleteStreams) },
-  replace: { command: ['restore', '--existing', 'replace', '--next-sequence', 'auto'], arrange: addMessages },
+  replace: { command: ['restore', '--existing', 'replace'], arrange: addMessages },
   repair: {
     command: ['repair'],
     // The applications have recreated the limits stream and the bucket, but not the queues.
@@ -144,7 +144,7 @@ export const sweptJobs = {
     continueWork: ({ url }) => withClient(url, (nc, jsm) => finishJobs(nc, jsm, 10)),
   },
   waves: {
-    command: ['restore', '--existing', 'replace', '--next-sequence', 'auto'],
+    command: ['restore', '--existing', 'replace'],
     afterKill: ['restore', '--resolve', 'finish'],
     arrange: async (site) => {
       await withClient(site.url, async (nc, jsm) => {

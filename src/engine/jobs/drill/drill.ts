@@ -214,6 +214,7 @@ function buildRequest(
     existing: 'fail',
     overrides: drillOverrides,
     inactive: true,
+    nextSequence: 'backup',
     confirmedDeletions: [],
   };
 }

@@ -1,9 +1,11 @@
 import { lifetimeOf } from '../../archive/bytes/messageTtl';
+import { originStreamNamesOf } from '../../config/names/origins';
 import { BackupError, toBackupError } from '../../errors';
-import type { Bucket } from '../../model';
+import type { Bucket, StreamConfig } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { hasNoResponders } from '../../nats/messages/publishToStream';
 import type { RawMessage } from '../../nats/messages/storedMessages';
+import type { Advice } from '../../nextStep';
 import type { Emit } from '../../progress';
 import { canEvict, findExceededLimit, measureWrite } from '../../transfer/entries/restore/bucketCapacity';
 import { buildEntryHeaders, ttlHeader, WritableBucket } from '../../transfer/entries/restore/writableBucket';
@@ -12,6 +14,7 @@ import { ServerBucket } from '../../transfer/entries/serverBucket';
 import { neverAborted } from '../../util/async/abort';
 import { retry } from '../../util/async/retry';
 import { bucketOf } from '../../util/bucketNames';
+import { readResumePosition } from '../server/readResumePosition';
 import { withApi, type ServerTarget } from '../server/withApi';
 
 /** Time in milliseconds that the other servers of a cluster get to learn the subjects of a stream that was just opened. */
@@ -21,39 +24,78 @@ const routingTimeoutMs = 5000;
  * Writes the newest entry of a KV bucket once more if its last sequence has no message. Some clients, such as kine, read
  * up to that sequence before they start. Call this once the restored bucket has been compared and accepts writes.
  *
+ * @param followerAhead A follower with newer entries that is restored later.
  * @returns A warning if such a client would still wait. Never throws, because the bucket has been restored.
  */
 export async function endBucketWithMessage(
   server: JetStreamApi | ServerTarget,
   stream: string,
   emit: Emit,
-): Promise<string[]> {
+  followerAhead?: StreamConfig,
+): Promise<Advice[]> {
   const bucket = bucketOf(stream);
   if (bucket?.kind !== 'kv') return [];
-  const write = (api: JetStreamApi) => repeatNewestEntry(api, bucket, emit);
-  try {
-    await (server instanceof JetStreamApi ? write(server) : withApi(server, neverAborted, write));
-    return [];
-  } catch (error) {
-    const text =
-      `Write any key to bucket ${bucket.name} if a client waits for its last sequence, which may have no message. ` +
-      toBackupError(error).message;
-    emit({ kind: 'message', level: 'warning', text, affectsResult: true });
-    return [text];
-  }
+  const write = (api: JetStreamApi) => repeatNewestEntry(api, bucket, emit, followerAhead);
+  const written = server instanceof JetStreamApi ? write(server) : withApi(server, neverAborted, write);
+  const advice = await written.catch((error: unknown) => ({
+    text: `${describeWaitingClient(bucket)} ${toBackupError(error).message}`,
+  }));
+  if (advice === undefined) return [];
+  emit({ kind: 'message', level: 'warning', text: advice.text, affectsResult: true });
+  return [advice];
 }
 
-async function repeatNewestEntry(api: JetStreamApi, bucket: Bucket, emit: Emit): Promise<void> {
+function describeWaitingClient({ name }: Bucket): string {
+  return `Write any key to bucket ${name} if a client waits for its last sequence, which may have no message.`;
+}
+
+/** Returns advice if the entry was not written, because a follower would copy it over a newer value, which may be the only copy. */
+async function repeatNewestEntry(
+  api: JetStreamApi,
+  bucket: Bucket,
+  emit: Emit,
+  followerAhead: StreamConfig | undefined,
+): Promise<Advice | undefined> {
   const server = await ServerBucket.open(api, bucket, false);
   const { config, state } = server.info;
-  if (state.numDeleted === 0 || config.mirror !== undefined || config.sealed === true) return;
+  if (state.numDeleted === 0 || config.mirror !== undefined || config.sealed === true) return undefined;
   // A copy under another name can have the subjects of its original, and then has no entry of its own.
   const newest = await server.readNewest();
-  if (newest === undefined || newest.seq >= state.lastSeq) return;
+  if (newest === undefined || newest.seq >= state.lastSeq) return undefined;
+  const follower = followerAhead ?? (await findFollowerAhead(api, config, newest.seq));
+  if (follower !== undefined) return adviseOnFollower(bucket, config.name, follower);
   const revision = await publishAgain(await WritableBucket.open(server, false), newest);
-  if (revision === undefined) return;
+  if (revision === undefined) return undefined;
   const text = `Wrote revision ${newest.seq} of bucket ${bucket.name} again as ${revision}, so that its last sequence has a message.`;
   emit({ kind: 'message', level: 'info', text });
+  return undefined;
+}
+
+/** Returns a follower that may have read past a sequence of its origin, preferably a mirror. */
+async function findFollowerAhead(
+  api: JetStreamApi,
+  origin: StreamConfig,
+  seq: bigint,
+): Promise<StreamConfig | undefined> {
+  const { streams } = await api.listStreams();
+  const followers = streams.filter(({ config }) => originStreamNamesOf(config).includes(origin.name));
+  const mirror = followers.find(({ config, state }) => config.mirror !== undefined && state.lastSeq > seq);
+  if (mirror !== undefined) return mirror.config;
+  for (const follower of followers)
+    for (const source of follower.config.sources?.filter(({ name }) => name === origin.name) ?? []) {
+      const position = await readResumePosition(api, follower, source, { config: origin });
+      if (position === undefined || position > seq) return follower.config;
+    }
+  return undefined;
+}
+
+function adviseOnFollower(bucket: Bucket, stream: string, { name, mirror }: StreamConfig): Advice {
+  const finding = `${name} ${mirror ? 'has' : 'may have'} newer entries than bucket ${bucket.name}.`;
+  if (mirror?.['name'] !== stream) return { text: `${finding} ${describeWaitingClient(bucket)}`, steps: [] };
+  return {
+    text: `${finding} To keep them, replace the bucket with that mirror before clients write to it. ${describeWaitingClient(bucket)}`,
+    steps: [{ kind: 'promoteMirror', stream, mirror: name }],
+  };
 }
 
 /** Returns the new revision, or undefined if a client has written the key first. */

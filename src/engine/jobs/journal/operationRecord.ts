@@ -85,7 +85,7 @@ export interface Replacement {
   /** The last sequence or time to restore, and the subjects to restore. See `parseMessageFilter`. */
   until?: string;
   subjects?: string[];
-  /** The lowest sequence for the next message. Undefined if the stream keeps the backup's sequences. */
+  /** The lowest sequence for the next message. `backup` if the stream keeps the sequences of its backup. Default: `auto`. */
   nextSequence?: string;
   /** The sequence after the archive's last one, if the original stream has not reached it. A rollback continues there. */
   rollbackSequence?: string;
@@ -160,7 +160,7 @@ function isOperationRecord(json: JsonObject): boolean {
     hasStringFields(replacement, 'source', 'stream') &&
     isObject(replacement['overrides']) &&
     typeof (replacement['until'] ?? '') === 'string' &&
-    isSequenceText(replacement['nextSequence'] ?? '1') &&
+    (replacement['nextSequence'] === 'backup' || isSequenceText(replacement['nextSequence'] ?? '1')) &&
     isSequenceText(replacement['rollbackSequence'] ?? '1') &&
     [replacement['consumers'] ?? []].every((list) => Array.isArray(list) && list.every(isObject)) &&
     isStringArray(replacement['subjects'] ?? []);

@@ -19,7 +19,6 @@ import {
 } from '../restore/plan/restorePlan';
 import type { ReplaceRequest } from '../restore/replace/replaceStream';
 import { restore } from '../restore/restore';
-import { autoNextSequence } from '../restore/rewrite/nextSequence';
 import type { OperationContext } from '../run/operationContext';
 import { describeLeftOut, offerReplacement } from './assessRepair';
 import { compareWithBackups, type RepairComparison, type ComparisonRequest } from './compareWithBackups';
@@ -294,7 +293,7 @@ function withReasons(restorePlan: RestorePlan, { plan }: Comparison): RestorePla
   return { ...restorePlan, streams };
 }
 
-/** The server and the options of a repair. `nextSequence` is `auto` by default. */
+/** The server and the options of a repair. */
 type RepairTarget = Pick<ReplaceRequest, 'settings' | 'overrides' | 'nextSequence' | 'parallel' | 'safetyFolder'>;
 
 const existingModes = { restore: 'fail', replaceEmpty: 'replace-empty', merge: 'merge', replace: 'replace' } as const;
@@ -306,7 +305,7 @@ const existingModes = { restore: 'fail', replaceEmpty: 'replace-empty', merge: '
  */
 async function planRepairRestore(
   repairs: readonly StreamRepair[],
-  { settings, overrides, nextSequence = autoNextSequence, parallel, safetyFolder }: RepairTarget,
+  { settings, overrides, nextSequence, parallel, safetyFolder }: RepairTarget,
   ctx: OperationContext,
 ): Promise<RestorePlan> {
   const sources = repairs.flatMap(({ name, action, backup }) =>

@@ -78,6 +78,7 @@ export async function planRecreation(
     consumers: addUnchanged(recreation.consumers, consumers),
     streams: [live.name],
     overrides: { config: { ...cleared, ...config } },
+    nextSequence: 'backup' as const,
     confirmedDeletions: [],
     parallel: 1,
   };

@@ -30,7 +30,7 @@ export async function mergeKeptBackups(
     streams: [name],
     existing: 'merge' as const,
     confirmedDeletions: [],
-    nextSequence: nextSequence && { ...nextSequence, isExact: false },
+    nextSequence: typeof nextSequence === 'object' ? { ...nextSequence, isExact: false } : nextSequence,
     repairs: new Map([[name, { ...repairs?.get(name), keptBackups: [] }]]),
   };
   const pending = base ? [...keptBackups.toReversed(), base.path] : [...keptBackups];

@@ -11,7 +11,6 @@ import { assertCanRollBack } from './assertCanRollBack';
 import { planRestore } from './plan/planRestore';
 import { discardRestorePlan, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { DeclinedReplacementError, type ReplaceRequest } from './replace/replaceStream';
-import { autoNextSequence } from './rewrite/nextSequence';
 
 /** A request to drop the messages of a live stream after a sequence or time. */
 export interface PointInTimeRequest extends SafetyBackupRequest {
@@ -87,7 +86,6 @@ export async function planCut(
     overrides: {},
     confirmedDeletions: [stream],
     filter,
-    nextSequence: autoNextSequence,
     hasCurrentSource: true,
   };
   const { safetyFolder, ...options } = request;

@@ -14,6 +14,7 @@ import { retryWhileUnavailable, withApi } from '../server/withApi';
 import type { LocalArchives } from '../source/fetchArchives';
 import type { OpenedBackup } from '../source/openBackup';
 import { addPlannedAdvice } from './addPlannedAdvice';
+import { continueAfterRestoredFollowers } from './continueAfterRestoredFollowers';
 import { mergeKeptBackups } from './mergeKeptBackups';
 import { closeRepeatedReplaces } from './plan/effects/earlierOperations';
 import { listRepairStages } from './plan/repairOrder';
@@ -64,7 +65,7 @@ export async function restore(
       await assertCanBackUpFirst(request.settings, plan.configuration, ctx);
     // Hold the read locks throughout, because a backup may be the only copy of a stream that this run deletes.
     const run = async () => {
-      const current = await withCurrentCopies({ ...plan, server }, ctx);
+      const current = await continueAfterRestoredFollowers(await withCurrentCopies({ ...plan, server }, ctx), ctx);
       return await withRecordedRun({ ...request, repairStarted, disk }, current, (recorded) =>
         executePlan(recorded, current, ctx),
       );

@@ -1,5 +1,4 @@
 /** The routine warnings of a plan as data, so that a front end can state each once for all streams. */
-import { isCommandLine } from '../../util/userTerms';
 
 /**
  * The sentence that stands for all notes of a kind, in the order of display. Together with a plan's actions and figures, it
@@ -13,12 +12,9 @@ export const noteSummaries = {
   overwritten: 'Older or damaged bucket entries are saved and then overwritten.',
   superseded: 'Newer values and deletions in buckets are kept.',
   newerRemoved: 'Messages that are newer than the backup will be deleted from the server.',
-  get reused() {
-    return `Sequences are used again, so connected clients can silently miss messages, and an outdated compare-and-set can succeed. To prevent that, set ${nextSequenceName()} to auto.`;
-  },
-  get unknownEnd() {
-    return `Clients and mirrors that have stayed connected since before the loss miss new messages, unless ${nextSequenceName()} is above every sequence that they saw.`;
-  },
+  reused:
+    'Sequences are used again, so connected clients can silently miss messages, and an outdated compare-and-set can succeed.',
+  unknownEnd: 'Restart the clients that have stayed connected since before the loss, or they can miss new messages.',
   deletedReturn: 'Messages that were deleted or processed since the backup return too.',
   renumbered: 'Kept messages get new sequences, so consumers and mirrors can get them again.',
   newRevisions: 'Entries merged in place return without history, even those removed on purpose.',
@@ -31,8 +27,6 @@ export const noteSummaries = {
   pause: 'During the restore, publishers get errors, and plain NATS messages are dropped.',
   copyStore: "First copy the server's data directory, which may still hold newer messages.",
 } as const;
-
-export const nextSequenceName = (): string => (isCommandLine() ? '--next-sequence' : 'the next sequence');
 
 export type NoteKind = keyof typeof noteSummaries;
 

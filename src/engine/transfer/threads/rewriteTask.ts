@@ -29,6 +29,8 @@ export interface ArchiveChanges {
   isNewStream?: true;
   /** Whether a restore uploads the original if there is no room for the copy. Default: false. */
   isOptional?: boolean;
+  /** Whether `lastSeq` is the only reason for the copy. Default: false. */
+  isOnlyContinued?: boolean;
 }
 
 /** A task that verifies an archive, and writes and verifies a changed copy. */

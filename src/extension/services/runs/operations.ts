@@ -1,7 +1,6 @@
 import { dirname } from 'node:path';
 import { EventEmitter, type Disposable, type Event } from 'vscode';
 import {
-  autoNextSequence,
   compareNames,
   describeOperation,
   dismissOperation,
@@ -140,7 +139,7 @@ export class Operations implements Disposable {
     const planned = operations.filter((operation) => locationOf(operation) === safetyFolder);
     const title = t('Checking {0} in {1}', formatStreamNameOrCount(planned.map(({ stream }) => stream)), context);
     return await this.transfers.run(context, { title }, (target, ctx) =>
-      planResolutions({ ...target, safetyFolder, resolution, nextSequence: autoNextSequence }, planned, ctx),
+      planResolutions({ ...target, safetyFolder, resolution }, planned, ctx),
     );
   }
 

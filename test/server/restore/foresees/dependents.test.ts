@@ -19,7 +19,7 @@ import { eachServer } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../../../support/streams/sampleStreams';
 
-eachServer('the restore of a stream that is mirrored or sourced', (server, version) => {
+eachServer('the restore of a followed stream with the sequences of its backup', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
   /**
@@ -49,8 +49,10 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
     );
   const backUp = async (...streams: string[]) =>
     (await runBackup(backupRequest(settings(), folder('backups'), { streams }))).result.directory ?? '';
+  const keptSequences = { nextSequence: 'backup' as const };
   const readPlanWarnings = async (source: string, stream: string) => {
-    const { streams } = (await finishRun((ctx) => planRestore(restoreRequest(settings(), source), ctx))).result;
+    const request = restoreRequest(settings(), source, keptSequences);
+    const { streams } = (await finishRun((ctx) => planRestore(request, ctx))).result;
     return streams.find(({ name }) => name === stream)?.warnings.map(textOfWarning) ?? [];
   };
 
@@ -86,38 +88,36 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
     const warnings = await readPlanWarnings(set, 'ORDERS');
     const missedMessagesPattern = (last: number) =>
       `has read ORDERS up to sequence ${last}, .* ends at 5\\. .* will never receive .* 6 to ${last}\\b`;
-    const recopyWarning = 'will copy all of ORDERS again';
     const partsWarnings = hasArchiveV2(version)
-      ? [recopyWarning]
+      ? []
       : isBefore210
         ? [missedMessagesPattern(7)]
         : [missedMessagesPattern(7), missedMessagesPattern(8)];
     const expected = [
-      `ALL ${hasArchiveV2(version) ? recopyWarning : missedMessagesPattern(8)}`,
+      ...(hasArchiveV2(version) ? [] : [`ALL ${missedMessagesPattern(8)}`]),
       `MIRROR ${missedMessagesPattern(8)}`,
       `ODD_MIRROR ${missedMessagesPattern(7)}`,
       ...partsWarnings.map((text) => `PARTS ${text}`),
     ];
     assert.equal(warnings.length, expected.length, warnings.join('\n'));
     for (const [index, text] of expected.entries()) assert.match(warnings[index] ?? '', new RegExp(`^${text}`));
-    assert.match(warnings[1] ?? '', /delete it, and recreate it after the restore/);
+    assert.match(warnings[hasArchiveV2(version) ? 0 : 1] ?? '', /delete it, and recreate it after the restore/);
     if (isBefore210)
       return assert.match(
         warnings[0] ?? '',
         /before ALL resumes reading.* After the restore, do not publish to ORDERS/,
       );
 
-    const advice = hasArchiveV2(version)
-      ? /set opt_start_seq 6 on source ORDERS of ALL/
-      : /update source ORDERS of ALL: set opt_start_seq 6/;
-    assert.match(warnings[0] ?? '', advice);
-    assert.equal(warnings[0]?.includes('a different filter_subject'), !hasArchiveV2(version));
-    const filter = hasArchiveV2(version) ? {} : { filter_subject: 'orders.*' };
-    await withServerClient(async (_, jsm) => {
-      const { config } = await jsm.streams.info('ALL');
-      await jsm.streams.update('ALL', { ...config, sources: [{ name: 'ORDERS', opt_start_seq: 6, ...filter }] });
-    });
-    const { plan } = await runRestore(restoreRequest(settings(), set));
+    // From 2.15 on, the restore sets the start itself.
+    if (!hasArchiveV2(version)) {
+      assert.match(
+        warnings[0] ?? '',
+        /update source ORDERS of ALL: set opt_start_seq 6 and a different filter_subject/,
+      );
+      const sources = [{ name: 'ORDERS', opt_start_seq: 6, filter_subject: 'orders.*' }];
+      await withServerClient((_, jsm) => jsm.streams.update('ALL', { sources }));
+    }
+    const { plan } = await runRestore(restoreRequest(settings(), set, keptSequences));
     assert.doesNotMatch(plan.streams[0]?.warnings.map(textOfWarning).join('\n') ?? '', /^ALL/m);
     await publish(16, 20);
     await Promise.all([waitForOrder('ALL', 20), waitForOrder('MIRROR', 20)]);
@@ -131,7 +131,7 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
     await addStream({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
     await publish(6, 8);
     await waitForOrder('ALL', 8);
-    const { planned, run } = await planReplace();
+    const { planned, run } = await planReplace(keptSequences);
     const advice = planned.warnings.map(textOfWarning).find((text) => text.startsWith('ALL ')) ?? '';
     // From 2.15 on, the replace sets the start itself.
     assert.match(advice, hasArchiveV2(version) ? /^$/ : /set opt_start_seq 6/);
@@ -153,22 +153,7 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
     await Promise.all([waitForOrder('MIRROR', 5), waitForOrder('ALL', 5)]);
     const set = await backUp('ORDERS');
     await deleteStream(server().url, 'ORDERS');
-    const warnings = await readPlanWarnings(set, 'ORDERS');
-    if (!hasArchiveV2(version)) return assert.deepEqual(warnings, []);
-    assert.equal(warnings.length, 1, warnings.join('\n'));
-    assert.match(
-      warnings[0] ?? '',
-      /^ALL will copy all of ORDERS again.* opt_start_seq 6 on source ORDERS of ALL before the restore/,
-    );
-    await withServerClient(async (_, jsm) => {
-      const { config } = await jsm.streams.info('ALL');
-      await jsm.streams.update('ALL', { ...config, sources: [{ name: 'ORDERS', opt_start_seq: 8 }] });
-    });
-    const [lateStartWarning = ''] = await readPlanWarnings(set, 'ORDERS');
-    assert.match(
-      lateStartWarning,
-      /^ALL .* ALL will never receive new messages .* sequences 6 to 7\b.* opt_start_seq 6 on source ORDERS of ALL before the restore/,
-    );
+    assert.deepEqual(await readPlanWarnings(set, 'ORDERS'), []);
   });
 
   for (const order of [['ORDERS', 'MIRROR'] as const, ['MIRROR', 'ORDERS'] as const]) {
@@ -181,7 +166,11 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
       await deleteStream(server().url, order[1]);
       const plannedEarlier: PlannedStream[] = [];
       for (const name of order) {
-        const request = restoreRequest(settings(), sets[name], { existing: 'replace', plannedEarlier });
+        const request = restoreRequest(settings(), sets[name], {
+          ...keptSequences,
+          existing: 'replace',
+          plannedEarlier,
+        });
         plannedEarlier.push(...(await finishRun((ctx) => planRestore(request, ctx))).result.streams);
       }
       assert.equal(plannedEarlier[0]?.action, 'replace');
@@ -201,7 +190,7 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
     await Promise.all([waitForOrder('MIRROR', 8), waitForOrder('ALL', 8)]);
     const newer = await backUp('MIRROR', 'ALL');
     for (const name of ['ORDERS', 'MIRROR', 'ALL']) await deleteStream(server().url, name);
-    const first = (await finishRun((ctx) => planRestore(restoreRequest(settings(), older), ctx))).result;
+    const first = (await finishRun((ctx) => planRestore(restoreRequest(settings(), older, keptSequences), ctx))).result;
     const request = restoreRequest(settings(), newer, { plannedEarlier: first.streams });
     const { streams } = (await finishRun((ctx) => planRestore(request, ctx))).result;
     const warningsByStream = Object.fromEntries(

@@ -53,9 +53,9 @@ for (const [version, replicas] of [
       });
 
     it(
-      'misses nothing in a replace with --next-sequence auto',
+      'misses nothing in a replace',
       afterBackup(async (app) => {
-        const { result, details } = await tool.restore(site.url, '--existing', 'replace', '--next-sequence', 'auto');
+        const { result, details } = await tool.restore(site.url, '--existing', 'replace');
         const [restart, ...repeated] = details.filter((line) => line.includes('restart the clients'));
         assert.match(restart ?? '', /or watch .*in use: worker on ORDERS/);
         assert.deepEqual(repeated, []);
@@ -105,9 +105,17 @@ for (const [version, replicas] of [
 
     if (version !== newestV1Version) return;
     it(
-      `misses messages in a replace without --next-sequence, as the result warns${matrixUnless(replicas === 1)}`,
+      `misses messages in a replace that keeps the sequences of its backup, as the result warns${matrixUnless(replicas === 1)}`,
       afterBackup(async (app) => {
-        const { result, details } = await tool.restore(site.url, '--existing', 'replace', '--stream', 'ORDERS');
+        const { result, details } = await tool.restore(
+          site.url,
+          '--existing',
+          'replace',
+          '--stream',
+          'ORDERS',
+          '--next-sequence',
+          'backup',
+        );
         const { first, last } = result.streams[0]?.replaced?.reusedSequences ?? {};
         assert.ok(details.some((line) => line.includes(`uses sequences ${first} to ${last} again`)));
         const count = Number(last) - Number(first) + 1;

@@ -42,7 +42,7 @@ describe('a replace or merge of a stream in use that is killed', () => {
       return new Promise(() => undefined);
     };
     const relay = await startRelay({ target: new URL(url).host, hold });
-    const args = ['--stream', 'ORDERS', '--existing', existing, '--next-sequence', 'auto'];
+    const args = ['--stream', 'ORDERS', '--existing', existing];
     const run = tool.start(...tool.restoreArguments(relay.url, ...args));
     try {
       const { out, log } = await run.ended;

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { autoNextSequence } from '../../../../src/engine/jobs/restore/rewrite/nextSequence';
 import { useCleanUp } from '../../../support/disk/cleanUp';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backUpForReplace, backUpStream, readBackupPayloads, readPayloads } from '../../../support/engine/replaceRun';
@@ -36,7 +35,7 @@ for (const version of [...natsServerVersions, ...intermediateServerVersions]) {
       backedUp = await readPayloads(server.url, 'S');
       const plan = await backUpForReplace(server.url, 'S', folder());
       await publish(5);
-      const { run } = await plan({ nextSequence: autoNextSequence });
+      const { run } = await plan();
       await publish(5);
       const { compared, error } = await run();
       assert.equal(compared, 'equal', error?.message);

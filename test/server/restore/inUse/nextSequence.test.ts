@@ -29,9 +29,9 @@ eachServerTiered('the next sequence of a restored stream', (server) => {
     await publish(100);
   });
 
-  it('follows the messages that arrive after the plan, with auto @quick', async () => {
+  it('follows the messages that arrive after the plan @quick', async () => {
     const plan = await backUpForReplace(url(), 'ORDERS', tool.folder());
-    const { run } = await plan({ nextSequence: parseNextSequence('auto') });
+    const { run } = await plan();
     await publish(50);
     const { compared, expected, replaced } = await run();
     assert.deepEqual([compared, expected.messages, replaced?.reusedSequences], ['equal', 100, undefined]);
@@ -39,11 +39,11 @@ eachServerTiered('the next sequence of a restored stream', (server) => {
     assert.equal(await publish(1), 151);
   });
 
-  it('follows the backup without the option, with a warning in the plan and the result', async () => {
+  it('follows the backup on request, with a warning in the plan and the result', async () => {
     await tool.backUp(url());
     await publish(50);
-    const { result, details } = await replace();
-    assert.match(result.plan[0]?.warnings.join() ?? '', /sequences 101 to 150 again.*set --next-sequence to auto/);
+    const { result, details } = await replace('--next-sequence', 'backup');
+    assert.match(result.plan[0]?.warnings.join() ?? '', /sequences 101 to 150 again/);
     assert.match(details.join(), /sequences 101 to 150 again/);
     assert.equal(await publish(1), 101);
   });
@@ -51,7 +51,7 @@ eachServerTiered('the next sequence of a restored stream', (server) => {
   it('follows the backup with auto if the stream is missing', async () => {
     await tool.backUp(url());
     await deleteStream(url(), 'ORDERS');
-    await replace('--next-sequence', 'auto');
+    await replace();
     assert.equal(await publish(1), 101);
   });
 
@@ -61,7 +61,7 @@ eachServerTiered('the next sequence of a restored stream', (server) => {
     await withClient(url(), (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
     await publish(3);
     const plan = async (next: string) => (await replace('--dry-run', '--next-sequence', next)).details.join();
-    assert.match(await plan('auto'), /may have used higher sequences.*set --next-sequence to a number/);
+    assert.match(await plan('auto'), /may have used higher sequences.*Restart the clients/);
     assert.doesNotMatch(await plan('500'), /may have used higher sequences/);
   });
 
@@ -69,8 +69,8 @@ eachServerTiered('the next sequence of a restored stream', (server) => {
     await tool.backUp(url());
     await publish(50);
     for (const [value, code, message] of [
-      ['1e3', 2, /--next-sequence must be auto or a sequence/],
-      ['0', 2, /--next-sequence must be auto or a sequence/],
+      ['1e3', 2, /--next-sequence must be auto, backup or a sequence/],
+      ['0', 2, /--next-sequence must be auto, backup or a sequence/],
       ['150', 1, /the existing stream has reached 150/],
       ['999999999999', 1, /skips more than/],
     ] as const) {
@@ -99,7 +99,7 @@ eachServerTiered('the next sequence of a restored stream', (server) => {
     await tool.backUp(url());
     await publish(50);
     await awaitMirror(150);
-    await replace('--stream', 'ORDERS', '--next-sequence', 'auto');
+    await replace('--stream', 'ORDERS');
     await publish(10);
     await awaitMirror(160);
     const { result } = await replace(
@@ -112,7 +112,7 @@ eachServerTiered('the next sequence of a restored stream', (server) => {
       '--dry-run',
     );
     assert.match(result.plan[0]?.warnings.join() ?? '', /Mirror MIRROR does not continue at sequence 9000/);
-    await replace('--stream', 'MIRROR', '--confirm', 'MIRROR', '--next-sequence', 'auto');
+    await replace('--stream', 'MIRROR', '--confirm', 'MIRROR');
     await awaitMirror(110);
   });
 

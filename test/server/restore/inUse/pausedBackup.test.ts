@@ -10,7 +10,6 @@ import { findOperations } from '../../../../src/engine/jobs/journal/findOperatio
 import { resolutionsOf } from '../../../../src/engine/jobs/journal/resolutionsOf';
 import { planPointInTime } from '../../../../src/engine/jobs/restore/planPointInTime';
 import { restore } from '../../../../src/engine/jobs/restore/restore';
-import { autoNextSequence } from '../../../../src/engine/jobs/restore/rewrite/nextSequence';
 import { rollBackToPoint } from '../../../../src/engine/jobs/restore/rollBackToPoint';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun } from '../../../support/engine/engineRun';
@@ -79,7 +78,7 @@ function useBusyStream(url: () => string, replicas: number) {
         for (let count = 0; count < megabytes; count++) await nc.jetstream().publish('s.large', randomBytes(1e6));
       });
       const folders = { source: await backUpStream(url(), 'S', temp('sets')), safetyFolder: temp('safe') };
-      return await planReplace(relay.url, 'S', folders, { nextSequence: autoNextSequence });
+      return await planReplace(relay.url, 'S', folders);
     },
   };
 }

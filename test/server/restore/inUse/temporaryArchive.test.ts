@@ -4,7 +4,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { readFileIdentity } from '../../../../src/engine/disk/archiveFile';
 import { continueSequences } from '../../../../src/engine/jobs/restore/replace/continueSequences';
 import { discardRestorePlan } from '../../../../src/engine/jobs/restore/plan/restorePlan';
-import { autoNextSequence } from '../../../../src/engine/jobs/restore/rewrite/nextSequence';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun } from '../../../support/engine/engineRun';
 import { backUpStream, planReplace, readPayloads, runReplace } from '../../../support/engine/replaceRun';
@@ -25,7 +24,7 @@ eachServer('the temporary archive of a replace', (server) => {
     await publish(stream, 10, 120_000);
     const folders = { source: await backUpStream(url, stream, folder()), safetyFolder: folder() };
     await publish(stream, 1, 1);
-    const replace = await planReplace(url, stream, folders, { nextSequence: autoNextSequence });
+    const replace = await planReplace(url, stream, folders);
     const [planned] = replace.plan.streams;
     assert.ok(planned?.upload?.rewritten);
     return { replace, planned, upload: planned.upload, path: planned.upload.rewritten.path };

@@ -44,28 +44,38 @@ describe('an unfinished replace', () => {
     assert.ok(isReached, out + log);
   }
 
-  const withKilledReplace = (marker: string, test: (url: string) => Promise<void>) =>
+  const withKilledReplace = (marker: string, test: (url: string) => Promise<void>, flags: string[] = []) =>
     withNatsServer({ version: newestV1Version }, async ({ url }) => {
       await create(url, 'old');
       await tool.backUp(url);
       await publish(url, 'new');
-      await interrupt(url, replace, marker);
+      await interrupt(url, [...replace, ...flags], marker);
       await test(url);
     });
 
   it('continues after the sequences of the deleted stream', () =>
     withKilledReplace(afterDeletion, async (url) => {
       assert.match((await restore(2, url, ...finish, '--next-sequence', '2')).log, /has reached 2/);
-      const { out } = await restore(0, url, ...finish, '--next-sequence', 'auto');
+      const { out } = await restore(0, url, ...finish);
       assert.equal(await publish(url, 'next'), 3);
       assert.equal(out.match(/New messages continue at sequence 3/g)?.length, 1, out);
     }));
 
   it('warns in the plan and the result if it reuses the sequences of the deleted stream', () =>
     withKilledReplace(afterDeletion, async (url) => {
-      const { out } = await restore(0, url, ...finish);
+      const { out } = await restore(0, url, ...finish, '--next-sequence', 'backup');
       assert.equal(out.match(/uses sequence 2 again/g)?.length, 2, out);
     }));
+
+  it('keeps the sequences of the backup if the replace was to keep them', () =>
+    withKilledReplace(
+      afterDeletion,
+      async (url) => {
+        await restore(0, url, ...finish);
+        assert.equal(await publish(url, 'next'), 2);
+      },
+      ['--next-sequence', 'backup'],
+    ));
 
   const attempts = {
     'failed because the application recreated the stream': (url: string) =>

@@ -9,7 +9,6 @@ import { dismissOperation } from '../../../../src/engine/jobs/recovery/interrupt
 import { planResolution } from '../../../../src/engine/jobs/recovery/interrupted/planResolution';
 import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import { resolveOperation } from '../../../../src/engine/jobs/recovery/interrupted/resolveOperation';
-import { autoNextSequence } from '../../../../src/engine/jobs/restore/rewrite/nextSequence';
 import { createSafetyMergeStep } from '../../../../src/engine/nextStep';
 import { fenceNameOf } from '../../../../src/engine/util/fenceName';
 import { deleteSet } from '../../../../src/engine/jobs/sets/prune/assessSetDeletion';
@@ -107,8 +106,8 @@ eachServerTiered('an operation that is killed', (server, version) => {
   });
 
   it('is finished by the same replace, which continues after the deleted stream @quick', async () => {
-    await killReplace('DELETE', { nextSequence: autoNextSequence });
-    const planned = await plan({ nextSequence: autoNextSequence });
+    await killReplace('DELETE');
+    const planned = await plan();
     assert.match(planned.plan.streams[0]?.unfinished?.join() ?? '', /This restore finishes it\.$/);
     const savedIn = (await listOperations())[0]?.original?.savedIn ?? '?';
     const { outcome, advice, steps, nextSteps } = await runReplace(planned);
@@ -127,7 +126,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
   it('has its sequences reported as unknown if its safety backup cannot be read', async () => {
     await killReplace('DELETE');
     writeFileSync(join((await listOperations())[0]?.original?.savedIn ?? '', 'manifest.json'), '{');
-    const [planned] = (await plan({ nextSequence: autoNextSequence })).plan.streams;
+    const [planned] = (await plan()).plan.streams;
     assert.match(JSON.stringify(planned?.advice), /may use sequences again/);
   });
 
@@ -175,7 +174,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     await killReplace('DELETE').finally(() => deleteStream(server().url, 'WITNESS'));
     await withNatsServer({ version }, async ({ url }) => {
       relay.redirect(new URL(url).host);
-      await runReplace(await plan({ nextSequence: autoNextSequence }));
+      await runReplace(await plan());
       assert.equal((await withClient(url, (nc) => nc.jetstream().publish('orders'))).seq, 2);
     });
   });

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
-import { autoNextSequence } from '../../../../src/engine/jobs/restore/rewrite/nextSequence';
 import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backUpForReplace, backUpStream, planReplace, runReplace } from '../../../support/engine/replaceRun';
@@ -96,7 +95,7 @@ eachServerTiered('the plan of a replace', (server) => {
     await publish(server().url, 50);
     await deleteMessages(30, 310, 320);
     const planLater = await backUp();
-    await (await planEarlier({ nextSequence: autoNextSequence })).run();
+    await (await planEarlier()).run();
     // Server 2.9.10 does not list the skipped sequences, so every gap of the backup counts.
     assert.equal((await planLater()).planned.replaces?.lostMessages, server().version === '2.9.10' ? 5 : 1);
   });
@@ -114,7 +113,7 @@ eachServerTiered('the plan of a replace', (server) => {
     const plan = await backUp();
     await publish(server().url, 5);
     for (const seq of [1, 300]) await withClient(server().url, (_, jsm) => jsm.streams.deleteMessage('ORDERS', seq));
-    assert.equal((await (await plan({ nextSequence: autoNextSequence })).run()).replaced?.setAsideMessages, 5);
+    assert.equal((await (await plan()).run()).replaced?.setAsideMessages, 5);
   });
 
   it('is followed by a result that also counts the messages that arrived after it', async () => {

@@ -4,7 +4,6 @@ import type { JetStreamManager, NatsConnection } from 'nats';
 import { discardRestorePlan } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { ReplaceRequest } from '../../../../src/engine/jobs/restore/replace/replaceStream';
 import { listRemainingSteps } from '../../../../src/engine/jobs/restore/restoreOutline';
-import { autoNextSequence } from '../../../../src/engine/jobs/restore/rewrite/nextSequence';
 import { withApi } from '../../../../src/engine/jobs/server/withApi';
 import { listNotedStreams, RunningRestores } from '../../../../src/extension/services/runs/runningRestores';
 import { createBackup } from '../../../support/disk/backupSetFixtures';
@@ -42,7 +41,7 @@ eachServerTiered("a window's note of an interrupted restore", (server) => {
   }
 
   const plan = (streams: string[], extra: Partial<ReplaceRequest> = {}) => {
-    const options = { streams, confirmedDeletions: streams, nextSequence: autoNextSequence, parallel: 1, ...extra };
+    const options = { streams, confirmedDeletions: streams, parallel: 1, ...extra };
     return planReplace(server().url, '', { source, safetyFolder: temp('safety') }, options);
   };
 

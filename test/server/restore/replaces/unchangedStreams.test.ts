@@ -3,7 +3,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, type JetStreamManager, type NatsConnection } from 'nats';
 import { findUnchangedStreams } from '../../../../src/engine/jobs/restore/findUnchangedStreams';
-import { autoNextSequence } from '../../../../src/engine/jobs/restore/rewrite/nextSequence';
 import { openBackup } from '../../../../src/engine/jobs/source/openBackup';
 import { createBackup } from '../../../support/disk/backupSetFixtures';
 import { useCleanUp } from '../../../support/disk/cleanUp';
@@ -46,7 +45,7 @@ eachServerTiered('findUnchangedStreams', (server) => {
   const backUp = () => createBackup(server().url, 'test', temp('sets'));
   const find = (source: string, streams?: string[]) => findOn(server().url, source, streams);
   const goBack = async (source: string, stream = 'ORDERS') => {
-    const options = { streams: [stream], nextSequence: autoNextSequence };
+    const options = { streams: [stream] };
     const plan = await planReplace(server().url, stream, { source, safetyFolder: temp('safety') }, options);
     assert.equal((await runReplace(plan)).outcome, 'restored');
   };

@@ -98,8 +98,8 @@ describe('the steps that continue a run', () => {
     const streams = ['A', 'B', 'C', 'SKIPPED'].map((name) => ({ name, action: name[1] ? 'skip' : 'replace' }));
     const requests = new Map(streams.map(({ name }) => [name, name === 'B' ? filtered : request]));
     assert.deepEqual(listRunSteps({ streams: streams as PlannedStream[], requests }), [
-      { ...step, streams: ['A', 'C'], options: { nextSequence: '' } },
-      { ...step, streams: ['B'], options: { replicas: '1', until: '7', nextSequence: '' } },
+      { ...step, streams: ['A', 'C'], options: { nextSequence: 'auto' } },
+      { ...step, streams: ['B'], options: { replicas: '1', until: '7', nextSequence: 'auto' } },
     ]);
   });
 

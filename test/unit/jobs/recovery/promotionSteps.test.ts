@@ -86,7 +86,6 @@ describe('buildFailbackSteps', () => {
       streams: ['ORDERS'],
       renameTo: 'ORDERS',
       existing: 'replace',
-      nextSequence: 'auto',
     });
     const config = { subjects: null, mirror: external };
     assert.deepEqual(mirror?.options, { streams: ['ORDERS'], renameTo: 'ORDERS', existing: 'replace', config });

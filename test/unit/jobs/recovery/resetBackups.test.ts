@@ -37,7 +37,6 @@ describe('recovery advice for a stream that was reset', () => {
       source: '/later',
       streams: ['S'],
       existing: 'merge',
-      nextSequence: 'auto',
     });
     assert.equal(stream?.verdict, 'behindBackup');
     assert.match(stream.why, /with 3 messages\. It lost data 3 times.* with 10 messages.* before 1 other loss\./);

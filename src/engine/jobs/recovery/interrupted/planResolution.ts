@@ -15,7 +15,7 @@ import { planRestore } from '../../restore/plan/planRestore';
 import type { RestorePlan, RestoreRequest } from '../../restore/plan/restorePlan';
 import { verifySources } from '../../restore/plan/verifySources';
 import { buildRollbackRequest } from '../../restore/replace/rollback';
-import type { NextSequence } from '../../restore/rewrite/nextSequence';
+import { isAutoNextSequence, type NextSequenceOption } from '../../restore/rewrite/nextSequence';
 import { parseMessageFilter } from '../../restore/rewrite/parseMessageFilter';
 import { withoutMessages, type OperationContext } from '../../run/operationContext';
 import type { SafetyBackupRequest } from '../../safety/createSafetyBackup';
@@ -272,12 +272,13 @@ function noSafetyBackupError({ stream, original }: UnfinishedOperation): BackupE
   return new BackupError('notSupported', text);
 }
 
-/** Returns the number that the user specified, or else the recorded one. The stream may have passed that since. */
+/** Returns the user's choice, or else the recorded one. The stream may have passed a recorded number since. */
 function chooseNextSequence(
-  requested: NextSequence | undefined,
+  requested: NextSequenceOption | undefined,
   recorded: string | undefined,
-): NextSequence | undefined {
-  return recorded === undefined || requested?.isExact === true ? requested : { seq: BigInt(recorded), isExact: false };
+): NextSequenceOption | undefined {
+  if (recorded === undefined || !isAutoNextSequence(requested)) return requested;
+  return recorded === 'backup' ? (requested ?? recorded) : { seq: BigInt(recorded), isExact: false };
 }
 
 /** Returns the restore that a resolution needs. Finishing a deletion needs none. */

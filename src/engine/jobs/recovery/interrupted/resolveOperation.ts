@@ -73,7 +73,7 @@ export async function resolveOperation(
   let result: ResolutionResult = { isResolved: true };
   if (plan.verified !== undefined) {
     await recordStreamChanges(request, { server, ...operation.replacement }, plan.verified.observations);
-    warnings.push(...(await endBucketWithMessage(request, stream, ctx.emit)));
+    warnings.push(...(await endBucketWithMessage(request, stream, ctx.emit)).map(({ text }) => text));
   } else if (plan.limitReset !== undefined) {
     await withApi(request, ctx.signal, (api) =>
       applyLimitReset(api, plan.operation, request.confirmed.includes(stream), ctx),

@@ -2,7 +2,7 @@ import { readConfigurations } from '../../../backupSet/sources/readConfiguration
 import { inferSubjects } from '../../../config/names/inferSubjects';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { BackupError } from '../../../errors';
-import type { ConnectionSettings, StreamListing } from '../../../model';
+import type { ConnectionSettings, StreamInfo, StreamListing } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { readMirrorState } from '../../../nats/api/mirrorState';
 import { textOf } from '../../../nats/api/replies';
@@ -61,6 +61,13 @@ async function readSavedSubjects({ findConfigurationFolder }: InspectMirrorReque
   return streams.find((each) => each.stream === stream)?.config.subjects ?? [];
 }
 
+/** Returns whether an origin was restored without its mirror's newest messages, and has stored none since. */
+function hasSkippedMessagesOf({ state: origin }: StreamInfo, { state: mirror }: StreamInfo): boolean {
+  return (
+    origin.messages > 0 && origin.lastSeq >= mirror.lastSeq && Date.parse(origin.lastTime) < Date.parse(mirror.lastTime)
+  );
+}
+
 /** Collects the information needed to promote a mirror, using an existing connection and stream listing. */
 export async function readMirrorStatus(api: JetStreamApi, stream: string, listing: StreamListing): Promise<SeenMirror> {
   const readAt = Date.now();
@@ -79,7 +86,9 @@ export async function readMirrorStatus(api: JetStreamApi, stream: string, listin
   const originInfo = isExternal ? undefined : assignedStreamsOf(listing).find(({ config }) => config.name === origin);
   const otherStreams = await indexAccountStreamsExcept(listing, isExternal ? [] : [origin]);
   const isReset =
-    originInfo !== undefined && hasRestartedBehindMirror(contentsOf(originInfo), contentsOf(info), readAt);
+    originInfo !== undefined &&
+    (hasRestartedBehindMirror(contentsOf(originInfo), contentsOf(info), readAt) ||
+      hasSkippedMessagesOf(originInfo, info));
   const isSubjectInUse = (subject: string) =>
     otherStreams.overlapWith({ name: stream, subjects: [subject] }) !== undefined;
   const bucket = bucketOf(findUsableBucketName({ name: stream, origin, mirror }) ?? '');

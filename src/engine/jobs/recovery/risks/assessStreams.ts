@@ -139,7 +139,7 @@ function assessRestoreLeftover(stream: SeenStream, left: LeftByRestore): StreamV
       left.restore === undefined ? 'If you are sure that a restore failed, clean up the stream' : 'Clean up the stream';
     return { verdict: 'leftByRestore', why: `${seen} ${advice} to free the name.`, command };
   }
-  const options = { source: backup.directory, streams: [name], existing: 'replace' as const, nextSequence: 'auto' };
+  const options = { source: backup.directory, streams: [name], existing: 'replace' as const };
   const why = `${seen} Replace the stream with the backup from ${backup.startedAt}.`;
   return { verdict: 'leftByRestore', why, command: { id: 'restoreStream', options } };
 }
@@ -156,7 +156,7 @@ function assessReset(stream: SeenStream, streamsByName: ReadonlyMap<string, Seen
   // A replace needs the user's confirmation, and is the only repair in place of a stream that cannot be merged.
   const { actionIfNamed: action } = repair;
   const existing = action === 'merge' ? action : action === 'replaceEmpty' ? 'replace-empty' : 'replace';
-  const options = { source: repair.backup.directory, streams: [name], nextSequence: 'auto' };
+  const options = { source: repair.backup.directory, streams: [name] };
   return { verdict: 'behindBackup', why, command: { id: 'restoreStream', options: { ...options, existing } } };
 }
 

@@ -44,7 +44,7 @@ function buildPreparationSteps({ name, origin, originIs, lag, mirror }: SeenMirr
   }
   if (originIs === 'gone') return [];
   if (originIs === 'reset') {
-    const why = `${origin} started again without the messages of ${name}. Its new messages will exist only in its safety backup.`;
+    const why = `${origin} started again without messages that ${name} has. Its new messages will exist only in its safety backup.`;
     return [{ text: `Stop the publishers of ${origin}.`, why }];
   }
   return [
@@ -186,7 +186,7 @@ function buildRemoteFailbackSteps({ origin }: SeenMirror, as: string): GuidedSte
       why: 'The existing stream is backed up first. Messages that were never mirrored will exist only in that safety backup.',
       command: {
         id: 'copyStream',
-        options: { streams: [as], renameTo: origin, existing: 'replace', nextSequence: 'auto' },
+        options: { streams: [as], renameTo: origin, existing: 'replace' },
       },
       between: 'toOrigin',
     },

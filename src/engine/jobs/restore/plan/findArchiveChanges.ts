@@ -7,16 +7,25 @@ import { bigintOf } from '../../../nats/api/replies';
 import type { ArchiveChanges } from '../../../transfer/threads/rewriteTask';
 import { maxBigint } from '../../../util/bigintBounds';
 import { exceedsMaxPayload } from '../../source/notRestorable';
-import { chooseLastSequence } from '../rewrite/nextSequence';
+import { chooseLastSequence, resolveNextSequence } from '../rewrite/nextSequence';
 import { findBucketRename } from '../rewrite/renameBucket';
 import { losesZeroOnReplica } from './effects/consumerRecreation';
 import type { Declarations } from './freshStreams';
 import type { RestoreRequest } from './restorePlan';
 
+/** The stream that an archive becomes. */
+interface ArchiveTarget {
+  name: string;
+  /** The stream that is replaced, if there is one. */
+  live: StreamInfo | undefined;
+  declared?: Declarations | undefined;
+  /** The last sequence that the existing followers have read. Default: 0. */
+  followerEnd?: bigint | undefined;
+}
+
 /**
- * Returns the changes that an archive needs before it is restored under `name`, or undefined if it needs none.
+ * Returns the changes that an archive needs before it is restored, or undefined if it needs none.
  *
- * @param target.live The stream that is replaced, if there is one.
  * @param summary The archive's summary, if it is already known.
  * @throws BackupError `invalidOption` if the stream cannot continue at the requested sequence.
  */
@@ -33,7 +42,7 @@ export function findArchiveChanges(
   }: RestoreRequest,
   { rules, server }: Pick<JetStreamApi, 'rules' | 'server'>,
   source: SourceStream,
-  { name, live, declared }: { name: string; live: StreamInfo | undefined; declared?: Declarations | undefined },
+  { name, live, declared, followerEnd = 0n }: ArchiveTarget,
   summary?: ArchiveSummary,
 ): ArchiveChanges | undefined {
   const { config = { name: source.name } } = source;
@@ -47,9 +56,9 @@ export function findArchiveChanges(
   const needsV1 = !rules.readsArchiveV2 || isTooLarge || (isRecreation && !usesMemory);
   const isReadable = !needsV1 || summary?.format !== 'v2';
   const backupLastSeq = summary?.lastSeq ?? findRecordedLastSequence(source);
-  const lastSeq = chooseLastSequence(nextSequence, sent, {
+  const lastSeq = chooseLastSequence(resolveNextSequence(nextSequence), sent, {
     backup: backupLastSeq,
-    live: maxBigint(live?.state.lastSeq ?? 0n, deletedLastSeq),
+    live: [deletedLastSeq, followerEnd].reduce(maxBigint, live?.state.lastSeq ?? 0n),
   });
   const isContinued = lastSeq > backupLastSeq;
   const isRedefined =
@@ -58,13 +67,14 @@ export function findArchiveChanges(
   const losesPosition = summary?.consumers.some(
     (each) => summary.messages > 0 && losesZeroOnReplica(each, sent, rules),
   );
-  const isNeeded =
-    filter !== undefined || rename !== undefined || !isReadable || isContinued || isRedefined || losesPosition;
+  const hasOtherChanges = filter !== undefined || rename !== undefined || !isReadable || isRedefined || losesPosition;
+  const isNeeded = isContinued || hasOtherChanges;
   if (!isNeeded && !(summary && mayLoseFailedJobs(sent, summary))) return undefined;
   const consumers = requested ?? declared?.consumers;
   const continues = isRecreation && (deletedCreated ?? live?.created);
   return {
     isOptional: !isNeeded && !isRecreation,
+    isOnlyContinued: isContinued && !hasOtherChanges,
     ...(filter && { filter }),
     ...(rename && { rename }),
     ...(continues && { continues }),

@@ -2,6 +2,7 @@ import type { RunOptions } from '../../../nextStep';
 import { groupBy } from '../../../util/groupBy';
 import { stringifyJson } from '../../../util/json/losslessJson';
 import type { RunStep } from '../../journal/runSteps';
+import { formatNextSequence } from '../rewrite/nextSequence';
 import { isChanged, type PlannedStream, type RestorePlan, type RestoreRequest } from './restorePlan';
 
 /** Returns the steps that restore the changed streams of a plan again, with the backups and options of their requests. */
@@ -33,7 +34,7 @@ function toRunOptions({ overrides, filter = {}, nextSequence, inactive }: Restor
     ...(tags && { tags }),
     ...(until && { until: 'seq' in until ? String(until.seq) : until.time }),
     ...(subjects && { subjects }),
-    nextSequence: nextSequence === undefined ? '' : nextSequence.isExact ? String(nextSequence.seq) : 'auto',
+    nextSequence: formatNextSequence(nextSequence),
     ...(typeof inactive === 'boolean' && { outputs: inactive ? 'inactive' : 'active' }),
   };
 }

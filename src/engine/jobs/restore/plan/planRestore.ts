@@ -40,6 +40,7 @@ import { planDependents } from './effects/dependents';
 import { describeConversion, describeUploadLoss, mayDropByTtl } from './effects/describeUploadLoss';
 import { describeFilterEffects } from './effects/filterWarnings';
 import { planOriginResets } from './effects/planOriginResets';
+import { readFollowerEnds } from './effects/followerEnds';
 import { warnOfRemoteFollowers } from './effects/warnOfRemoteFollowers';
 import { withOmittedEntries } from './effects/withOmittedEntries';
 import { isFilledByRun, streamNotEmptyError } from './emptyReplacement';
@@ -150,7 +151,9 @@ async function createPlan(
     const { account, listing } = found;
     await api.detectLeaderVersions(listing.streams);
     if (isEmptyOnly) for (const live of listing.streams) if (!isUnusedStream(live)) toReplace.delete(live.config.name);
-    const planning = { request, backup, pool, api, plannedAt: Date.now() };
+    const targets = new Map(chosen.map((source) => [restoredNameOf(source), source]));
+    const followerEnds = await readFollowerEnds(api, request, targets, listing.streams, toReplace);
+    const planning = { request, backup, pool, api, followerEnds, plannedAt: Date.now() };
     const merges = await scheduleMergePlans(isMerge ? chosen : [], listing.streams, planning, ctx);
     for (const { name } of merges.finished) toReplace.delete(name);
     const { going, staying } = partitionReplacedStreams(toReplace, listing.streams);
@@ -173,7 +176,7 @@ async function createPlan(
             { ...request, deletedLastSeq: earlier.deletedLastSeqOf(name) },
             api,
             source,
-            { name, live: replaced.get(name), declared: declared.get(name) },
+            { name, live: replaced.get(name), declared: declared.get(name), followerEnd: followerEnds.get(name) },
             summary,
           );
     };
@@ -210,11 +213,7 @@ async function createPlan(
     const accepted = await planStreams(preparedStreams, request, { ...server, validations }, { kept, replaced });
     const advised = await withOmittedEntries(accepted, request, ctx.signal);
     const checked = await planServerSpace(api, advised, request, listing.streams, ctx.signal);
-    const streamsWithWarnings = await planDependents(api, checked, request, {
-      staying,
-      replaced,
-      lost: server.unresponsiveStreams,
-    });
+    const streamsWithWarnings = await planDependents(api, checked, request, { staying, replaced });
     const run = [...(request.plannedEarlier ?? []), ...checked];
     const lookup = new ArchiveLookup(backup, pool, ctx);
     const planned = await inParallel(streamsWithWarnings, maxConcurrentApiRequests, async (stream) => {

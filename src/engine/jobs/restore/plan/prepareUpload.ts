@@ -10,6 +10,7 @@ import { describeOmittedBlock } from '../../source/describeOmittedBlock';
 import { buildRestoreConfig } from '../checks/buildRestoreConfig';
 import { buildStateMismatchWarnings } from '../checks/buildStateMismatchWarnings';
 import type { TargetServer } from '../checks/targetServer';
+import { resolveNextSequence, type NextSequence } from '../rewrite/nextSequence';
 import { renameBucketConfig, type BucketRename } from '../rewrite/renameBucket';
 import { describeRepeats, listInexactConsumers } from './effects/describeRepeats';
 import { planOutputs } from './effects/outputs';
@@ -72,17 +73,18 @@ export function prepareUpload(
     isOwnBackup,
   );
   const skipping = describeSkippingConsumers(upload);
+  const nextSequence = resolveNextSequence(request.nextSequence);
   return {
     name,
     ...renamed,
     ...planned,
     ...(skipping.length > 0 && { advice: skipping.map((text) => ({ text })) }),
     ...(rewritten?.changes.filter && { filtered: { kept: summary.messages, dropped: rewritten.dropped } }),
-    ...(request.nextSequence && { nextSequence: request.nextSequence }),
+    ...(nextSequence && { nextSequence }),
     // Clients may still be waiting for a stream that is missing from its own context.
     ...(isOwnBackup && name === from && { consumersInUse: [] }),
     warnings: [
-      ...describeNextSequence(upload, request),
+      ...describeNextSequence(upload, nextSequence),
       ...(source.manifestEntry?.salvage?.problems ?? []).map((text) => `Salvaged from a store directory: ${text}`),
       ...planned.warnings,
       ...describeRepeats(upload, listInexactConsumers(source)),
@@ -103,7 +105,7 @@ export function prepareUpload(
 
 function describeNextSequence(
   { config, summary, rewritten }: PlannedUpload,
-  { nextSequence }: RestoreRequest,
+  nextSequence: NextSequence | undefined,
 ): PlanWarning[] {
   const isExact = nextSequence?.isExact === true;
   if (isExact && config.mirror !== undefined)

@@ -4,7 +4,6 @@ import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../../c
 import { tierNameOf } from '../../../config/verdict/server/accountRules';
 import type { AccountInfo, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { optionName } from '../../../util/userTerms';
 import { planIntakeWarnings } from '../../safety/intakeWarnings';
 import { listConsumersInUse } from '../../server/clientRestart';
 import { checkClusterSize } from '../checks/checkClusterSize';
@@ -64,16 +63,7 @@ export async function planReplacement(
   planned: PlannedStream,
   live: StreamInfo,
   listed: readonly StreamInfo[],
-  {
-    askServer,
-    safetyFolder,
-    hasCurrentSource,
-    liveBackup,
-    nextSequence,
-    repairs,
-    isRecreation,
-    isTrial,
-  }: RestoreRequest,
+  { askServer, safetyFolder, hasCurrentSource, liveBackup, repairs, isRecreation, isTrial }: RestoreRequest,
   { isEmpty, lookup }: { isEmpty: boolean; lookup: ArchiveLookup },
 ): Promise<PlannedStream> {
   const { upload } = planned;
@@ -134,7 +124,8 @@ export async function planReplacement(
   // The source of a rollback is a current backup of this stream.
   const olderCount = hasCurrentSource ? 0 : await countOlderMessages(api, live, upload, newerMessages, lookup);
   const lostMessages = Math.min(state.messages, newerMessages.count + olderCount + (planned.filtered?.dropped ?? 0));
-  const isEndUnknown = newerMessages.hasReusedSequences && nextSequence?.isExact !== true && !upload.config.mirror;
+  const isEndUnknown =
+    newerMessages.hasReusedSequences && planned.nextSequence?.isExact !== true && !upload.config.mirror;
   const deletionWarnings = hasCurrentSource === true ? [] : [describeMessagesLost(live, newerMessages, olderCount)];
   const sequenceWarnings = [...warnOfReusedSequences(live, upload), ...(isEndUnknown ? [describeUnknownEnd()] : [])];
   return {
@@ -177,16 +168,15 @@ function describeClusterMove(api: JetStreamApi, { cluster }: StreamInfo, { place
 
 function describeUnknownEnd(): PlanNote {
   const text =
-    'The stream may have used higher sequences before it was recreated or rewound. If clients or mirrors have stayed ' +
-    `connected since then, set ${optionName('nextSequence')} to a number above those, or they will miss new messages.`;
+    'The stream may have used higher sequences before it was recreated or rewound. Restart the clients that have stayed ' +
+    'connected since then, or they can miss new messages.';
   return { kind: 'unknownEnd', text };
 }
 
 function warnOfReusedSequences({ state }: StreamInfo, { config, summary }: PlannedUpload): PlanNote[] {
   const reused = findReusedSequences(config, { restored: summary.lastSeq, live: state.lastSeq });
   if (reused === undefined) return [];
-  const text = `${describeReusedSequences(config.name, reused)} To prevent that, set ${optionName('nextSequence')} to auto.`;
-  return [{ kind: 'reused', text }];
+  return [{ kind: 'reused', text: describeReusedSequences(config.name, reused) }];
 }
 
 /** Returns whether the servers that hold the existing stream are enough for the new configuration. */

@@ -34,7 +34,7 @@ import type { OpenedBackup } from '../../source/openBackup';
 import type { RelaxedLimit } from '../checks/findRelaxedLimits';
 import type { UploadVariant } from '../checks/listUploadVariants';
 import type { SizedStream } from '../checks/storedBytes';
-import type { NextSequence } from '../rewrite/nextSequence';
+import type { NextSequence, NextSequenceOption } from '../rewrite/nextSequence';
 import type { RewrittenArchive } from '../rewrite/rewriteArchive';
 import type { WarningFields } from '../../run/planNotes';
 
@@ -66,8 +66,8 @@ export interface RestoreRequest {
   renameBuckets?: boolean;
   /** The messages to restore, for every stream of the request. Default: all. */
   filter?: MessageFilter;
-  /** The sequence at which each restored stream continues. Default: after the backup, even if that reuses sequences. */
-  nextSequence?: NextSequence | undefined;
+  /** The sequence at which each restored stream continues. Default: `auto`. */
+  nextSequence?: NextSequenceOption | undefined;
   /** The last sequence of the stream that an interrupted operation deleted. It counts like that of an existing stream. */
   deletedLastSeq?: bigint;
   /** The creation time of that stream, which a recreation keeps. */
@@ -187,8 +187,10 @@ export interface PlannedStream extends WarningFields {
   emptyOriginal?: EmptyOriginal;
   /** Present if `action` is `merge`, or if it is `skip` because a merge would change nothing. */
   merge?: PlannedMerge;
-  /** The option that the stream was planned with. One run can combine plans that have different options. */
+  /** Absent for a merge, and if the stream keeps the sequences of its backup. One run can combine plans that differ in this. */
   nextSequence?: NextSequence;
+  /** A follower that the run restores later, and whose backup is ahead of this stream's. */
+  followerAhead?: StreamConfig;
   /** See `StreamRestoreResult.consumersInUse`. */
   consumersInUse?: string[];
   /** Warning that a skipped stream lacks messages or consumers of its backup. */

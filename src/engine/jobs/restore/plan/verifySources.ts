@@ -18,6 +18,7 @@ import { recordDamage, recordDecryptedStreams, recordGap } from '../../sets/veri
 import { scheduleVerification } from '../../sets/verify/scheduleVerification';
 import { chainBytesOf } from '../../source/fetchArchives';
 import type { OpenedBackup } from '../../source/openBackup';
+import { offerBackupSequences } from '../rewrite/nextSequence';
 import { assertRoomForCopy, rewriteArchive, type RewrittenArchive } from '../rewrite/rewriteArchive';
 import {
   toReadableSource,
@@ -86,7 +87,7 @@ export async function verifySources(
       const changes = findChanges(source, found?.summary);
       const write = (applied: ArchiveChanges) =>
         rewriteArchive(archives.toLocal(source), applied, sent, { backup, pool, onProgress, signal }).catch(
-          async (error: unknown) => await rethrowRewriteError(source, error, verify),
+          async (error: unknown) => await rethrowRewriteError(source, error, applied, verify),
         );
       let archive =
         changes?.isOptional && found
@@ -172,10 +173,13 @@ function toRewrittenSource(source: SourceStream, archive: RewrittenArchive, sent
 async function rethrowRewriteError(
   source: SourceStream,
   thrown: unknown,
+  { isOnlyContinued, lastSeq = 0n }: ArchiveChanges,
   verify: () => Promise<unknown>,
 ): Promise<never> {
   const error = toBackupError(thrown);
-  if (!isDamageCode(error.code)) throw error;
+  // The original may be the file that cannot be accessed.
+  if (isOnlyContinued && error.code === 'fileAccess') await verify();
+  if (!isDamageCode(error.code)) throw isOnlyContinued ? offerBackupSequences(error, lastSeq) : error;
   await verify();
   const text = `The backup of stream ${source.name} is intact, but its changed copy could not be written. ${error.message}`;
   throw new BackupError('internal', text, { cause: error });

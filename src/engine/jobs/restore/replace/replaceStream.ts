@@ -25,7 +25,7 @@ import {
   type RestorePlan,
   type RestoreRequest,
 } from '../plan/restorePlan';
-import { findReusedSequences } from '../rewrite/nextSequence';
+import { findReusedSequences, offerBackupSequences, resolveNextSequence } from '../rewrite/nextSequence';
 import { convertUpload } from '../upload/attempts/convertUpload';
 import { backUpAndDelete, discardSafetyBackup, type SavedOriginal } from './backUpAndDelete';
 import { continueSequences } from './continueSequences';
@@ -82,7 +82,9 @@ export async function replaceStream(
     },
     update: async ({ lastSeq }) => ({
       plan,
-      planned: (continued = await continueSequences(plan, continued, lastSeq, ctx)),
+      planned: (continued = await continueSequences(plan, continued, lastSeq, ctx).catch((error: unknown) => {
+        throw offerBackupSequences(error, lastSeq);
+      })),
     }),
     acceptDamage: (copy) => isDamageAccepted(request, planned.name, copy),
   };
@@ -306,7 +308,7 @@ export function buildReplacement({ plan, planned }: { plan: RestorePlan; planned
   const { lastSeq } = upload.summary;
   const original = merge?.live ?? replaces;
   // A merge is repeated with the stream as it is then, so it records the user's options instead of their effect.
-  const nextSeq = merge ? merge.options.nextSequence?.seq : nextSequence && lastSeq + 1n;
+  const nextSeq = merge ? resolveNextSequence(merge.options.nextSequence)?.seq : nextSequence && lastSeq + 1n;
   return {
     source: findBackupPath(plan, upload),
     stream: renamedFrom,
@@ -317,7 +319,7 @@ export function buildReplacement({ plan, planned }: { plan: RestorePlan; planned
     ...(rename && { renameBuckets: true }),
     ...(until && { until: 'seq' in until ? String(until.seq) : until.time }),
     ...(subjects && { subjects }),
-    ...(nextSeq !== undefined && { nextSequence: String(nextSeq) }),
+    nextSequence: String(nextSeq ?? 'backup'),
     ...(original && lastSeq > original.state.lastSeq && { rollbackSequence: String(lastSeq + 1n) }),
     ...(merge?.report.appendedAt !== undefined && { isAppended: true }),
   };

@@ -164,12 +164,12 @@ export async function recreateEmptyStream(
   if (closed !== undefined) await guard.open(config, closed);
 }
 
-/** Returns a request that restores a stream from its safety backup without overrides. */
+/** Returns a request that restores a stream from its safety backup as it is, so that no full disk can fail its plan. */
 export function buildRollbackRequest(
   { settings, parallel }: RollbackRequest,
   source: string,
   stream: string,
 ): RestoreRequest {
-  const options = { settings, parallel, askServer: false, followsDeletion: true };
+  const options = { settings, parallel, askServer: false, followsDeletion: true, nextSequence: 'backup' as const };
   return { ...options, source, streams: [stream], existing: 'fail', overrides: {}, confirmedDeletions: [stream] };
 }

@@ -1,4 +1,4 @@
-import { BackupError } from '../../../errors';
+import { BackupError, toBackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import type { ReplacedStream } from '../../../results/runResults';
 import { maxBigint } from '../../../util/bigintBounds';
@@ -12,7 +12,10 @@ export interface NextSequence {
   isExact: boolean;
 }
 
-/** Continues after the backup and the existing stream. */
+/** The user's choice of a next sequence. `backup` continues after the backup, even if that reuses sequences. */
+export type NextSequenceOption = NextSequence | 'backup';
+
+/** Continues after the backup, the existing stream and its followers. */
 export const autoNextSequence: NextSequence = { seq: 1n, isExact: false };
 
 /**
@@ -23,18 +26,39 @@ const maxSkippedSequences = 100_000_000;
 
 const option = 'nextSequence';
 
-/** Parses `auto` or a sequence. Returns undefined for any other text. */
-export function parseNextSequence(text: string): NextSequence | undefined {
+/** Applies the default, which is `auto`. Returns undefined if a stream keeps the sequences of its backup. */
+export function resolveNextSequence(choice: NextSequenceOption = autoNextSequence): NextSequence | undefined {
+  return choice === 'backup' ? undefined : choice;
+}
+
+/** Returns whether the restore chooses the next sequence, instead of the user. */
+export function isAutoNextSequence(choice: NextSequenceOption | undefined): boolean {
+  return resolveNextSequence(choice)?.isExact === false;
+}
+
+export function isExactNextSequence(choice: NextSequenceOption | undefined): boolean {
+  return resolveNextSequence(choice)?.isExact === true;
+}
+
+/** Parses `auto`, `backup` or a sequence. Returns undefined for any other text. */
+export function parseNextSequence(text: string): NextSequenceOption | undefined {
   if (text === 'auto') return autoNextSequence;
+  if (text === 'backup') return text;
   return /^[1-9]\d{0,17}$/.test(text) ? { seq: BigInt(text), isExact: true } : undefined;
 }
 
+/** Returns the text from which {@link parseNextSequence} reads a choice. */
+export function formatNextSequence(choice: NextSequenceOption | undefined): string {
+  const next = resolveNextSequence(choice);
+  return next === undefined ? 'backup' : next.isExact ? String(next.seq) : 'auto';
+}
+
 /** Parses the option of the tool and the API. @throws BackupError `invalidOption` */
-export function parseNextSequenceOption(text: string | undefined): NextSequence | undefined {
+export function parseNextSequenceOption(text: string | undefined): NextSequenceOption | undefined {
   if (text === undefined) return undefined;
   const next = parseNextSequence(text.trim());
   if (next !== undefined) return next;
-  const message = `The option ${optionName(option)} must be auto or a sequence such as 150000, not ${JSON.stringify(text)}.`;
+  const message = `The option ${optionName(option)} must be auto, backup or a sequence such as 150000, not ${JSON.stringify(text)}.`;
   throw new BackupError('invalidOption', message, { option });
 }
 
@@ -62,6 +86,16 @@ export function chooseLastSequence(
   throw new BackupError('invalidOption', `Stream ${name} cannot continue at sequence ${next.seq}, because ${reason}.`, {
     option,
   });
+}
+
+/** Adds the alternative to the error of a temporary copy that is needed only to continue the sequences. Returns any other error as it is. */
+export function offerBackupSequences(thrown: unknown, lastSeq: bigint): unknown {
+  const { code, message } = toBackupError(thrown);
+  if (code !== 'diskFull' && code !== 'fileAccess') return thrown;
+  const alternative =
+    `The copy lets the stream continue after sequence ${lastSeq}. To restore it without one, set ${optionName(option)} to backup, ` +
+    'with which its followers and connected clients can miss new messages.';
+  return new BackupError(code, `${message} ${alternative}`, { cause: thrown });
 }
 
 /** Returns the sequences that a replaced stream assigns a second time, if there are any. */

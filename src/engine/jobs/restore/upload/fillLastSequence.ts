@@ -1,4 +1,5 @@
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { stepsFieldOf } from '../../../nextStep';
 import type { Emit } from '../../../progress';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import { endBucketWithMessage } from '../../entries/endBucketWithMessage';
@@ -11,13 +12,16 @@ import type { PlannedStream } from '../plan/restorePlan';
  */
 export async function fillLastSequence(
   server: JetStreamApi | ServerTarget,
-  { name, upload, merge }: PlannedStream,
+  { name, upload, merge, followerAhead }: PlannedStream,
   result: StreamRestoreResult,
   emit: Emit,
 ): Promise<StreamRestoreResult> {
   if (result.outcome !== 'restored' || upload?.rewritten === undefined) return result;
   const { original, dropped } = upload.rewritten;
   if (merge === undefined && dropped === 0 && upload.summary.lastSeq <= original.lastSeq) return result;
-  const warnings = await endBucketWithMessage(server, name, emit);
-  return warnings.length === 0 ? result : { ...result, warnings: [...(result.warnings ?? []), ...warnings] };
+  const [advice] = await endBucketWithMessage(server, name, emit, followerAhead);
+  if (advice === undefined) return result;
+  return advice.steps === undefined
+    ? { ...result, warnings: [...(result.warnings ?? []), advice.text] }
+    : { ...result, advice: [...(result.advice ?? []), advice], ...stepsFieldOf([result, advice]) };
 }

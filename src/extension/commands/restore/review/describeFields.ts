@@ -150,9 +150,9 @@ function describeField(
       };
     case 'nextSequence':
       return {
-        placeholder: t('After the backup'),
+        placeholder: 'auto',
         hint: t(
-          'With auto, connected clients miss no new message. If the stream was lost, enter a number above its last sequence.',
+          'With auto, followers and connected clients miss no new message. Enter backup to reuse the sequences after the backup, or a number.',
         ),
       };
     case 'replicas': {

@@ -166,9 +166,9 @@ function readFilter(row: ReviewRow, errors: FieldErrors): MessageFilter | undefi
 }
 
 function readNextSequence({ typed }: ReviewRow, errors: FieldErrors): RestoreRequest['nextSequence'] {
-  const text = typed.nextSequence?.trim() ?? 'auto';
+  const text = typed.nextSequence?.trim() || 'auto';
   const next = parseNextSequence(text);
-  if (text !== '' && next === undefined) errors.nextSequence = t('Enter auto, or a sequence such as 150000.');
+  if (next === undefined) errors.nextSequence = t('Enter auto, backup, or a sequence such as 150000.');
   return next;
 }
 

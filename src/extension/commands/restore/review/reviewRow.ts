@@ -112,7 +112,7 @@ export function actionOf(row: ReviewRow, existing: ExistingStreams): RowAction {
 /** Returns whether a row needs no replace. With an edited option, a replace would not restore the backup as it is. */
 export function isSkippedAsUnchanged({ skipsIfUnchanged, isUnchanged, typed }: ReviewRow): boolean {
   const isEdited = ([field, text]: [string, string]) =>
-    field === 'nextSequence' ? text !== 'auto' : text !== '' || field === 'cluster' || field === 'tags';
+    (text !== '' && !(field === 'nextSequence' && text === 'auto')) || field === 'cluster' || field === 'tags';
   return skipsIfUnchanged === true && isUnchanged === true && !Object.entries(typed).some(isEdited);
 }
 

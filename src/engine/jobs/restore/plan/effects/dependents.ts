@@ -7,6 +7,7 @@ import { EventLoopYielder } from '../../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../../util/async/inParallel';
 import { maxBigint, minBigint } from '../../../../util/bigintBounds';
 import { countOf, joinFirstNames, joinNames } from '../../../../util/text/format';
+import { tryReadResumePosition } from '../../../server/readResumePosition';
 import { uploadsOf, type PlannedStream, type PlannedUpload, type RestoreRequest } from '../restorePlan';
 import {
   adviseRecreatingDependent,
@@ -25,8 +26,8 @@ import {
   buildMirrorAndSourceWarnings,
   buildOwnConsumerWarnings,
   buildUnrestoredOriginWarnings,
+  canContinueAfterFollowers,
   findSourcesReadingOrigin,
-  readResumePosition,
   readsFromOrigin,
 } from './restoredReaders';
 import { withFollowerWaits } from './withFollowerWaits';
@@ -45,18 +46,15 @@ interface PlannedOrigin extends PlannedStream {
  * resumes after the last sequence that it read, whatever the origin contains by then, so it silently misses new
  * messages up to that sequence. Mirrors and sourcing streams in other accounts and domains are not visible.
  *
- * @param existing The streams on the server that the plan keeps, those that it replaces, and the names of those without a server.
+ * @param existing The streams on the server that the plan keeps, and those that it replaces.
  */
 export async function planDependents(
   api: JetStreamApi,
   planned: readonly PlannedStream[],
-  { plannedEarlier = [], isRecreation, isRepair, followsDeletion, isTrial, nextSequence, existing }: RestoreRequest,
-  {
-    staying: live,
-    replaced,
-    lost,
-  }: { staying: readonly StreamInfo[]; replaced: ReadonlyMap<string, StreamInfo>; lost: ReadonlySet<string> },
+  { plannedEarlier = [], isRecreation, isTrial, existing }: RestoreRequest,
+  { staying: live, replaced }: { staying: readonly StreamInfo[]; replaced: ReadonlyMap<string, StreamInfo> },
 ): Promise<PlannedStream[]> {
+  const earlierStreams = plannedEarlier.filter((each) => uploadsOf([each]).length > 0);
   const earlierUploads = uploadsOf(plannedEarlier);
   const currentUploads = uploadsOf(planned);
   // Filter once, because few streams have a mirror or sources, and each of those is checked against every origin.
@@ -72,8 +70,7 @@ export async function planDependents(
     const original = replaced.get(each.name);
     const followers = liveDependents.filter(({ config }) => readsFromOrigin(config, upload));
     const isFollowed = existingDependents.some(({ config }) => readsFromOrigin(config, upload));
-    const mayUpdate = original !== undefined || lost.has(each.name) || followsDeletion === true || isRepair === true;
-    const continues = original && (nextSequence !== undefined || existing === 'merge' || isRecreation);
+    const continues = original && (each.nextSequence !== undefined || existing === 'merge' || isRecreation);
     const mayKeepIdentity =
       continues && each.merge === undefined && !isRecreation && !api.clustered && getsNewIdentity(api, upload.summary);
     const needsNewIdentity = mayKeepIdentity && (await hasSourceAhead(api, { ...each, upload, original }, followers));
@@ -82,15 +79,15 @@ export async function planDependents(
       ...(isFollowed && { isFollowed: true as const }),
       ...(needsNewIdentity && { needsNewIdentity }),
       ...findMirroredSeq(followers, upload),
-      ...(await planFollowers(api, upload, followers, mayUpdate)),
+      ...(await planFollowers(api, upload, followers)),
       upload: withIdentityNeed(api, upload, [...followers, ...restoredDependents]),
     };
     // A recreated stream ends where the original does, so its readers are ahead only of the backup that tests the plan.
     if (isRecreation) return stream;
     const liveWarnings = await collectLiveDependentWarnings(api, { ...stream, original }, followers);
     const warnings = [
-      ...restoredDependents.flatMap((reader) => buildMirrorAndSourceWarnings(api.rules, upload, reader)),
-      ...earlierUploads.flatMap((origin) => buildMirrorAndSourceWarnings(api.rules, origin, upload)),
+      ...restoredDependents.flatMap((reader) => buildMirrorAndSourceWarnings(api.rules, each, reader)),
+      ...earlierStreams.flatMap((origin) => buildMirrorAndSourceWarnings(api.rules, origin, upload)),
       ...buildUnrestoredOriginWarnings(api.rules, upload, knownNames),
     ];
     if (liveWarnings.length === 0 || (stream.filtered?.dropped ?? 0) === 0)
@@ -108,7 +105,7 @@ async function hasSourceAhead(
 ): Promise<boolean> {
   for (const reader of readers)
     for (const source of findSourcesReadingOrigin(reader.config, origin.upload)) {
-      const position = await tryReadSourcePosition(api, reader, source, origin.upload);
+      const position = await tryReadResumePosition(api, reader, source, origin.upload);
       if (position !== undefined && position > (await readPair(api, origin, reader)).end) return true;
     }
   return false;
@@ -204,7 +201,7 @@ async function collectLiveSourceWarnings(
 ): Promise<string[]> {
   const { upload, resumedFollowers = [] } = origin;
   const warnings = await inParallel(findSourcesReadingOrigin(reader.config, upload), 1, async (source) => {
-    const position = await tryReadSourcePosition(api, reader, source, upload);
+    const position = await tryReadResumePosition(api, reader, source, upload);
     const pair = await readPair(api, origin, reader);
     if (api.rules.identifiesSourcesByCreationTime && hasStartedOver(origin, reader, position))
       return [describeRepeatedHistory(pair)];
@@ -229,27 +226,15 @@ function hasStartedOver(
   return hasRead && position < lastSeq && isBefore(lastTime) && !hasOlderMessages(original);
 }
 
-/**
- * Returns how far a sourcing stream has read one of its sources, or undefined if that cannot be determined. A stream
- * without a leader, or a missing permission to read its messages, must not prevent planning.
- */
-async function tryReadSourcePosition(api: JetStreamApi, ...args: [StreamInfo, JsonObject, PlannedUpload]) {
-  try {
-    return await readResumePosition(api, ...args);
-  } catch (error) {
-    if (api.connection.lostReason !== undefined) throw error;
-    return undefined;
-  }
-}
-
 /** Returns the warnings for one source of an existing sourcing stream that the restore does not update. */
 function buildSourceWarnings(
   api: JetStreamApi,
-  { upload, original }: PlannedOrigin,
+  origin: PlannedOrigin,
   pair: OriginDependentPair,
   source: JsonObject,
   position: bigint | undefined,
 ): string[] {
+  const { upload, original } = origin;
   const { rules } = api;
   if (source['consumer'] !== undefined)
     return buildOwnConsumerWarnings(upload, pair, source, position, getsNewIdentity(api, upload.summary));
@@ -267,6 +252,9 @@ function buildSourceWarnings(
     return [`${problem} ${adviseStartSequence(pair, requiredStartSeq)}`];
   }
   if (position === undefined) {
+    // `readFollowerEnds` has an upper bound for the position of an unfiltered source.
+    if (canContinueAfterFollowers(origin) && (source['filter_subject'] ?? source['subject_transforms']) === undefined)
+      return [];
     return [
       `${describeUnknownPosition(pair)} ${rules.identifiesSourcesByFilter ? adviseReset(pair) : adviseRecreatingDependent(pair)}`,
     ];

@@ -11,6 +11,7 @@ import { closeOperation, findOperations, type UnfinishedOperation } from '../../
 import { adviseOn, describeOperation } from '../../../journal/operationWarnings';
 import { isFinishedByRepair } from '../../../journal/resolutionsOf';
 import { compareServers, type KnownServer } from '../../../server/knownServer';
+import { isExactNextSequence } from '../../rewrite/nextSequence';
 import { findBackupPath, type PlannedStream, type RestorePlan, type RestoreRequest } from '../restorePlan';
 import { readDeletedLastSequence, warnOfDeletedSequences } from './deletedSequences';
 
@@ -61,7 +62,7 @@ export class EarlierOperations {
   /** Returns the sequence after which a stream must continue, unless the user has specified an exact one. */
   deletedLastSeqOf(stream: string): bigint {
     const { deletedLastSeq, nextSequence } = this.request;
-    return deletedLastSeq ?? (nextSequence?.isExact ? undefined : this.deleted.get(stream)?.lastSeq) ?? 0n;
+    return deletedLastSeq ?? (isExactNextSequence(nextSequence) ? undefined : this.deleted.get(stream)?.lastSeq) ?? 0n;
   }
 
   /** Adds the operations that a plan finishes, and the warnings about all of them. */

@@ -6,20 +6,15 @@ import type { PlannedStream, PlannedUpload } from '../restorePlan';
 import { findSourcesReadingOrigin, hasCreationTime } from './restoredReaders';
 import { findSourcingConsumers } from './sourcingConsumers';
 
-/**
- * Decides what a restore does for the existing mirrors and sourcing streams of a stream.
- *
- * @param mayUpdate Whether the restore may update them. A plain restore of a missing stream changes no other stream.
- */
+/** Decides what a restore does for the existing mirrors and sourcing streams of a stream. */
 export async function planFollowers(
   api: JetStreamApi,
   origin: PlannedUpload,
   followers: readonly StreamInfo[],
-  mayUpdate: boolean,
 ): Promise<Pick<PlannedStream, 'resumedFollowers' | 'awaitedFollowers'>> {
   const configs = followers.map(({ config }) => config).filter(({ sealed }) => sealed !== true);
   const resumed: string[] = [];
-  if (mayUpdate && getsNewIdentity(api, origin.summary))
+  if (getsNewIdentity(api, origin.summary))
     for (const config of configs) if (await canResume(api, config, origin)) resumed.push(config.name);
   const awaited = configs.filter((config) => isUnprotected(config, origin)).map(({ name }) => name);
   return {

@@ -1,17 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import { zeroTime } from '../../../../archive/write/streamContent';
-import { listAddedStarts } from '../../../../config/fields/addedStarts';
 import { originStreamNamesOf } from '../../../../config/names/origins';
-import { effectiveSubjects } from '../../../../config/names/subjects';
-import type { ArchiveSummary, JsonObject, StreamConfig, StreamInfo } from '../../../../model';
-import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
+import type { ArchiveSummary, JsonObject, StreamConfig } from '../../../../model';
 import { objectOf, textOf } from '../../../../nats/api/replies';
 import type { ServerRules } from '../../../../nats/api/serverRules';
-import { findArchivedSourcePosition, readSourcePosition } from '../../../../nats/api/sourcePosition';
+import { findArchivedSourcePosition } from '../../../../nats/api/sourcePosition';
 import { computeStreamIdentity } from '../../../../nats/api/streamIdentity';
-import { minBigint } from '../../../../util/bigintBounds';
-import { nextSequenceName } from '../../../run/planNotes';
-import { listDurableConsumers, type PlannedUpload } from '../restorePlan';
+import { maxBigint, minBigint } from '../../../../util/bigintBounds';
+import { isAutoNextSequence } from '../../rewrite/nextSequence';
+import { listDurableConsumers, type PlannedStream, type PlannedUpload } from '../restorePlan';
 import {
   describeMissingOrigin,
   describeExternalOrigin,
@@ -26,20 +23,27 @@ import {
   type OriginDependentPair,
 } from './dependentTexts';
 
+/** Returns whether a run continues a stream's sequences after a follower that it restores too. See `continueAfterRestoredFollowers`. */
+export function canContinueAfterFollowers({ nextSequence, upload }: PlannedStream): boolean {
+  return nextSequence !== undefined && isAutoNextSequence(nextSequence) && upload?.config.mirror === undefined;
+}
+
 /**
  * Returns warnings about the messages that a restored mirror or sourcing stream will miss from an origin that is also
  * restored. The two backups are rarely from the same instant.
  */
 export function buildMirrorAndSourceWarnings(
   rules: ServerRules,
-  origin: PlannedUpload,
+  planned: PlannedStream,
   reader: PlannedUpload,
 ): string[] {
-  if (!readsFromOrigin(reader.config, origin)) return [];
+  const { upload: origin } = planned;
+  if (origin === undefined || !readsFromOrigin(reader.config, origin)) return [];
+  const isContinued = canContinueAfterFollowers(planned);
   const pair = { origin: origin.config.name, reader: reader.config.name, end: origin.summary.lastSeq };
   if (reader.config.mirror !== undefined) {
     const { lastSeq } = reader.summary;
-    if (lastSeq <= pair.end) return [];
+    if (isContinued || lastSeq <= pair.end) return [];
     return [
       `${describeSkippedMessages(pair, lastSeq, rules.mirrorsKeepPositionAfterRollback)} ${adviseConfigurationOnly(pair)}`,
     ];
@@ -51,9 +55,11 @@ export function buildMirrorAndSourceWarnings(
     const isSameOrigin = position.identity === computeStreamIdentity(origin.summary.created ?? '');
     if (source['consumer'] !== undefined) {
       const isNewOrigin = rules.identifiesSourcesByCreationTime && position.identity !== undefined && !isSameOrigin;
-      return buildOwnConsumerWarnings(origin, pair, source, position.seq, isNewOrigin);
+      const end = isContinued ? maxBigint(pair.end, position.seq) : pair.end;
+      return buildOwnConsumerWarnings(origin, { ...pair, end }, source, position.seq, isNewOrigin);
     }
-    if (position.seq <= pair.end || (mayRecopySource(rules, reader.summary, source) && !isSameOrigin)) return [];
+    if (isContinued || position.seq <= pair.end || (mayRecopySource(rules, reader.summary, source) && !isSameOrigin))
+      return [];
     if (!rules.sourcesSkipReadSequences) return [describeSourceResumeRisk(pair, position.seq)];
     return [`${describeSkippedMessages(pair, position.seq, true)} ${adviseResettingSourceAfterRestore(pair)}`];
   });
@@ -79,10 +85,7 @@ export function buildOwnConsumerWarnings(
     return isBehind ? [describeConsumerRepeats(pair, name)] : [];
   }
   if (position === undefined) return [describeUnknownPosition(pair)];
-  if (position <= pair.end) return [];
-  const problem = describeSkippedMessages(pair, position, true);
-  if (origin.config.mirror !== undefined) return [problem];
-  return [`${problem} To prevent that, set ${nextSequenceName()} to ${position + 1n}.`];
+  return position <= pair.end ? [] : [describeSkippedMessages(pair, position, true)];
 }
 
 /**
@@ -136,21 +139,6 @@ export function mayRecopySource(rules: ServerRules, summary: ArchiveSummary, sou
 /** Returns false for a V2 archive, and for a V1 copy that stands in for one. See `ArchiveChanges.isNewStream`. */
 export function hasCreationTime({ format, created }: ArchiveSummary): boolean {
   return format === 'v1' && created !== zeroTime;
-}
-
-/**
- * Returns the last sequence that an existing stream has from an origin, or undefined if that is unknown. After an earlier restore
- * of the origin, the server reports none until the next message, but the added start still shows it.
- */
-export async function readResumePosition(
-  api: JetStreamApi,
-  reader: StreamInfo,
-  source: JsonObject,
-  { config }: PlannedUpload,
-): Promise<bigint | undefined> {
-  const position = await readSourcePosition(api, reader, source, effectiveSubjects(config));
-  const start = listAddedStarts(reader.config).find((each) => each.source === source);
-  return position === 0n && start !== undefined ? start.added - 1n : position;
 }
 
 export function readsFromOrigin(config: StreamConfig, { config: { name } }: PlannedUpload): boolean {

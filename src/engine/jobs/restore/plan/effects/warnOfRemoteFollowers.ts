@@ -1,7 +1,8 @@
 import type { StreamInfo } from '../../../../model';
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { toStreamState } from '../../../../nats/api/replies';
-import { nextSequenceName } from '../../../run/planNotes';
+import { isCommandLine } from '../../../../util/userTerms';
+import { isExactNextSequence } from '../../rewrite/nextSequence';
 import { uploadsOf, type PlannedStream, type RestoreRequest } from '../restorePlan';
 import { getsNewIdentity } from './planFollowers';
 
@@ -20,9 +21,9 @@ export function warnOfRemoteFollowers(
   const saved = toStreamState(planned.merge?.source.state ?? upload.rewritten?.originalState ?? upload.source.state);
   const isLost = live === undefined || live.state.lastSeq < saved.lastSeq || repairs?.get(planned.name)?.isRecreated;
   const risks = [
-    !nextSequence?.isExact &&
+    !isExactNextSequence(nextSequence) &&
       upload.config.mirror === undefined &&
-      `miss new messages unless ${nextSequenceName()} is above their positions`,
+      `miss new messages unless ${isCommandLine() ? '--next-sequence' : 'the next sequence'} is above their positions`,
     getsNewIdentity(api, upload.summary) &&
       upload.summary.messages > 0 &&
       'repeat restored messages unless you first set opt_start_seq on their sources',

@@ -2,9 +2,10 @@ import { isUsersFollowerConsumer } from '../../../../config/names/serverOwned';
 import type { StreamInfo } from '../../../../model';
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { numberOf, objectOf, textOf } from '../../../../nats/api/replies';
+import { readResumePosition } from '../../../server/readResumePosition';
 import { listDurableConsumers, type PlannedStream, type PlannedUpload } from '../restorePlan';
 import { getsNewIdentity } from './planFollowers';
-import { findSourcesReadingOrigin, readResumePosition } from './restoredReaders';
+import { findSourcesReadingOrigin } from './restoredReaders';
 
 /**
  * Adds the waits around the upload of a stream that is copied through a user's consumer.

@@ -10,6 +10,7 @@ import type { MergeTaskResult } from '../../../../transfer/threads/mergeTask';
 import { countSequences } from '../../../../util/sequenceRanges';
 import { countOf, groupDigits, joinFirstNames, joinNames } from '../../../../util/text/format';
 import { describeOmittedBlock } from '../../../source/describeOmittedBlock';
+import { isExactNextSequence } from '../../rewrite/nextSequence';
 import type { PlannedMerge } from '../restorePlan';
 import { textOfWarning, toDetail, type PlanNote, type PlanWarning } from '../../../run/planNotes';
 
@@ -187,6 +188,6 @@ export function describeUnusedOptions({ live: { config }, options }: PlannedMerg
   const reason = `because the merge does not recreate ${config.name}.`;
   return [
     ...(isChanged ? [`The changes to the configuration are not applied, ${reason}`] : []),
-    ...(options.nextSequence?.isExact ? [`The next sequence is not changed, ${reason}`] : []),
+    ...(isExactNextSequence(options.nextSequence) ? [`The next sequence is not changed, ${reason}`] : []),
   ];
 }

@@ -22,6 +22,8 @@ export interface MergePlanning {
   backup: OpenedBackup;
   pool: WorkerPool;
   api: JetStreamApi;
+  /** The result of `readFollowerEnds`. */
+  followerEnds: ReadonlyMap<string, bigint>;
   /** Time at which the existing streams were listed, in milliseconds since the Unix epoch. */
   plannedAt: number;
   /** Temporary backups of existing streams, by name. A stream without one is backed up separately. */

@@ -8,11 +8,11 @@ import type { BackupError } from '../../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../../model';
 import { bigintOf } from '../../../../nats/api/replies';
 import type { MergedArchive, MergeTask, MergeTaskResult } from '../../../../transfer/threads/mergeTask';
-import { minBigint } from '../../../../util/bigintBounds';
+import { maxBigint, minBigint } from '../../../../util/bigintBounds';
 import { optionName } from '../../../../util/userTerms';
 import type { OperationContext } from '../../../run/operationContext';
 import { buildVerifyTask } from '../../../sets/verify/archiveStatistics';
-import { chooseLastSequence } from '../../rewrite/nextSequence';
+import { chooseLastSequence, resolveNextSequence } from '../../rewrite/nextSequence';
 import { listInexactConsumers } from '../effects/describeRepeats';
 import { findBucket, isSmallMerge, runMergeTask, type MergePlanning } from './mergePlanning';
 import { withPlanningBackup } from './withPlanningBackup';
@@ -28,12 +28,13 @@ export async function writeMergedArchive(
   planning: MergePlanning,
   ctx: OperationContext,
 ): Promise<{ result: MergeTaskResult; file: TemporaryEntry; config: StreamConfig; inexactConsumers: string[] }> {
-  const { request, backup: opened, pool } = planning;
+  const { request, backup: opened, pool, followerEnds } = planning;
   const { name } = source;
-  const { nextSequence, filter = {}, isDeletedOriginal = false, earlierMerge: earlier } = request;
+  const { filter = {}, isDeletedOriginal = false, earlierMerge: earlier } = request;
+  const nextSequence = resolveNextSequence(request.nextSequence);
   const saved = toMergedArchive((await opened.fetch([source], ctx)).toLocal(source));
   const file = await opened.createTemporaryFile(`write the merged archive of stream ${name}`);
-  const nextSeq = nextSequence?.seq ?? 1n;
+  const nextSeq = maxBigint(nextSequence?.seq ?? 1n, (followerEnds.get(name) ?? 0n) + 1n);
   const ends = { backup: bigintOf(source.state?.['last_seq']), live: live.state.lastSeq };
   // Renumbered messages may start below the live end, so that end is checked only once the layout is known.
   chooseLastSequence(nextSequence, live.config, { ...ends, live: minBigint(ends.live, nextSeq - 1n) });

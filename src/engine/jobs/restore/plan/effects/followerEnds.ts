@@ -1,0 +1,101 @@
+/**
+ * Finds how far the followers of a restored stream have read. A follower resumes after that position, so it would silently miss
+ * every new message that reuses a sequence up to there.
+ */
+import type { SourceStream } from '../../../../backupSet/read/source';
+import { mirrorAndSourcesOf } from '../../../../config/names/origins';
+import type { JsonObject, StreamConfig, StreamInfo } from '../../../../model';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../../nats/api/jetstreamApi';
+import { bigintOf, textOf } from '../../../../nats/api/replies';
+import { findArchivedSourcePosition } from '../../../../nats/api/sourcePosition';
+import { inParallel } from '../../../../util/async/inParallel';
+import { maxBigint } from '../../../../util/bigintBounds';
+import { tryReadResumePosition } from '../../../server/readResumePosition';
+import { isAutoNextSequence } from '../../rewrite/nextSequence';
+import type { PlannedUpload, RestoreRequest } from '../restorePlan';
+
+/**
+ * Returns the last sequence that the existing followers have read, by the name of their origin. Only a sourcing stream of a
+ * restored origin costs a request.
+ *
+ * @param targets The streams of the backup, by the names that they are restored under.
+ * @param toReplace The names of the streams that are replaced or merged if they exist.
+ */
+export async function readFollowerEnds(
+  api: JetStreamApi,
+  { nextSequence, existing }: RestoreRequest,
+  targets: ReadonlyMap<string, SourceStream>,
+  listed: readonly StreamInfo[],
+  toReplace: ReadonlySet<string>,
+): Promise<Map<string, bigint>> {
+  const ends = new Map<string, bigint>();
+  if (!isAutoNextSequence(nextSequence)) return ends;
+  const liveByName = new Map(listed.map((live) => [live.config.name, live]));
+  const links = listed.flatMap((follower) => listLocalLinks(follower.config).map((link) => ({ follower, link })));
+  await inParallel(links, maxConcurrentApiRequests, async ({ follower, link }) => {
+    const name = findSequenceOwner(textOf(link['name']), (each) => targets.get(each)?.config);
+    const { config, state } = targets.get(name) ?? {};
+    const live = liveByName.get(name);
+    if (config === undefined || (live !== undefined && !toReplace.has(name))) return;
+    const position = follower.config.mirror
+      ? follower.state.lastSeq
+      : ((await tryReadResumePosition(api, follower, link, { config })) ??
+        estimatePosition(follower, live, bigintOf(state?.['last_seq'])));
+    // A merge that moves messages behind a follower's position makes it copy them again.
+    if (existing === 'merge' && live !== undefined && hasCopiedUpTo(api, follower, position, live)) return;
+    // The follower can still reach the end of an existing origin.
+    ends.set(name, [position, live?.state.lastSeq ?? 0n].reduce(maxBigint, ends.get(name) ?? 0n));
+  });
+  return ends;
+}
+
+/** Returns the positions that a follower's backup has in its origins. */
+export function listArchivedPositions({ config, summary }: PlannedUpload): { origin: string; seq: bigint }[] {
+  return listLocalLinks(config).map((link) => ({
+    origin: textOf(link['name']),
+    seq: config.mirror ? summary.lastSeq : (findArchivedSourcePosition(summary, link)?.seq ?? 0n),
+  }));
+}
+
+/** Returns the name of the stream that assigns the sequences of a stream. For a mirror, that is its origin. */
+export function findSequenceOwner(stream: string, configOf: (name: string) => StreamConfig | undefined): string {
+  const visited = new Set([stream]);
+  let owner = stream;
+  for (owner of visited) {
+    const mirror = configOf(owner)?.mirror;
+    if (mirror !== undefined && isLocal(mirror)) visited.add(textOf(mirror['name']));
+  }
+  return owner;
+}
+
+function listLocalLinks(config: StreamConfig): JsonObject[] {
+  return mirrorAndSourcesOf(config).filter(isLocal);
+}
+
+function isLocal(link: JsonObject): boolean {
+  return link['external'] === undefined;
+}
+
+/**
+ * Estimates the position of a sourcing stream that does not show it, such as a drained work queue before 2.15. It assumes that
+ * all messages of that stream were copied after the backup, which is an upper bound unless the source has a filter or the origin had gaps.
+ *
+ * @returns 0 if the position is in the existing origin, whose own end covers it.
+ */
+function estimatePosition({ state }: StreamInfo, origin: StreamInfo | undefined, backupEnd: bigint): bigint {
+  return origin !== undefined && Date.parse(state.lastTime) >= Date.parse(origin.created)
+    ? 0n
+    : backupEnd + state.lastSeq;
+}
+
+/** Returns whether a follower has copied the existing origin up to its position, instead of an earlier stream of that name. */
+function hasCopiedUpTo(
+  { rules }: JetStreamApi,
+  { config, state }: StreamInfo,
+  position: bigint,
+  origin: StreamInfo,
+): boolean {
+  const hasStartedOver = config.mirror === undefined && rules.identifiesSourcesByCreationTime;
+  const isOlder = state.messages > 0 && Date.parse(state.firstTime) < Date.parse(origin.created);
+  return position <= origin.state.lastSeq && (hasStartedOver || !isOlder);
+}
