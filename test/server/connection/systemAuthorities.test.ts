@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import tls from 'node:tls';
-import { createCertificate } from '../../support/servers/network/certificates';
+import { createCertificate, createIssuedCertificate } from '../../support/servers/network/certificates';
 import { natsCli } from '../../support/servers/natsCli';
 import { useRoutes, webSocketConfig, webSocketPortOf } from '../../support/servers/network/routes';
 import { repositoryRoot } from '../../support/servers/tools';
@@ -67,6 +67,17 @@ describe("the system's certificate authorities", () => {
     await routes.connect({ url });
     const otherCa = routes.writePem(createCertificate('other').cert);
     await assert.rejects(routes.connect({ url, ca: otherCa }), { code: 'tlsFailed', message: /not trusted/ });
+  });
+
+  it('are replaced by a "ca" that has the issuing authority without its root, but not by its sibling @quick', async () => {
+    const { issuer, sibling, certificate } = createIssuedCertificate();
+    const files = `cert_file: "${routes.writePem(certificate.cert)}", key_file: "${routes.writePem(certificate.key)}"`;
+    const { url } = await routes.startServer(`tls { ${files}, timeout: 30 }\n`);
+    await routes.connect({ url, ca: routes.writePem(issuer.cert) });
+    await assert.rejects(routes.connect({ url, ca: routes.writePem(sibling.cert) }), {
+      code: 'tlsFailed',
+      message: /not trusted/,
+    });
   });
 
   it('do not make a certificate valid for another name', async () => {

@@ -12,7 +12,7 @@ import type { S3Settings, StorageAccess } from '../../../src/engine/storage/s3Se
 import { configureStorage, storageOf } from '../../../src/engine/storage/storageOf';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
-import { createCertificate } from '../../support/servers/network/certificates';
+import { createCertificate, createIssuedCertificate } from '../../support/servers/network/certificates';
 import { errorReply, useFaultyProxy } from '../../support/storage/faultyProxy';
 import { useS3Server } from '../../support/storage/s3Server';
 
@@ -303,6 +303,25 @@ describe('access to S3', () => {
       await list();
     }
   });
+
+  for (const variable of ['AWS_CA_BUNDLE', 'SSL_CERT_FILE']) {
+    it(`trusts the issuing authority in ${variable} without its root, but not its sibling`, async function () {
+      if (variable === 'SSL_CERT_FILE' && process.platform !== 'linux') this.skip();
+      const { issuer, sibling, certificate } = createIssuedCertificate();
+      const listing = '<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>';
+      const port = await listen(createTlsServer(certificate, (_, response) => response.end(listing)));
+      const listTrusting = (authority: string) => {
+        writeFileSync(home('ca.pem'), authority);
+        configure(
+          { endpoint: `https://127.0.0.1:${port}`, credentials: s3.credentials },
+          { [variable]: home('ca.pem') },
+        );
+        return list();
+      };
+      await listTrusting(issuer.cert);
+      await assert.rejects(listTrusting(sibling.cert), { message: /certificate is not trusted/ });
+    });
+  }
 
   it('accepts an Ed25519 certificate with the TLS library of desktop VS Code', async () => {
     const authority = createCertificate('authority');

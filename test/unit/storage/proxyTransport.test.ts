@@ -14,7 +14,11 @@ import type { S3Settings } from '../../../src/engine/storage/s3Settings';
 import { neverAborted } from '../../../src/engine/util/async/abort';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
-import { createCertificate, type Certificate } from '../../support/servers/network/certificates';
+import {
+  createCertificate,
+  createIssuedCertificate,
+  type Certificate,
+} from '../../support/servers/network/certificates';
 import {
   listenOnLoopback,
   startHttpProxy,
@@ -194,6 +198,15 @@ describe('object storage with a proxy', () => {
       await assert.rejects(open(blocked)(), { message: /certificate received through the proxy \S+ is not trusted/ });
     });
   }
+
+  it('trusts an issuing authority without its root for an https proxy, STS and the service', async () => {
+    const issued = createIssuedCertificate();
+    const secure = track(await startHttpProxy(issued.certificate));
+    secure.routes.set(blocked.address, (await startService(issued.certificate)).address);
+    writeFileSync(home('ca.pem'), issued.issuer.cert);
+    useWebIdentity();
+    await open(blocked, { proxy: `https://${secure.address}`, credentials: undefined })();
+  });
 
   it('reads the authorities again if the certificate behind the proxy is not trusted', async () => {
     writeFileSync(home('ca.pem'), untrusted.cert);

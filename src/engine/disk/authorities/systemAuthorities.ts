@@ -46,6 +46,14 @@ export async function reloadSystemAuthorities(): Promise<SystemAuthorities> {
   return authorities;
 }
 
+/**
+ * Returns whether each of the system's certificates is trusted even if it is not a root, as in the NATS CLI. The stores of
+ * macOS and Windows also contain intermediate certificates that are not trusted on their own.
+ */
+export function trustsSystemIntermediates(): boolean {
+  return !hasPlatformStore();
+}
+
 async function readAuthorities(includesSlowSources: boolean): Promise<SystemAuthorities> {
   const { SSL_CERT_FILE: file, SSL_CERT_DIR: folders, NODE_EXTRA_CA_CERTS: nodeFile } = process.env;
   const certificates: Set<string> = new Set();

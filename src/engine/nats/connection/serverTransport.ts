@@ -2,8 +2,7 @@ import { ErrorCode, NatsError, type ConnectionOptions, type ServerInfo } from 'n
 import { NodeTransport } from 'nats/lib/src/node_transport';
 import { connect as connectSocket, isIP, type Socket } from 'node:net';
 import { checkServerIdentity, connect as connectTls, type SecureContext, type TLSSocket } from 'node:tls';
-import { hasPlatformStore } from '../../disk/authorities/platformAuthorities';
-import { getSystemAuthorities } from '../../disk/authorities/systemAuthorities';
+import { getSystemAuthorities, trustsSystemIntermediates } from '../../disk/authorities/systemAuthorities';
 import type { SocksProxy, TlsSettings } from '../../model';
 import { onAbort } from '../../util/async/abort';
 import { mapYielding } from '../../util/async/eventLoopYielder';
@@ -234,16 +233,14 @@ function waitForSocketEvent<T extends Socket>(socket: T, event: 'connect' | 'sec
 }
 
 /**
- * Creates the TLS context of one connection. As in the NATS CLI, a context's `ca` replaces all other authorities.
- * Without it, the system's authorities are trusted in addition to Node's.
+ * Creates the TLS context of one connection. As in the NATS CLI, a context's `ca` replaces all other authorities, and
+ * need not contain a root. Without it, the system's authorities are trusted in addition to Node's.
  */
 async function createTlsContext({ ca, cert, key }: Omit<TlsSettings, 'handshakeFirst'>): Promise<SecureContext> {
   const identity = { ...(cert === undefined ? {} : { cert }), ...(key === undefined ? {} : { key }) };
-  if (ca !== undefined) return createClientTlsContext({ ...identity, ca });
+  if (ca !== undefined) return createClientTlsContext({ ...identity, ca, allowPartialTrustChain: true });
   const { certificates } = await getSystemAuthorities();
-  // The NATS CLI trusts every certificate in the system's files, even if it is not a root. The stores of macOS and
-  // Windows also contain intermediate certificates that are not trusted on their own.
-  const allowPartialTrustChain = certificates.length > 0 && !hasPlatformStore();
+  const allowPartialTrustChain = certificates.length > 0 && trustsSystemIntermediates();
   const context = createClientTlsContext({ ...identity, allowPartialTrustChain });
   // The `ca` option would replace Node's authorities instead of adding to them.
   const nativeContext = context.context as { addCACert(certificate: string): void };

@@ -2,7 +2,11 @@ import { S3Client } from '@aws-sdk/client-s3';
 import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent, type AgentOptions } from 'node:https';
 import { rootCertificates } from 'node:tls';
-import { getSystemAuthorities, reloadSystemAuthorities } from '../../disk/authorities/systemAuthorities';
+import {
+  getSystemAuthorities,
+  reloadSystemAuthorities,
+  trustsSystemIntermediates,
+} from '../../disk/authorities/systemAuthorities';
 import { readSmallFile } from '../../disk/readJson';
 import { BackupError, isBackupError, messageOf } from '../../errors';
 import { raceWithAbort, throwIfAborted } from '../../util/async/abort';
@@ -248,10 +252,11 @@ function parseOrigin(endpoint: string): string {
 
 async function createTlsContext(authoritiesFile: string | undefined) {
   if (authoritiesFile === undefined) {
-    return createClientTlsContext({ ca: [...rootCertificates, ...(await getSystemAuthorities()).certificates] });
+    const ca = [...rootCertificates, ...(await getSystemAuthorities()).certificates];
+    return createClientTlsContext({ ca, allowPartialTrustChain: trustsSystemIntermediates() });
   }
   const ca = await readSmallFile(authoritiesFile, maxAuthoritiesBytes).catch((error: unknown) => {
     throw new BackupError('storageUnavailable', `the AWS CA bundle is not readable. ${messageOf(error)}`);
   });
-  return createClientTlsContext({ ca });
+  return createClientTlsContext({ ca, allowPartialTrustChain: true });
 }

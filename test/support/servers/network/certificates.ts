@@ -13,6 +13,8 @@ export interface CertificateRequest {
   names?: string[];
   /** Signing CA. If omitted, the certificate is a self-signed CA. */
   issuer?: Certificate;
+  /** Whether a certificate with an issuer can sign others. Default: false. */
+  isAuthority?: boolean;
   /** Whether the certificate expired an hour ago. By default, it expires in one day. */
   expired?: boolean;
   /** Type of the key. An issuer cannot have an Ed25519 key. Default: P-256. */
@@ -51,6 +53,15 @@ export function createCertificate(commonName: string, request: CertificateReques
   return { cert: encodePem('CERTIFICATE', certificate), key };
 }
 
+/** Creates two authorities below one root, and a certificate for 127.0.0.1 from the first, with its chain. */
+export function createIssuedCertificate(): Record<'issuer' | 'sibling' | 'certificate', Certificate> {
+  const root = createCertificate('root');
+  const issuer = createCertificate('issuer', { issuer: root, isAuthority: true });
+  const sibling = createCertificate('sibling', { issuer: root, isAuthority: true });
+  const { cert, key } = createCertificate('server', { issuer, names: ['127.0.0.1'] });
+  return { issuer, sibling, certificate: { cert: cert + issuer.cert + root.cert, key } };
+}
+
 /**
  * Common name of each generated certificate, keyed by private key, so that an issuer's certificate need not be parsed.
  */
@@ -63,14 +74,14 @@ function commonNameOf({ key }: Certificate): string {
 }
 
 /** Returns whether the certificate needs extensions. An empty extension list would be malformed. */
-function hasExtensions({ names: altNames, issuer }: CertificateRequest): boolean {
-  return altNames !== undefined || issuer === undefined;
+function hasExtensions(request: CertificateRequest): boolean {
+  return encodeExtensions(request).length > 0;
 }
 
-function encodeExtensions({ names: altNames, issuer }: CertificateRequest): Buffer[] {
+function encodeExtensions({ names: altNames, issuer, isAuthority }: CertificateRequest): Buffer[] {
   const list: Buffer[] = [];
   const derTrue = encodeDer(0x01, Buffer.from([0xff]));
-  if (issuer === undefined)
+  if (issuer === undefined || isAuthority)
     list.push(derSequence(derObjectId(oids.basicConstraints), derTrue, derOctetString(derSequence(derTrue))));
   if (altNames !== undefined) {
     const entries = altNames.map((name) =>
