@@ -1,4 +1,5 @@
 import {
+  assertApplyStaysEncrypted,
   assertCanBackUpFirst,
   listLosingStreams,
   listNamesToConfirm,
@@ -34,7 +35,9 @@ export async function checkSafetyBackups(
 ): Promise<void> {
   const checkLocation = () => assertUsableSafetyLocation(invocation, { location, context: settings.context }, false);
   if (listNamesToConfirm(plan, ['recreates']).length > 0) await checkLocation();
-  if (!readBackUpFirst(invocation) || listLosingStreams(plan).length === 0) return;
+  const backUpFirst = readBackUpFirst(invocation);
+  await assertApplyStaysEncrypted({ safetyFolder: location, backUpFirst }, plan, ctx);
+  if (!backUpFirst || listLosingStreams(plan).length === 0) return;
   await assertCanBackUpFirst(settings, plan, ctx);
   await checkLocation().catch((thrown: unknown) => Promise.reject(noSafetyBackupError(thrown)));
 }

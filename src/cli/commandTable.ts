@@ -43,7 +43,7 @@ const approval = ['dry-run', 'yes'] as const;
 export const recipients = ['recipient', 'recipients-file'] as const;
 export const placement = ['replicas', 'cluster', 'tag', 'config'] as const;
 
-const safety = ['safety-directory', ...recipients] as const;
+const safety = ['safety-directory', ...recipients, 'no-encryption'] as const;
 const replacement = ['next-sequence', 'confirm', 'assume-lost', 'accept-damaged'] as const;
 const everyRestoreMode = ['as-of', 'identity', ...safety, ...approval] as const;
 
@@ -120,6 +120,7 @@ export const commandTable = {
       'window-size',
       'check',
       ...recipients,
+      'no-encryption',
       'metrics-file',
       'dry-run',
     ],
@@ -349,8 +350,9 @@ export const commandTable = {
     summary: "Turn a server's store directory into a backup set",
     description:
       "Reads the store directory of a stopped server, one stream's folder, or a tar file of either, and saves every intact message in <directory>/<name>/<UTC time>. Continues after damage, and then exits with 3. Needs no server, and never changes the source. Copy the directory before you start a server on it.",
-    flags: [...selection, 'account', 'dry-run', 'store-key-file', 'config', ...recipients],
+    flags: [...selection, 'account', 'dry-run', 'store-key-file', 'config', ...recipients, 'no-encryption'],
     flagHelp: {
+      'no-encryption': 'Allow unencrypted messages of a stream whose store or latest backup is encrypted',
       name: "Name of the backups' folder in the location (default: the context's name, or salvaged)",
       'dry-run': 'List the accounts, streams and damage, and write nothing',
       config: 'Stream configuration file, or a folder of them, for streams whose own is unreadable',
@@ -358,7 +360,7 @@ export const commandTable = {
     examples: [
       'salvage /mnt/volume --dry-run',
       'salvage /mnt/volume --context prod --directory /mnt/backups',
-      'salvage store.tgz --account APP --store-key-file jetstream.key',
+      'salvage store.tgz --account APP --store-key-file jetstream.key --recipients-file recipients.txt',
     ],
   },
 } satisfies Record<string, CommandSpec>;

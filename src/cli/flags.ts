@@ -97,6 +97,7 @@ export const flags = {
   full: toggle('Write a standalone, unencrypted set that the NATS CLI can restore'),
   recipient: list('key', 'Encrypt new archives to this age public key'),
   'recipients-file': list('file', 'Encrypt new archives to the keys in this file'),
+  'no-encryption': toggle('Allow unencrypted messages of a stream whose latest backup is encrypted'),
   identity: list('file', 'Decrypt with the age key in this file or pipe'),
   'metrics-file': text('file', 'Write Prometheus metrics to this file'),
   'dry-run': toggle('Print the plan and change nothing'),

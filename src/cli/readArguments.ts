@@ -50,6 +50,8 @@ export function readArguments(args: string[]): Invocation {
   for (const flag of ['stream', 'exclude'] as const) checkStreamNames(values[flag], `--${flag}`, findPatternProblem);
   if (values.context !== undefined && values['no-context']) throw usageError('Use either --context or --no-context.');
   if (values.quiet && values.verbose) throw usageError('Use either --quiet or --verbose.');
+  if (values['no-encryption'] && (values.recipient ?? values['recipients-file']) !== undefined)
+    throw usageError('Use either --no-encryption or recipients.');
   const nameProblem = values.name === undefined ? undefined : findContextNameProblem(values.name);
   if (nameProblem !== undefined) throw usageError(`--name ${nameProblem}.`);
   const [source, target] = paths;

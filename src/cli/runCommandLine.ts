@@ -24,6 +24,7 @@ import { runStatus } from './commands/status';
 import { runVerify } from './commands/verify';
 import type { CommandName } from './commandTable';
 import { createKeyring } from './createKeyring';
+import { createPlaintextPolicy } from './createPlaintextPolicy';
 import { createStorageAccess } from './createStorageAccess';
 import { withCommandLines } from './formatNextStep';
 import { createEventLogger, printOutcome, type Outcome } from './output';
@@ -67,10 +68,11 @@ export async function runCommandLine(args: string[], threads: WorkerThreads): Pr
     const { command } = invocation;
     configureStorage(createStorageAccess(invocation, signal));
     const keyring = createKeyring(invocation, threads, signal);
-    const ctx = { signal, emit: createEventLogger(invocation), threads, keyring };
     // Reject an unreadable key file before any work. A backup does so itself, because it records its failure.
-    if (command !== 'backup') await ctx.keyring.recipients();
+    if (command !== 'backup') await keyring.recipients();
     const resolved = await resolveSource(invocation, signal);
+    const plaintextPolicy = createPlaintextPolicy(resolved);
+    const ctx = { signal, emit: createEventLogger(invocation), threads, keyring, plaintextPolicy };
     const result = await runOperation(ctx, (each) => runners[command](resolved, each)).catch(toErrorOutcome);
     outcome = await withCommandLines(resolved, result, signal);
   } catch (error) {

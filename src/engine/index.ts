@@ -323,6 +323,7 @@ export {
   afterReview,
   createAssessment,
 } from './jobs/run/assessment';
+export type { PlaintextPolicy, PlaintextPurpose } from './jobs/run/plaintextPolicy';
 export { exitCodes, type RunStatus } from './jobs/run/exitCodes';
 export { runOperation, type OperationContext } from './jobs/run/operationContext';
 export { createKeyFile, proveKey, recipientsOf } from './jobs/safety/keys';

@@ -55,7 +55,7 @@ import type { RestoreConsumersOptions, RestoreConsumersResult } from './api/cons
 import type { DrillResult, RunDrillOptions } from './api/drillTypes';
 import type { RepairOptions, RepairResult } from './api/repairTypes';
 import type { ExtractToStoreOptions, ExtractToStoreResult, SalvageResult, SalvageStoreOptions } from './api/storeTypes';
-import type { BackingUpFirst, Cancellable, ExcludingConsumers, Writing } from './api/sharedOptions';
+import type { BackingUpFirst, Cancellable, ExcludingConsumers, SavingMessages, Writing } from './api/sharedOptions';
 
 export type * from './api/configurationTypes';
 export type * from './api/consumerTypes';
@@ -115,7 +115,7 @@ export type * from './api/bucketTypes';
 export type { BackupError, Cancellable, Writing };
 
 /** Options shared by `backupStream` and `backupAccount`. */
-export interface BackupOptions extends Cancellable {
+export interface BackupOptions extends Cancellable, SavingMessages {
   /** Name of the context. */
   context: string;
   /**
@@ -202,7 +202,7 @@ export interface ScheduleBackupsOptions extends Pick<BackupOptions, 'incremental
 }
 
 /** Options of `jetstream.restoreStream`, which restores all streams in a backup, or the selected ones. */
-export interface RestoreStreamOptions extends Cancellable, BackingUpFirst, Writing {
+export interface RestoreStreamOptions extends Cancellable, BackingUpFirst, SavingMessages, Writing {
   /** Name of the context to restore into. */
   context: string;
   /** Path of a backup set, a stream folder, or an account folder written by the NATS CLI. */
@@ -290,7 +290,7 @@ export interface RestoreStreamOptions extends Cancellable, BackingUpFirst, Writi
  * Options of `jetstream.copyStream`, which copies streams and their consumers to another context without keeping a
  * backup.
  */
-export interface CopyStreamOptions extends Cancellable, Writing {
+export interface CopyStreamOptions extends Cancellable, SavingMessages, Writing {
   /** Name of the source context. */
   from: string;
   /** Name of the target context, which `confirmContext` refers to. It can equal `from` if `renameTo` is set. */
@@ -331,7 +331,7 @@ export interface CopyStreamOptions extends Cancellable, Writing {
 }
 
 /** Options of `jetstream.promoteMirror`, which promotes a mirror to take over from its lost origin stream. */
-export interface PromoteMirrorOptions extends Cancellable, Writing {
+export interface PromoteMirrorOptions extends Cancellable, SavingMessages, Writing {
   context: string;
   /** Name of the mirror. */
   stream: string;
@@ -482,7 +482,7 @@ export interface PruneBackupsOptions extends Cancellable {
 }
 
 /** Options of `jetstream.exportTgz`, which writes `stream_<NAME>.tgz` files from a backup that contains messages. */
-export interface ExportTgzOptions extends Cancellable {
+export interface ExportTgzOptions extends Cancellable, SavingMessages {
   /**
    * Path of a backup set, a stream folder, an account folder written by the NATS CLI, or an archive.
    */
@@ -553,7 +553,7 @@ export interface ShowLiveOptions {
 }
 
 /** Options shared by all commands that delete something on a server. */
-export interface DeletingOptions extends Cancellable, Writing {
+export interface DeletingOptions extends Cancellable, SavingMessages, Writing {
   /** Name of the context. */
   context: string;
   /**
@@ -583,7 +583,7 @@ export interface PurgeStreamOptions extends DeletingOptions {
  * Options of `jetstream.rollBackStream`, which drops the messages of a live stream after a sequence or time. Mirrors,
  * sourcing streams and buckets are rejected.
  */
-export interface RollBackStreamOptions extends Cancellable, Writing {
+export interface RollBackStreamOptions extends Cancellable, SavingMessages, Writing {
   context: string;
   stream: string;
   /** The last message to keep: a sequence as a string, or an RFC 3339 time. */

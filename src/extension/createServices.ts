@@ -38,6 +38,7 @@ import { RefreshRequests } from './services/refreshRequests';
 import { RecoveryRefresher } from './services/recovery/recoveryRefresher';
 import { RestoreCleanUps } from './services/recovery/restoreCleanUps';
 import { ContextAccess } from './services/runs/contextAccess';
+import { createPlaintextPolicy } from './services/runs/createPlaintextPolicy';
 import { FailedRestores } from './services/runs/failedRestores';
 import { MessagePageReader } from './services/runs/messagePageReader';
 import { Operations } from './services/runs/operations';
@@ -123,7 +124,7 @@ export function createServices(context: ExtensionContext): Services {
   const cachedSecrets = new CachedSecrets(context.secrets);
   const locations = new RemoteLocations(workerFile, cachedSecrets, consent, requests);
   const keys = new EncryptionKeys(threads, cachedSecrets, requests, log);
-  const runner = new Runner(settings, log, { threads, keyring: keys });
+  const runner = new Runner(settings, log, { threads, keyring: keys }, () => createPlaintextPolicy(undoFolders));
   context.subscriptions.push(cachedSecrets);
 
   const secrets = new ContextSecrets(context.secrets);

@@ -1,4 +1,5 @@
 import {
+  assertRestoreStaysEncrypted,
   assessRepair,
   CatalogReader,
   parseNextSequenceOption,
@@ -37,7 +38,10 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
     omissions = [],
     alternatives = [],
   }: RepairProposal): Promise<void> => {
-    if (restorePlan) await assertCanSaveOriginals(invocation, safetyFolder, restorePlan);
+    if (restorePlan) {
+      await assertCanSaveOriginals(invocation, safetyFolder, restorePlan);
+      await assertRestoreStaysEncrypted(request, restorePlan, ctx);
+    }
     const { context } = request.settings;
     const question = restorePlan
       ? `Type ${context} to repair ${countOf(changed.length, 'stream')}:`

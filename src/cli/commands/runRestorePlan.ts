@@ -1,4 +1,5 @@
 import {
+  assertRestoreStaysEncrypted,
   assessRestore,
   assessRestorePlan,
   collectSteps,
@@ -68,6 +69,7 @@ export async function runRestorePlan(
       result: { plan: summarizedPlan, streams: [], seconds: 0 },
     };
   }
+  await assertRestoreStaysEncrypted(request, plan, ctx);
   if (changed.length > 0) {
     const question = `Restore ${countOf(changed.length, 'stream')} into ${plan.context}?`;
     const commands = await describeNextSteps(invocation, advice, ctx.signal);

@@ -87,6 +87,13 @@ export class CatalogReader {
     return await this.readUntilStable(() => Promise.resolve(listed), context, options);
   }
 
+  /** Returns the sets of a context in and below a folder, without checking their files or reading the catalog's records. */
+  async readEntries(folder: string, context: string, signal: AbortSignal): Promise<CatalogSet[]> {
+    const directories = (await this.findSetsByContext([folder], signal)).get(context) ?? [];
+    const read = (set: string) => this.sets.read(set, true).catch(ignoreUnreadable);
+    return (await mapSets(folder, [...directories], signal, read)).filter((set) => set !== undefined);
+  }
+
   /** Returns whether the last check of a restore point's set found its archive modified and not verified since. */
   isModifiedSinceVerification({ set, stream }: RestorePoint): boolean {
     return this.modifiedStreams.get(set.directory)?.has(stream) ?? false;

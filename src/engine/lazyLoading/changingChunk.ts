@@ -1,11 +1,12 @@
 /** The operations that restore or copy data, or plan and make changes. Only `operations.ts` imports this file. */
 export { applyConfiguration, planConfiguration } from '../jobs/recreate/configurationOperations';
-export { assertCanBackUpFirst } from '../jobs/configuration/backUpLosingStreams';
+export { assertApplyStaysEncrypted, assertCanBackUpFirst } from '../jobs/configuration/backUpLosingStreams';
 export { assertDeletionPermissions } from '../jobs/delete/assertDeletionPermissions';
 export { recountPlan } from '../jobs/configuration/recountPlan';
 export { planStreamChange } from '../jobs/configuration/plan/planStreamChange';
 export { planConsumerRestore } from '../jobs/restore/consumers/planConsumerRestore';
 export { restoreConsumers } from '../jobs/restore/consumers/restoreConsumers';
+export { assertRestoreStaysEncrypted } from '../jobs/restore/assertRestoreStaysEncrypted';
 export { copyStreams } from '../jobs/restore/copyStreams';
 export { removeFromStreams } from '../jobs/delete/removeFromStreams';
 export { drill } from '../jobs/drill/drill';

@@ -28,8 +28,10 @@ export const runBackupJob = lazy(loadReading, 'runBackupJob');
 export const verifyBackup = lazy(loadReading, 'verifyBackup');
 
 export const applyConfiguration = lazy(loadChanging, 'applyConfiguration');
+export const assertApplyStaysEncrypted = lazy(loadChanging, 'assertApplyStaysEncrypted');
 export const assertCanBackUpFirst = lazy(loadChanging, 'assertCanBackUpFirst');
 export const assertDeletionPermissions = lazy(loadChanging, 'assertDeletionPermissions');
+export const assertRestoreStaysEncrypted = lazy(loadChanging, 'assertRestoreStaysEncrypted');
 export const awaitReplicas = lazy(loadChanging, 'awaitReplicas');
 export const cleanUpRestore = lazy(loadChanging, 'cleanUpRestore');
 export const copySet = lazy(loadChanging, 'copySet');

@@ -95,7 +95,6 @@ export interface AccountBackup extends Pick<
   | 'expectedResets'
   | 'missingStreams'
   | 'deletedConsumers'
-  | 'isNoLongerEncrypted'
   | 'isFirstBackup'
 > {
   context: string;
@@ -151,8 +150,6 @@ export interface BackupResult {
   missingStreams?: string[];
   /** Durable consumers that the previous backup of their stream had, and that no longer exist. Absent if there are none. */
   deletedConsumers?: DeletedConsumers[];
-  /** Present if the archives are not encrypted, although those of the previous backup in the location are. */
-  isNoLongerEncrypted?: true;
   /** Present if the location had no set of this context, as is also the case if its volume is not mounted. */
   isFirstBackup?: true;
   streams: StreamBackupResult[];

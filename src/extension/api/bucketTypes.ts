@@ -1,6 +1,6 @@
 /** Options and results of the commands for keys and objects. */
 import type { EntryRestoreResult, PlannedEntry, ReadEntry } from '../../engine';
-import type { Cancellable, Writing } from './sharedOptions';
+import type { Cancellable, SavingMessages, Writing } from './sharedOptions';
 
 /** A result whose revisions are decimal strings, because they can exceed 2^53. */
 export type WithStringRevisions<T> = T extends bigint
@@ -82,7 +82,7 @@ export interface EntryToRestoreOptions {
 }
 
 /** Options of `jetstream.restoreEntries`, which writes keys or objects from a backup to the server as new revisions. */
-export interface RestoreEntriesOptions extends BucketOptions, Writing {
+export interface RestoreEntriesOptions extends BucketOptions, SavingMessages, Writing {
   context: string;
   source: string;
   /** The keys or objects to restore. A string is short for `{ name }`. */

@@ -1,6 +1,6 @@
 /** Options of the commands that export and apply configuration files. */
 import type { GoneFile, JsonObject } from '../../engine';
-import type { BackingUpFirst, Cancellable, ExcludingConsumers, Writing } from './sharedOptions';
+import type { BackingUpFirst, Cancellable, ExcludingConsumers, SavingMessages, Writing } from './sharedOptions';
 
 /**
  * Options of `jetstream.backupConfiguration`, which writes only configuration files and updates them in place, for a
@@ -28,7 +28,8 @@ export interface BackupConfigurationOptions extends Cancellable, ExcludingConsum
  * Options of `jetstream.restoreConfiguration`, which creates missing streams and consumers and, with `updateStreams`,
  * updates those that differ.
  */
-export interface RestoreConfigurationOptions extends Cancellable, BackingUpFirst, ExcludingConsumers, Writing {
+export interface RestoreConfigurationOptions
+  extends Cancellable, BackingUpFirst, ExcludingConsumers, SavingMessages, Writing {
   context: string;
   /** Path of any configuration source: a folder of configuration files, one such file, or a backup set. */
   source: string;
@@ -61,7 +62,7 @@ export interface RestoreConfigurationOptions extends Cancellable, BackingUpFirst
 }
 
 /** Options of `jetstream.changeStreams`, which applies the same configuration change to several streams. */
-export interface ChangeStreamsOptions extends Cancellable, BackingUpFirst, Writing {
+export interface ChangeStreamsOptions extends Cancellable, BackingUpFirst, SavingMessages, Writing {
   context: string;
   streams: string | string[];
   /**

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../../engine';
-import type { Cancellable, Writing } from './sharedOptions';
+import type { Cancellable, SavingMessages, Writing } from './sharedOptions';
 
 export type {
   Absence,
@@ -14,7 +14,7 @@ export type {
 } from '../../engine';
 
 /** Options of `jetstream.repair`, which compares a server with its backups and brings the lost messages back. */
-export interface RepairOptions extends Cancellable, Writing {
+export interface RepairOptions extends Cancellable, SavingMessages, Writing {
   context: string;
   /**
    * Names of the streams, in which `*` matches any text. A deleted stream and an old or partial loss are repaired only if

@@ -32,3 +32,13 @@ export interface BackingUpFirst {
    */
   backupFirst?: boolean;
 }
+
+/** Options of a command that can write a stream's messages to a backup, a safety backup or an archive. */
+export interface SavingMessages {
+  /**
+   * Whether messages may be written unencrypted although the stream's latest backup, or the source, is encrypted. Otherwise
+   * nothing is changed, and the error has the code `confirmationRequired` and this `option`. Configured keys are always used.
+   * Default: false.
+   */
+  allowUnencrypted?: boolean;
+}

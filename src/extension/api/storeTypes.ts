@@ -1,5 +1,5 @@
 import type { JsonObject } from '../../engine';
-import type { Cancellable } from './sharedOptions';
+import type { Cancellable, SavingMessages } from './sharedOptions';
 
 export type {
   ExtractedStream,
@@ -40,7 +40,7 @@ export interface ExtractToStoreOptions extends Cancellable {
  * Options of `jetstream.salvageStore`, which turns the store directory of a stopped server into a backup set, and continues
  * after damage. It needs no server and never changes the source. Paths are absolute or relative to the first workspace folder.
  */
-export interface SalvageStoreOptions extends Cancellable {
+export interface SalvageStoreOptions extends Cancellable, SavingMessages {
   /** Local path of a folder with a server's store at any depth, of one stream's folder, or of a tar file of either. */
   source: string;
   /** The backup folder or location in which the set is created. Default: the setting `jetstream.backupFolder`. */

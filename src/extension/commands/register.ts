@@ -5,10 +5,12 @@ import { commandNames, commandSpecs, type CommandName, type CommandNameIn } from
 import type { Services } from '../createServices';
 import { commandId, streamClickCommandId, type ApiCommandName, type RowCommandName } from '../ids';
 import { Disposables } from '../services/disposables';
+import { plaintextConsent } from '../services/storage/plaintextConsent';
 import type { Log } from '../ui/log';
 import type { Notifier } from '../ui/notify';
 import { withBackNavigation } from '../ui/questions/backNavigation';
 import type { CommandTable, RowCommand } from './options/command';
+import { asRawOptions, readBooleanOption } from './options/readOptions';
 import { emptySelection, parseSelection, type Selection } from './options/selection';
 
 /** A command with its types erased. The command table has already checked them. */
@@ -78,7 +80,10 @@ async function runWithOptions(
 ): Promise<unknown> {
   try {
     const command = (await load()).table[commandName] as AnyCommand;
-    return await command.run(options);
+    if (!commandSpecs[commandName].savesMessages) return await command.run(options);
+    const isAllowed = readBooleanOption(asRawOptions(options), 'allowUnencrypted', false);
+    const consent = isAllowed ? 'given' : plaintextConsent.getStore() === 'prompt' ? 'prompt' : 'withheld';
+    return await plaintextConsent.run(consent, () => command.run({ ...options, allowUnencrypted: undefined }));
   } catch (thrown) {
     const error = toBackupError(thrown);
     log.error(commandName, error);
@@ -92,7 +97,7 @@ async function runInteractively(
   run: () => Promise<unknown>,
 ): Promise<unknown> {
   try {
-    return await withBackNavigation(run);
+    return await plaintextConsent.run(undefined, () => withBackNavigation(run));
   } catch (error) {
     notifier.error(commandName, error);
     return undefined;

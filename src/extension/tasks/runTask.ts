@@ -28,6 +28,7 @@ import {
 import { readRetentionRule } from '../commands/sets/pruneBackups';
 import type { Services } from '../createServices';
 import { signalOf } from '../services/runs/cancellation';
+import { plaintextConsent } from '../services/storage/plaintextConsent';
 import { t } from '../ui/l10n';
 import { confirm } from '../ui/questions/ask';
 import { describeReleasedStreams } from '../ui/texts/releasedStreams';
@@ -72,7 +73,8 @@ async function backUp(definition: RawOptions, run: TaskRun): Promise<RunReport> 
   await confirmConnection(context, run);
   run.print(t('Backing up {0}…', context));
   const options = { context, directory, ...contents, ...(streams && { streams }), token: run.token };
-  return assessBackup(await run.verbs.backupAccount(options));
+  // A task is defined by the workspace, so only the user can allow an unencrypted backup.
+  return assessBackup(await plaintextConsent.run('prompt', () => run.verbs.backupAccount(options)));
 }
 
 async function verify(definition: RawOptions, run: TaskRun): Promise<RunReport> {

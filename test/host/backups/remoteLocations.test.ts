@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { LanguageModelTextPart, lm, Task, tasks, TaskScope, window, workspace } from 'vscode';
+import { LanguageModelTextPart, lm, window, workspace } from 'vscode';
 import { findNewestSet } from '../../../src/engine';
 import { generateKey } from '../../../src/engine/jobs/safety/keys';
 import type {
@@ -29,6 +29,7 @@ import {
   runCommand,
   setUserSetting,
 } from '../../support/vscode/remoteLocation';
+import { runTaskForExitCode } from '../../support/vscode/runTaskForExitCode';
 import { useSampleContext } from '../../support/vscode/sampleContext';
 import { useScriptedPrompts } from '../../support/vscode/scriptedPrompts';
 
@@ -272,18 +273,8 @@ describe('a remote backup location', () => {
     });
 
     it('is the directory of tasks, unlike any other bucket', async () => {
-      const runTask = async (action: string, options: object) => {
-        const definition = { type: 'jetstream', action, context, directory: url, ...options };
-        const offered = await tasks.fetchTasks({ type: 'jetstream' });
-        const { execution } = offered[0] ?? assert.fail('no task is offered');
-        const codes: (number | undefined)[] = [];
-        const listener = tasks.onDidEndTaskProcess(({ exitCode }) => codes.push(exitCode));
-        await tasks.executeTask(new Task(definition, TaskScope.Workspace, action, 'jetstream', execution));
-        await eventually(() => assert.ok(codes.length > 0 && tasks.taskExecutions.length === 0));
-        listener.dispose();
-        for (const terminal of window.terminals) terminal.dispose();
-        return codes[0];
-      };
+      const runTask = (action: string, options: object) =>
+        runTaskForExitCode({ action, context, directory: url, ...options });
       assert.deepEqual([await runTask('backup', {}), await runTask('backup', {})], [0, 0]);
       assert.equal(await runTask('prune', { keepLast: 1, rehash: true, yes: true }), 0);
       assert.equal((await s3.keys(url)).filter((key) => key.endsWith('/manifest.json')).length, 1);

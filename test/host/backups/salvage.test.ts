@@ -101,7 +101,9 @@ describe('a salvage in VS Code', () => {
     await prompts.type(/Name of the backups/, 'secret');
     await prompts.typeInvalid(/The store is encrypted/, 'the store key', /not the key itself/);
     await prompts.type(/The store is encrypted/, folder('wrong.key'));
+    await prompts.answerDialog(/unencrypted backup.*The store in .* is encrypted/s, 'Back Up Unencrypted');
     await prompts.type(/The key does not decrypt/, folder('store.key'));
+    await prompts.answerDialog(/unencrypted backup.*The store in .* is encrypted/s, 'Back Up Unencrypted');
     await prompts.notification(/^Salvaged 3 streams/);
     await command;
     assert.equal(listSets('secret').length, 1);
@@ -113,6 +115,7 @@ describe('a salvage in VS Code', () => {
     await prompts.type(/Name of the backups/, 'lone');
     await prompts.type(/The store is encrypted/, folder('store.key'));
     await prompts.type(/name of the stream's account/, '$G');
+    await prompts.answerDialog(/unencrypted backup.*The store in .* is encrypted/s, 'Back Up Unencrypted');
     await prompts.notification(/^Salvaged 1 stream \(500 messages\)/);
     await command;
   });

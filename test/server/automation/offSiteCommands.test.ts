@@ -74,11 +74,15 @@ describe('the command-line tool with an encrypted location in a bucket', () => {
     assert.match((await run(0, 'list', ...where)).out, /^1 backup set/m);
   });
 
-  it('warns once if a backup is no longer encrypted', async () => {
+  it('refuses a backup without keys, and an unencrypted safety backup in a local folder', async () => {
     await backUp();
-    const backUpPlain = async () => (await run(0, 'backup', ...where, '--stream', 'ORDERS', '--quiet')).out;
-    assert.match(await backUpPlain(), /not encrypted, although the previous one is/);
-    assert.doesNotMatch(await backUpPlain(), /encrypted/);
+    const backup = await runWithJson(1, 'backup', ...where, '--stream', 'ORDERS');
+    assert.match(backup.summary, /Stream ORDERS has an encrypted backup in s3:/);
+    await run(0, 'export', 'config', '--stream', 'ORDERS');
+    const apply = ['apply', 'config', ...where, '--safety-directory', 'safety', '--update-streams', '--yes'];
+    const { summary } = await runWithJson(1, ...apply, '--config', '{"max_msgs": 1}', '--confirm', 'ORDERS');
+    assert.match(summary, /safety backup would be unencrypted/);
+    assert.ok(!existsSync(folder('safety')));
   });
 
   it('reports an unreadable copy that may hold streams without a later backup', async () => {

@@ -89,14 +89,23 @@ describe('the salvage command', () => {
     assert.match((await run(0, 'salvage', 'volume', '--account', 'APP')).out, /^Salvaged 1 stream /);
   });
 
-  it('needs --store-key-file for an encrypted store', async () => {
+  it('needs --store-key-file for an encrypted store, and a recipient or --no-encryption', async () => {
     const encrypted = folder('encrypted');
     await writeEncryptedStore(version, encrypted, 'the store key');
     assert.match((await run(1, 'salvage', encrypted)).out, /ORDERS is encrypted\. .* --store-key-file\./);
     const withKey = ['salvage', encrypted, '--store-key-file', 'store.key'];
     assert.match((await run(2, ...withKey)).log, /--store-key-file does not exist/);
     writeFileSync(folder('store.key'), 'the store key\n');
-    await run(0, ...withKey);
+    assert.match((await run(1, ...withKey)).log, /would be unencrypted\. The store in .* is encrypted\. .*--recipient/);
+    await run(0, ...withKey, '--dry-run');
+    await run(0, ...withKey, '--recipient', testKey.recipient);
+    await run(0, ...withKey, '--no-encryption');
+    await run(0, 'salvage', 'volume', '--store-key-file', 'store.key', '--name', 'plain');
+  });
+
+  it('refuses to add unencrypted messages to the encrypted backups of a stream', async () => {
+    await run(0, 'salvage', 'volume', '--stream', 'ORDERS', '--recipient', testKey.recipient);
+    assert.match((await run(1, 'salvage', 'volume')).log, /Stream ORDERS has an encrypted backup/);
   });
 
   it('takes an unreadable configuration from --config', async () => {

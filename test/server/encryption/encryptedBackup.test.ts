@@ -18,6 +18,7 @@ import {
   useKeys,
 } from '../../support/encryption/testKeys';
 import {
+  allowPlaintext,
   backupRequest,
   finishRun,
   plainSettings,
@@ -134,14 +135,19 @@ eachServerTiered('an encrypted backup', (server, version) => {
     }
   });
 
-  it('is extracted to a data directory, and exported as plaintext', async () => {
+  it('is extracted to a data directory, and exported as plaintext only with consent', async () => {
     const request = { source: await backUp(), parallel: 2 };
     setKeys([testKey], [testKey]);
     const storeDirectory = folder('store');
     await withNatsServer({ version, storeDirectory }, () => Promise.resolve());
     await finishRun((ctx) => extractToStore({ ...request, storeDirectory, account: '$G', confirm: 'stopped' }, ctx));
     await withNatsServer({ version, storeDirectory }, ({ url }) => assertHasStreams(url));
-    const { files } = (await finishRun((ctx) => exportTgz({ ...request, target: folder('exported') }, ctx))).result;
+    const exported = { ...request, target: folder('exported') };
+    await assert.rejects(
+      finishRun((ctx) => exportTgz(exported, ctx)),
+      { code: 'confirmationRequired' },
+    );
+    const { files } = (await finishRun((ctx) => exportTgz(exported, allowPlaintext(ctx)))).result;
     setKeys([], []);
     assert.equal(files.length, 2);
     for (const file of files) assert.equal((await verify(file)).archives[0]?.messages, 20);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { assessSalvage } from '../../../src/engine';
+import { setKeyring, setKeys, testKey } from '../../support/encryption/testKeys';
 import { eventually } from '../../support/eventually';
 import { SeededRandom, testSeed } from '../../support/mutation/seededRandom';
 import { readStreams, useStoreSite } from '../../support/salvage/storeSite';
@@ -28,6 +29,8 @@ for (const version of natsServerVersions) {
       { title: 'compressed and AES-encrypted', cipher: 'aes', extra: compression },
     ];
 
+    afterEach(() => setKeyring(undefined));
+
     for (const { title, cipher, extra } of kinds) {
       it(`restores a ${title} store exactly after a clean stop`, async () => {
         let original: Record<string, RestorableStreamState> = {};
@@ -45,6 +48,7 @@ for (const version of natsServerVersions) {
             code: 'invalidOption',
             message: /Save it as UTF-8/,
           });
+          setKeys([testKey], [testKey]);
           writeFileSync(storeKeyFile, 'another key');
           const refused = await salvage(store, { storeKeyFile });
           assert.match(assessSalvage(refused).details.join(), /The key does not decrypt stream/);

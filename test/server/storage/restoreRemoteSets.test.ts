@@ -15,7 +15,7 @@ import { discardRestorePlan } from '../../../src/engine/jobs/restore/plan/restor
 import { removeIdleArchives } from '../../../src/engine/jobs/source/fetchArchives';
 import { canMount, withFullDisk } from '../../support/disk/fullDisk';
 import { otherTestKey, setKeys, testKey, useKeys } from '../../support/encryption/testKeys';
-import { finishRun, plainSettings } from '../../support/engine/engineRun';
+import { allowPlaintext, finishRun, plainSettings } from '../../support/engine/engineRun';
 import { planReplace, runReplace } from '../../support/engine/replaceRun';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { isArchiveDownload, useRemoteBackups } from '../../support/storage/useRemoteBackups';
@@ -102,7 +102,7 @@ describe('restoring and browsing a set in object storage', () => {
 
       it('exports a stream as a tgz file', async () => {
         const request = { source: await backUp(), streams: ['ORDERS'], target: temp('out'), parallel: 2 };
-        const [file = ''] = (await finishRun((ctx) => exportTgz(request, ctx), signal)).result.files;
+        const [file = ''] = (await finishRun((ctx) => exportTgz(request, allowPlaintext(ctx)), signal)).result.files;
         assert.match(execFileSync('tar', ['tzf', file]).toString(), /msgs\/1\.blk/);
         assert.equal((await remote.verify(file)).result.archives[0]?.messages, 500);
         assert.deepEqual([downloadedStreams(), listScratchFolders()], [['ORDERS'], []]);

@@ -13,7 +13,7 @@ import type { VerifyResult } from '../../../src/engine/results/runResults';
 import { flipBit as flipLocalBit } from '../../support/disk/flipBit';
 import { canMount, withFullDisk } from '../../support/disk/fullDisk';
 import { otherTestKey, setKeys, testKey, useKeys } from '../../support/encryption/testKeys';
-import { finishRun } from '../../support/engine/engineRun';
+import { allowPlaintext, finishRun } from '../../support/engine/engineRun';
 import { toolFile } from '../../support/engine/useTool';
 import type { Reply } from '../../support/storage/faultyProxy';
 import { isArchiveDownload, useRemoteBackups } from '../../support/storage/useRemoteBackups';
@@ -226,7 +226,7 @@ describe('verifying a set in object storage', () => {
 
     it('verifies an encrypted standalone archive, next to its plaintext or alone', async () => {
       const request = { source: await backUp(), streams: ['ORDERS'], target: temp('out'), parallel: 1 };
-      const [file = ''] = (await finishRun((ctx) => exportTgz(request, ctx))).result.files;
+      const [file = ''] = (await finishRun((ctx) => exportTgz(request, allowPlaintext(ctx)))).result.files;
       execFileSync('age', ['-r', testKey.recipient, '-o', `${file}.age`, file]);
       for (const source of [temp('out'), `${file}.age`]) {
         const { whole, archives } = (await verify(source)).result;

@@ -24,6 +24,11 @@ export function createContext(signal: AbortSignal = neverAborted, emit: Emit = (
   return { ...runtime, signal, emit };
 }
 
+/** Returns a context in which the user allows unencrypted messages. */
+export function allowPlaintext(ctx: OperationContext): OperationContext {
+  return { ...ctx, plaintextPolicy: { listLocations: () => [], isAllowed: () => true, advise: () => '' } };
+}
+
 /** Returns connection settings for a server without authentication. */
 export function plainSettings(url: string, context = 'test'): ConnectionSettings {
   return { context, servers: [new URL(url).host], credentials: {}, apiPrefix: '$JS.API' };

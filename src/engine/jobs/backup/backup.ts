@@ -26,6 +26,7 @@ import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool'
 import { abandonIfHungAfterAbort, raceWithAbort, throwIfAborted } from '../../util/async/abort';
 import { checkStreamNames } from '../../util/existingName';
 import { findTemporaryLimitWarnings } from '../journal/operationWarnings';
+import { assertStaysEncrypted } from '../run/assertStaysEncrypted';
 import type { OperationContext } from '../run/operationContext';
 import { identifyDeployment } from '../server/knownServer';
 import { nameOf, Reconnection } from '../server/reconnection';
@@ -62,7 +63,7 @@ import { revisitMissedStreams } from './revisitMissedStreams';
  * The control connection sends API requests on the calling thread. Only the workers transfer messages.
  *
  * @throws BackupError if the run cannot start because of an invalid stream name or recipient, or because the connection, JetStream
- * or the folder is unavailable.
+ * or the folder is unavailable; an error of {@link assertStaysEncrypted}.
  */
 export async function backup(options: BackupRequest, ctx: OperationContext): Promise<BackupResult> {
   checkStreamNames(options.streams);
@@ -118,6 +119,15 @@ async function chooseEncryption(
   return recipients.length === 0 ? undefined : { recipients, isTemporary: safety === 'copy' };
 }
 
+/** Skips a temporary backup. Its caller checks it, if it is written into a location. */
+async function checkEncryption(request: StartedBackupRequest, streams: string[], ctx: OperationContext): Promise<void> {
+  const { data, safety, settings, backupFolder: location, encryption, catalogReader: reader } = request;
+  if (!data || safety === 'copy') return;
+  const purpose = safety === undefined ? 'backup' : 'safetyBackup';
+  const hasKeys = encryption !== undefined;
+  await assertStaysEncrypted({ context: settings.context, streams, location, purpose, hasKeys, reader }, ctx);
+}
+
 async function connectAndBackUp(
   pool: WorkerPool | undefined,
   request: StartedBackupRequest,
@@ -140,6 +150,7 @@ async function connectAndBackUp(
       ctx.emit({ kind: 'message', level: 'warning', text });
     await api.detectLeaderVersions(streams);
     throwIfAborted(ctx.signal, 'The backup');
+    await checkEncryption(request, streamNamesOf(selected), ctx);
     if (request.data) await reportPreflight(api, streams, request, ctx.emit);
     const witnesses = new Map([...streams, ...unselected].map(({ config, created }) => [config.name, created]));
     const reconnection = new Reconnection(api, witnesses, ctx.signal, request.serverAwayMs);
@@ -252,7 +263,7 @@ function buildAllFailedResult(run: BackupRun, error: BackupError): BackupResult 
   };
 }
 
-function streamNamesOf({ streams, unreachable }: BackupRun): string[] {
+function streamNamesOf({ streams, unreachable }: SelectedStreams): string[] {
   return [...streams.map((stream) => stream.config.name), ...unreachable.map((each) => each.name)];
 }
 

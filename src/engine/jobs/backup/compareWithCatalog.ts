@@ -31,7 +31,7 @@ import { storedSampleOf, type StreamBackup } from './buildBackupManifest';
 
 type CatalogFindings = Pick<
   BackupResult,
-  'resets' | 'partialLosses' | 'expectedResets' | 'missingStreams' | 'deletedConsumers' | 'isNoLongerEncrypted'
+  'resets' | 'partialLosses' | 'expectedResets' | 'missingStreams' | 'deletedConsumers'
 >;
 
 interface ComparedRun extends SelectedStreams {
@@ -100,9 +100,6 @@ async function compare(
     listed: unsure ? undefined : selectListedStreams(request, backups),
     expectResets: request.expectResets,
   });
-  const hasArchives = backups.some(({ result }) => result.outcome === 'backedUp');
-  const previous = catalog.regularSets.find(({ points }) => points.some(isDataRestorePoint));
-  const isNoLongerEncrypted = hasArchives && request.encryption === undefined && previous?.recipientsId !== undefined;
   const findings = describeJudgement(catalog, judgement, seen);
   if (findings.resets !== undefined) {
     const judged = await catalog.withVerdict(judgement.verdict, Date.now());
@@ -135,7 +132,6 @@ async function compare(
     findings: {
       ...findings,
       ...(deletedConsumers.length > 0 && { deletedConsumers }),
-      ...(isNoLongerEncrypted && { isNoLongerEncrypted }),
     },
   };
 }

@@ -26,13 +26,12 @@ export function describeResets(resets: readonly FoundReset[] = []): string[] {
   ];
 }
 
-/** Returns the warnings about partial losses, dropped encryption, and missing streams that are not among the resets. */
+/** Returns the warnings about partial losses, and about missing streams that are not among the resets. */
 export function describeOtherLosses({
   resets = [],
   partialLosses = [],
   missingStreams = [],
-  isNoLongerEncrypted,
-}: Pick<BackupResult, 'resets' | 'partialLosses' | 'missingStreams' | 'isNoLongerEncrypted'>): string[] {
+}: Pick<BackupResult, 'resets' | 'partialLosses' | 'missingStreams'>): string[] {
   const resetStreams = new Set(resets.map(({ stream }) => stream));
   const missing = missingStreams.filter((stream) => !resetStreams.has(stream));
   const warnings: string[] = [];
@@ -46,8 +45,6 @@ export function describeOtherLosses({
     const names = joinFirstNames(missing, maxListedStreams);
     warnings.push(`These streams no longer exist, and their last backups are kept: ${names}.`);
   }
-  if (isNoLongerEncrypted)
-    warnings.push('This backup is not encrypted, although the previous one is. Check that the recipients are set.');
   return warnings;
 }
 

@@ -6,11 +6,12 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
 import { serverRules } from '../../nats/api/serverRules';
 import { formatFirstNames } from '../../util/text/format';
+import { assertStaysEncrypted } from '../run/assertStaysEncrypted';
 import type { OperationContext } from '../run/operationContext';
 import { assertKeyAvailable } from '../safety/assertKeyAvailable';
 import { createSafetyBackup } from '../safety/createSafetyBackup';
 import { withApi } from '../server/withApi';
-import { listLosingStreams } from './plan/confirmations';
+import { listLosingStreams, listNamesToConfirm } from './plan/confirmations';
 import type { ApplyRequest, ConfigurationPlan } from './plan/plan';
 
 /**
@@ -60,6 +61,16 @@ export async function assertCanBackUpFirst(
   await assertKeyAvailable(first, ctx).catch((thrown: unknown) => Promise.reject(noSafetyBackupError(thrown)));
   const denial = await withApi({ settings }, ctx.signal, (api) => findDeniedSnapshot(api, streams));
   if (denial !== undefined) throw noSafetyBackupError(denial, 'Nothing was changed.');
+}
+
+/** Calls {@link assertStaysEncrypted} for the streams that get a safety backup when a plan is applied. */
+export async function assertApplyStaysEncrypted(
+  { safetyFolder, backUpFirst = true }: { safetyFolder: string; backUpFirst?: boolean | undefined },
+  plan: ConfigurationPlan,
+  ctx: OperationContext,
+): Promise<void> {
+  const streams = [...listNamesToConfirm(plan, ['recreates']), ...(backUpFirst ? listLosingStreams(plan) : [])];
+  await assertStaysEncrypted({ context: plan.context, streams, location: safetyFolder, purpose: 'safetyBackup' }, ctx);
 }
 
 /** Returns the streams that lose messages and cannot be backed up first: memory streams before 2.15. */

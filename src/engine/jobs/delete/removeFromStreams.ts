@@ -9,6 +9,7 @@ import { throwIfAborted } from '../../util/async/abort';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { backUpAndDelete } from '../restore/replace/backUpAndDelete';
 import { assertRollbackPossible } from '../restore/replace/rollback';
+import { assertStaysEncrypted } from '../run/assertStaysEncrypted';
 import type { OperationContext } from '../run/operationContext';
 import { createSafetyBackup, recordStreamChanges, type SafetyBackupRequest } from '../safety/createSafetyBackup';
 import { withoutStreamIdentity, deleteStream, withDeleteLock } from '../safety/deleteStreamIfUnchanged';
@@ -32,9 +33,14 @@ export interface RemoveRequest extends SafetyBackupRequest {
 /**
  * Deletes streams, or data in them, one stream at a time. A purge keeps messages that arrive after the safety backup. Keeps
  * a stream that changes during every backup attempt. A failure in one stream does not stop the others.
+ *
+ * @throws BackupError as {@link assertStaysEncrypted}
  */
 export async function removeFromStreams(request: RemoveRequest, ctx: OperationContext): Promise<RemoveResult> {
   const startTime = performance.now();
+  const { settings, safetyFolder: location } = request;
+  const saved = request.backUpFirst ? request.streams : [];
+  await assertStaysEncrypted({ context: settings.context, streams: saved, location, purpose: 'safetyBackup' }, ctx);
   const streams: RemovedFrom[] = [];
   let target = request;
   for (const name of request.streams) {

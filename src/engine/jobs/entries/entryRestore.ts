@@ -5,6 +5,7 @@ import { assertWritable } from '../../nats/connection/readOnly';
 import type { EntryRestoreResult, PlannedEntry, RestoredEntry } from '../../results/bucketResults';
 import { readBucketInfo } from '../../transfer/entries/serverBucket';
 import { WorkerAbandonedError } from '../../transfer/threads/workerPool';
+import { assertStaysEncrypted } from '../run/assertStaysEncrypted';
 import { identifyServer, type KnownServer } from '../server/knownServer';
 import { withApi } from '../server/withApi';
 import type { EntryRestoreOptions, EntryRestorePlan, EntryRestoreRequest, LiveBucket } from './bucketRequests';
@@ -31,10 +32,15 @@ export async function runEntryRestore(
   const startTime = performance.now();
   const { bucket, settings } = request;
   assertWritable(settings);
+  const base = taskBaseOf(bucket);
+  const streams = entries.some(({ action }) => action === 'overwrite') ? [base.stream] : [];
+  await assertStaysEncrypted(
+    { context: settings.context, streams, location: safetyFolder, purpose: 'safetyBackup' },
+    run,
+  );
   const archive = await findArchive(request, run);
   // The worker has its own connection, on which it checks the stream's creation time again.
   await withApi({ settings, server }, signal, () => Promise.resolve());
-  const base = taskBaseOf(bucket);
   const created = server.created.get(base.stream) ?? '';
   const overwrittenFolder = overwrittenFolderOf(safetyFolder, settings.context);
   const task = { ...base, ...archive, server: serverOf(request), created, entries, overwrittenFolder };

@@ -2,6 +2,7 @@
 import type { RestoreConfigurationResult } from '../../results/configurationResults';
 import { applyConfiguration as apply } from '../configuration/apply';
 import type { RunRecreation } from '../configuration/applyRecreations';
+import { assertApplyStaysEncrypted } from '../configuration/backUpLosingStreams';
 import type { ApplyRequest, ConfigurationPlan, ConfigurationRequest } from '../configuration/plan/plan';
 import { planConfiguration as plan } from '../configuration/plan/planSource';
 import { applyWithDeletions } from '../delete/applyWithDeletions';
@@ -25,6 +26,8 @@ export async function applyConfiguration(
   planned: ConfigurationPlan,
   ctx: OperationContext,
 ): Promise<RestoreConfigurationResult> {
+  const { safety, backUpFirst } = request;
+  if (safety !== undefined) await assertApplyStaysEncrypted({ ...safety, backUpFirst }, planned, ctx);
   const recreate: RunRecreation = (target, recreation) => recreateStream(target, recreation, ctx);
   return await applyWithDeletions(request, planned, (hook) => apply(request, planned, ctx, recreate, hook), ctx);
 }

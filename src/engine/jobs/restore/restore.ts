@@ -14,6 +14,7 @@ import { retryWhileUnavailable, withApi } from '../server/withApi';
 import type { LocalArchives } from '../source/fetchArchives';
 import type { OpenedBackup } from '../source/openBackup';
 import { addPlannedAdvice } from './addPlannedAdvice';
+import { assertRestoreStaysEncrypted } from './assertRestoreStaysEncrypted';
 import { continueAfterRestoredFollowers } from './continueAfterRestoredFollowers';
 import { mergeKeptBackups } from './mergeKeptBackups';
 import { closeRepeatedReplaces } from './plan/effects/earlierOperations';
@@ -60,6 +61,7 @@ export async function restore(
   const server = isPlainRestore(request, plan) ? withPlainRestore(known, names) : known;
   const { disk = { hasStalled: false } } = request;
   try {
+    await assertRestoreStaysEncrypted(request, plan, ctx);
     // The updates follow the uploads, which must not start if the updates cannot.
     if (plan.configuration && request.backUpFirst !== false)
       await assertCanBackUpFirst(request.settings, plan.configuration, ctx);

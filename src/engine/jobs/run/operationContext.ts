@@ -5,6 +5,7 @@ import type { Emit, LogMessage, RunProgress } from '../../progress';
 import type { Runtime } from '../../transfer/threads/workerPool';
 import { neverAborted } from '../../util/async/abort';
 import type { Semaphore } from '../../util/async/semaphore';
+import type { PlaintextPolicy } from './plaintextPolicy';
 import type { TransferSlot } from './transferSlot';
 import { WaitMeter, type StreamWait } from './waitMeter';
 
@@ -17,6 +18,10 @@ export interface OperationContext extends Runtime {
   signal: AbortSignal;
   /** Receives log messages and progress. */
   emit: Emit;
+  /** Default: messages that are kept encrypted are never written unencrypted, and only the target location is checked. */
+  plaintextPolicy?: PlaintextPolicy | undefined;
+  /** The streams that `assertStaysEncrypted` has passed. Present within {@link runOperation}. */
+  plaintextStreams?: Set<string>;
   /** Present while the operation's stream is swapped together with others. */
   wave?: Wave;
   /** Present while the operation's stream shares the network with those of other operations. */
@@ -97,7 +102,7 @@ export async function runOperation<Result>(
   };
   const waits = new WaitMeter(emit);
   try {
-    return await start({ ...ctx, emit, waits });
+    return await start({ ...ctx, emit, waits, plaintextStreams: new Set() });
   } catch (error) {
     throw toBackupError(error);
   } finally {

@@ -1,5 +1,5 @@
 import type { CancellationToken, Disposable } from 'vscode';
-import { runOperation, type Emit, type OperationContext, type Runtime } from '../../../engine';
+import { runOperation, type Emit, type OperationContext, type PlaintextPolicy, type Runtime } from '../../../engine';
 import { onAbort } from '../../../engine/helpers';
 import type { Log } from '../../ui/log';
 import { setRunningContextKey, withRunProgress } from '../../ui/progress';
@@ -26,6 +26,7 @@ export class Runner implements Disposable {
     private readonly settings: Settings,
     private readonly log: Log,
     readonly runtime: Runtime,
+    private readonly createPlaintextPolicy?: () => PlaintextPolicy,
   ) {}
 
   /**
@@ -52,13 +53,14 @@ export class Runner implements Disposable {
     // Work that the run has only triggered, such as the refresh of a view, can outlast it.
     const end = new AbortController();
     onAbort(controller.signal, () => end.abort());
+    const plaintextPolicy = this.createPlaintextPolicy?.();
     const ui = { log: this.log, cancel: run.cancel };
     const result = withRunProgress(this.settings.progress(), title, ui, async (report) => {
       const emit: Emit = (event) => {
         if (event.kind === 'progress') report(event.progress);
         else this.log[event.level === 'info' ? 'info' : 'warn'](event.text);
       };
-      const ctx = { ...this.runtime, signal: controller.signal, emit };
+      const ctx = { ...this.runtime, signal: controller.signal, emit, plaintextPolicy };
       return await currentRun.run(end.signal, () => runOperation(ctx, start));
     });
     this.running.set(run, result);

@@ -27,6 +27,7 @@ import type { Runner } from '../runs/runner';
 import type { Transfers } from '../runs/transfers';
 import type { BackupDestinations } from '../runs/undoFolders';
 import { isEncryptionOn } from '../storage/encryptionKeys';
+import { plaintextConsent } from '../storage/plaintextConsent';
 import { writeSchedule } from './scheduleSetting';
 
 /** Services that are needed to run a schedule. */
@@ -110,7 +111,7 @@ export class ScheduleRunner implements Disposable {
   private async run(): Promise<ScheduledReport | undefined> {
     try {
       return await this.scheduledBackup.runIfDue(
-        () => this.backUp(),
+        () => plaintextConsent.run('scheduled', () => this.backUp()),
         this.abortController.signal,
         (request) => this.prune(request),
       );

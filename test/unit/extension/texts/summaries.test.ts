@@ -92,7 +92,7 @@ describe('the notification after a backup', () => {
     it('counts the warnings that only the details show', () => {
       const streams = [{ ...backedUpStream('S0'), missingConsumers: ['A'] }];
       assert.equal(
-        formatHeadline({ streams, isNoLongerEncrypted: true }),
+        formatHeadline({ streams, missingStreams: ['GONE'] }),
         '1 stream lost data in prod: S0 (and 2 more problems). The last good backups from before the loss have 5 messages.',
       );
     });

@@ -13,6 +13,7 @@ import {
 } from '../../journal/findOperations';
 import { planRestore } from '../../restore/plan/planRestore';
 import { restore } from '../../restore/restore';
+import { assertStaysEncrypted } from '../../run/assertStaysEncrypted';
 import type { OperationContext } from '../../run/operationContext';
 import { recordStreamChanges, type SafetyBackupRequest } from '../../safety/createSafetyBackup';
 import { findFenceOrDeleteLost } from '../../safety/fence';
@@ -62,6 +63,9 @@ export async function resolveOperation(
     const text = `Resolving this operation deletes stream ${stream}. Confirm the deletion by specifying the stream's name.`;
     throw new BackupError('confirmationRequired', text, { option: 'confirm' });
   }
+  const { settings, safetyFolder: location } = request;
+  const streams = plan.deletesStream ? [stream] : [];
+  await assertStaysEncrypted({ context: settings.context, streams, location, purpose: 'safetyBackup' }, ctx);
   const resolves = { id: basename(folder), hasOriginal: plan.original !== undefined };
   const attempt = { ...request, resolves, isForRollback: plan.isRollback };
   const target = { ...attempt, ...(plan.original && { server: plan.original.server }) };

@@ -7,9 +7,11 @@ import type { Encryption } from '../../../encryption/fileKeys';
 import { readKeys } from '../../../encryption/keyRequests';
 import { BackupError, type PlainError } from '../../../errors';
 import type { SalvageTaskResult } from '../../../transfer/threads/salvageTask';
+import { assertStaysEncrypted } from '../../run/assertStaysEncrypted';
 import type { OperationContext } from '../../run/operationContext';
+import { assertPlaintextAllowed } from '../../run/plaintextPolicy';
 import { buildNotRestorableField } from '../../source/notRestorable';
-import type { SalvageRequest } from './selectStoredStreams';
+import type { SalvageRequest, StoredStream } from './selectStoredStreams';
 
 type ManifestEntry = ManifestContent['streams'][number];
 
@@ -24,17 +26,25 @@ export class SalvageSet {
     readonly encryption: Encryption | undefined,
   ) {}
 
-  /** @throws BackupError if a recipient is invalid, or the location is unavailable. */
+  /** @throws BackupError if a recipient is invalid, or the location is unavailable; an error of {@link assertPlaintextAllowed}. */
   static async create(
     request: SalvageRequest,
-    streams: readonly string[],
+    selected: readonly StoredStream[],
     startedAt: Date,
-    { keyring, signal }: OperationContext,
+    ctx: OperationContext,
   ): Promise<SalvageSet> {
     const { backupFolder, context } = request;
+    const { keyring, signal } = ctx;
+    const streams = selected.map(({ stream }) => stream);
     const recipients = await readKeys(keyring, 'recipients');
+    // The configuration of an encrypted stream is readable only with the store's key.
+    const isDecrypting = selected.some((each) => each.encryption !== undefined && !each.hasConfiguration);
+    const hasKeys = recipients.length > 0;
+    if (isDecrypting && !hasKeys)
+      await assertPlaintextAllowed(ctx.plaintextPolicy, 'backup', `The store in ${request.source} is encrypted.`);
+    else await assertStaysEncrypted({ context, streams, location: backupFolder, purpose: 'backup', hasKeys }, ctx);
     const writer = await locationOf(backupFolder).createSet({ backupFolder, context, startedAt, streams }, signal);
-    const encryption = recipients.length === 0 ? undefined : { recipients, isTemporary: false };
+    const encryption = hasKeys ? { recipients, isTemporary: false } : undefined;
     return new SalvageSet(request, writer, startedAt, encryption);
   }
 

@@ -68,7 +68,7 @@ async function salvageFolder(
   const unconfigured = selected.flatMap(({ stream, hasConfiguration }) => (hasConfiguration ? [] : stream));
   const substitutes = await findSubstitutes(unconfigured, given, request, signal);
   const names = selected.map(({ stream }) => stream);
-  const set = request.dryRun === true ? undefined : await SalvageSet.create(request, names, startedAt, ctx);
+  const set = request.dryRun === true ? undefined : await SalvageSet.create(request, selected, startedAt, ctx);
   const meter = new RunMeter(
     'backup',
     names.map((name) => [name, 0]),

@@ -13,8 +13,9 @@ import { extractStreams } from './extractStreams';
  * directory of a stopped server, the server loads the stream at startup. The file can also be restored and verified
  * like any other backup. A target folder that does not exist is created and hidden from Git.
  *
- * @throws BackupError `invalidOption` if the target is inside a backup set; `notABackup`, `fileAccess`. Errors of
- * individual streams are reported in their results.
+ * @throws BackupError `invalidOption` if the target is inside a backup set; `notABackup`, `fileAccess`;
+ * `confirmationRequired` if the backup is encrypted and the user does not allow the export. Errors of individual
+ * streams are reported in their results.
  */
 export async function exportTgz(request: ExportTgzRequest, ctx: OperationContext): Promise<ExportTgzResult> {
   const startTime = performance.now();

@@ -10,6 +10,7 @@ import { optionName } from '../../../util/userTerms';
 import type { BackupRequest } from '../../backup/backupRequest';
 import { readSelectedStreams, selectMatchingStreams } from '../../backup/backupStreams';
 import { mayRejectSnapshot } from '../../backup/snapshot/snapshotErrors';
+import { assertStaysEncrypted } from '../../run/assertStaysEncrypted';
 import type { RunReport } from '../../run/assessment';
 import type { OperationContext } from '../../run/operationContext';
 import { connectForRun } from '../../server/connectForRun';
@@ -37,7 +38,7 @@ type BackupPreview = RunReport & { result: { plan: PreviewedStream[] } };
 /**
  * Lists what a backup would save. Takes no snapshot, and writes nothing, not even the record of a run.
  *
- * @throws BackupError if the streams cannot be listed.
+ * @throws BackupError if the streams cannot be listed; an error of {@link assertStaysEncrypted}.
  */
 export async function previewBackup(request: PreviewRequest, ctx: OperationContext): Promise<BackupPreview> {
   const { settings, backupFolder } = request;
@@ -52,6 +53,11 @@ export async function previewBackup(request: PreviewRequest, ctx: OperationConte
     const plan = streams.map((info) => previewStream(api, info, request));
     for (const { name, error } of unreachable)
       plan.push({ name, saves: 'nothing', messages: 0, bytes: 0, consumers: 0, error });
+    const saved = request.data ? plan.map(({ name }) => name) : [];
+    await assertStaysEncrypted(
+      { context: settings.context, streams: saved, location: backupFolder, purpose: 'backup' },
+      ctx,
+    );
     const server = describeKnownServer({ ...identifyServer(api, []), isUnlisted: true });
     const details = [`Plan for a backup of ${settings.context} (${server}):`, ...plan.map(describeStream)];
     const folder = contextFolderIn(backupFolder, settings.context);
