@@ -280,20 +280,25 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
       await assertKeepBacklog('named');
     });
 
-    it(`keeps that retention until the operation is finished if a new consumer takes the room for the hold${quick}`, async () => {
+    it(`keeps that retention until a resolution can create the hold, if a new consumer takes its room${quick}`, async () => {
       const { code, out } = await site.start([...restore, '--config', '{"max_consumers":3}'], (step) =>
         step === 'directly after the upload' ? awaitConsumer().then(() => declare('new')) : undefined,
       ).ended;
       assert.equal(code, 3, out);
-      assert.match(out, /First stop the applications that declare consumers of ORDERS/);
-      const plan = await site.tool.start('restore', '--resolve', 'finish', ...site.target(), '--yes').ended;
-      assert.match(
-        plan.out + plan.log,
-        /deletes up to 10 messages[^]*stop the applications that declare these consumers: (named and new|new and named)\.[^]*--confirm ORDERS/,
-      );
-      assert.equal((await site.readInfo()).config.retention, RetentionPolicy.Limits);
+      assert.match(out, /Raise max_consumers of ORDERS/);
+      const finish = ['restore', '--resolve', 'finish', ...site.location(), '--yes', '--confirm', 'ORDERS'];
+      for (const [user, advice] of [
+        ['admin', /Raise max_consumers of ORDERS/],
+        ['no_create', /Grant the permissions for CONSUMER\.CREATE/],
+      ] as const) {
+        const stopped = await site.tool.start(...finish, '--server', site.url().replace('//', `//${user}:secret@`)).ended;
+        assert.notEqual(stopped.code, 0, stopped.out);
+        assert.match(stopped.out + stopped.log, advice);
+        assert.equal((await site.readInfo()).config.retention, RetentionPolicy.Limits);
+      }
+      await withClient(site.url(), (_, jsm) => jsm.consumers.delete('ORDERS', 'new'));
       await site.run(0, 'restore', '--resolve', 'finish');
-      await assertKeepBacklog('named', 'new');
+      await assertKeepBacklog('named');
     });
   });
 

@@ -9,7 +9,7 @@ import { minBigint } from '../../../util/bigintBounds';
 import { countOf } from '../../../util/text/format';
 import { countMessagesAtRisk } from '../../configuration/plan/messagesAtRisk';
 import type { OperationRecord } from '../../journal/operationRecord';
-import { resumeReturnToInterest, returnToInterest, warnOfDeclarations } from '../../restore/upload/returnToInterest';
+import { resumeReturnToInterest, returnToInterest } from '../../restore/upload/returnToInterest';
 import type { OperationContext } from '../../run/operationContext';
 import { findAssignedStream } from '../../server/findAssignedStream';
 import { assertSameServer, omitStreamFromIdentity } from '../../server/knownServer';
@@ -79,7 +79,6 @@ async function buildLimitReset(
       ? []
       : [
           `Interest retention deletes ${unneeded.exact ? '' : 'up to '}${countOf(unneeded.messages, 'message')} of stream ${stream} that no existing consumer needs. If a consumer is missing, restore it first.`,
-          ...(await warnOfDeclarations(api, live.config)),
         ]),
     ...exceeded.map(
       ({ field, planned }) =>

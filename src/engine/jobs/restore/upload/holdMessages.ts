@@ -1,9 +1,10 @@
-import { toBackupError } from '../../../errors';
+import { BackupError, toBackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { numberOf, objectOf } from '../../../nats/api/replies';
 import { neverAborted } from '../../../util/async/abort';
+import { withFinalPeriod } from '../../../util/text/format';
 import { retryRequest, retryUntilReply } from '../../server/retryRequest';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import type { PlannedUpload } from '../plan/restorePlan';
@@ -18,9 +19,11 @@ const holderLifetimeMs = 600_000;
 
 /**
  * Makes every replica of an interest stream keep all messages, with an unused consumer. A replica otherwise discards new messages
- * until it has their consumer. Returns false if that fails, for example at `max_consumers`.
+ * until it has their consumer.
+ *
+ * @throws BackupError if that fails, for example at `max_consumers`.
  */
-export async function holdMessages(api: JetStreamApi, config: StreamConfig): Promise<boolean> {
+export async function holdMessages(api: JetStreamApi, config: StreamConfig): Promise<void> {
   const { name: stream, num_replicas: replicas = 1 } = config;
   const maxLifetimeNs = numberOf(objectOf(config['consumer_limits'])['inactive_threshold']) || Infinity;
   const create = () =>
@@ -30,17 +33,31 @@ export async function holdMessages(api: JetStreamApi, config: StreamConfig): Pro
       num_replicas: replicas,
       inactive_threshold: Math.min(holderLifetimeMs * 1e6, maxLifetimeNs),
     });
-  try {
-    if (await retryUntilReply(api.connection, `Creating a consumer of ${stream}`, neverAborted, create)) return false;
-    const read = async () => [
-      { prefix: '', cluster: (await api.findConsumer(stream, holderName))?.cluster, size: replicas },
-    ];
-    if (await awaitGroups(read)) return true;
-    await deleteHolder(api, stream);
-    return false;
-  } catch {
-    return false;
-  }
+  const read = async () => [
+    { prefix: '', cluster: (await api.findConsumer(stream, holderName))?.cluster, size: replicas },
+  ];
+  const rejection = await retryUntilReply(api.connection, `Creating a consumer of ${stream}`, neverAborted, create);
+  if (rejection) throw rejection;
+  if (await awaitGroups(read)) return;
+  await deleteHolder(api, stream);
+  throw new BackupError('timeout', 'It did not get all its replicas in time.');
+}
+
+/**
+ * Returns the error for a consumer of the restore that could not be created, with what to raise or grant.
+ *
+ * @param purpose Clause that continues "the temporary consumer that".
+ */
+export function temporaryConsumerError(stream: string, purpose: string, thrown: unknown): BackupError {
+  const cause = toBackupError(thrown);
+  const remedy =
+    cause.serverCode === serverCodes.tooManyConsumers
+      ? `Raise max_consumers of ${stream} or of its account by one, or delete an unused consumer.`
+      : cause.code === 'permissionDenied'
+        ? `Grant the permissions for CONSUMER.CREATE, NAMES, LIST, INFO and DELETE on ${stream}.`
+        : `Check the servers of ${stream}.`;
+  const text = `The temporary consumer that ${purpose} could not be used. ${withFinalPeriod(cause.message)} ${remedy}`;
+  return new BackupError(cause.code, text, { cause, ...(cause.serverCode !== undefined && { serverCode: cause.serverCode }) });
 }
 
 /** Deletes the consumer of {@link holdMessages}, if the stream has it. Never throws. */

@@ -5,12 +5,11 @@ import type { ConsumerConfig, ConsumerInfo, StreamConfig } from '../../../model'
 import { serverCodes } from '../../../nats/api/apiRequest';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
-import { neverAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
 import { poll } from '../../../util/async/retry';
 import { joinFirstNames } from '../../../util/text/format';
 import { retryRequest, retryUntilReply } from '../../server/retryRequest';
-import { deleteHolder, holderName, holdMessages } from './holdMessages';
+import { deleteHolder, holderName, holdMessages, temporaryConsumerError } from './holdMessages';
 import { groupPollIntervalMs, hasAllReplicas, replicaStallTimeoutMs } from './readGroups';
 import { noShortfall, type Shortfall } from './withShortfall';
 
@@ -24,30 +23,31 @@ type RetentionUpdate = (retention: 'limits' | 'interest') => Promise<void>;
  * Ends the temporary limits retention of a stream, and gives each ephemeral consumer all replicas. That includes the consumers that
  * an application has created or declared in the meantime, because each such request leaves one replica (see `replicateEphemeral`).
  *
- * @param restored The ephemeral consumers of the backup. If their messages cannot be held during the update, the stream keeps limits retention.
+ * @param restored The ephemeral consumers of the backup. If they are unknown, the user must be allowed to list the consumers.
  * @returns Advice about the consumers, and a difference if a temporary consumer remains.
- * @throws BackupError if the stream keeps limits retention.
+ * @throws BackupError if the stream keeps limits retention, for example because its messages cannot be held during the update.
  */
 export async function returnToInterest(
   api: JetStreamApi,
   config: StreamConfig,
   update: RetentionUpdate,
   signal: AbortSignal,
-  restored: readonly string[] = [],
+  restored?: readonly string[],
 ): Promise<Shortfall> {
   if (keepsConsumerReplicas(api, config)) return await update('interest').then(() => noShortfall);
   const consumers = new EphemeralConsumers(api, config, signal);
+  const stop = (error: unknown) => {
+    throw temporaryConsumerError(config.name, `protects the backlog of ${config.name} while its retention changes`, error);
+  };
+  if (restored === undefined) await api.listConsumers(config.name).catch(stop);
   // A listing lacks a restored consumer until that has a leader.
-  const known = [...restored, ...(await consumers.list()).map(({ name }) => name)];
+  const known = [...(restored ?? []), ...(await consumers.list()).map(({ name }) => name)];
   // A declaration can arrive just before the update. The other replicas would then remove the backlog that only its consumer needs.
-  const isHeld = known.length > 0 && (await holdMessages(api, config));
+  const isHeld = known.length > 0;
+  if (isHeld) await holdMessages(api, config).catch(stop);
   let advice: string[];
   try {
-    if (restored.length > 0 && !isHeld) {
-      const text = `The temporary consumer that protects the backlog during that change could not be created. First stop the applications that declare consumers of ${config.name}.`;
-      throw new BackupError('serverError', text);
-    }
-    advice = await consumers.updateRetention(update, known, isHeld);
+    advice = await consumers.updateRetention(update, known);
   } catch (error) {
     if (isHeld) await deleteHolder(api, config.name);
     throw error;
@@ -69,16 +69,6 @@ export async function resumeReturnToInterest(
     return { differences: [], nextSteps: await new EphemeralConsumers(api, config, signal).unsetReplicas() };
   await update('limits');
   return await returnToInterest(api, config, update, signal);
-}
-
-/** Returns the warning for the plan of a resolution, which proceeds even if it cannot hold the messages. */
-export async function warnOfDeclarations(api: JetStreamApi, config: StreamConfig): Promise<string[]> {
-  if (keepsConsumerReplicas(api, config)) return [];
-  const names = (await new EphemeralConsumers(api, config, neverAborted).list()).map(({ name }) => name);
-  if (names.length === 0) return [];
-  return [
-    `First stop the applications that declare these consumers: ${joinFirstNames(names, 10)}. If no temporary consumer can be created, a declaration during this change can delete their backlog.`,
-  ];
 }
 
 function keepsConsumerReplicas({ rules }: JetStreamApi, { num_replicas: replicas = 1 }: StreamConfig): boolean {
@@ -109,15 +99,14 @@ class EphemeralConsumers {
   }
 
   /** Repeats the update until it leaves none of the `known` consumers with too few replicas. Returns advice about the others. */
-  async updateRetention(update: RetentionUpdate, known: readonly string[], isHeld: boolean): Promise<string[]> {
+  async updateRetention(update: RetentionUpdate, known: readonly string[]): Promise<string[]> {
     const { stream } = this;
+    const isHeld = known.length > 0;
     const deadline = performance.now() + replicaStallTimeoutMs;
     const isKnown = ({ name }: ConsumerInfo) => known.includes(name);
     const disturbed = new Set<string>();
     for (let round = 1; ; round += 1) {
-      if (round > 1 || known.length > 0) await this.replicate();
-      // Each wait under limits retention gives an application time for its next declaration.
-      if (!isHeld && known.length > 0) await this.listShort(isKnown, deadline);
+      if (round > 1 || isHeld) await this.replicate();
       await update('interest');
       // The stream already has its retention, so a failed reading must not report the opposite.
       const short = await this.listShort(isKnown, deadline).catch(() => []);
