@@ -238,6 +238,12 @@ export async function findHoldObstacle(
   return isAllowed ? undefined : 'a missing permission for CONSUMER.CREATE, LIST, INFO or DELETE';
 }
 
+/** Returns whether the account is known to reject a stream like `config` without `max_bytes`. */
+export async function isMaxBytesRequired(api: JetStreamApi, config: StreamConfig): Promise<boolean> {
+  const account = await orDenial(api.accountInfo());
+  return !isBackupError(account) && limitsOf(account, config).maxBytesRequired;
+}
+
 /** Returns how many more streams like `config` the account allows. */
 export function countFreeStreams(account: AccountInfo, config: StreamConfig): number {
   const maxStreams = Number(limitsOf(account, config).maxStreams);

@@ -291,7 +291,8 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
         ['admin', /Raise max_consumers of ORDERS/],
         ['no_create', /Grant the permissions for CONSUMER\.CREATE/],
       ] as const) {
-        const stopped = await site.tool.start(...finish, '--server', site.url().replace('//', `//${user}:secret@`)).ended;
+        const stopped = await site.tool.start(...finish, '--server', site.url().replace('//', `//${user}:secret@`))
+          .ended;
         assert.notEqual(stopped.code, 0, stopped.out);
         assert.match(stopped.out + stopped.log, advice);
         assert.equal((await site.readInfo()).config.retention, RetentionPolicy.Limits);
@@ -365,27 +366,5 @@ describe(`the restore of an interest mirror with a memory consumer on nats-serve
       await site.tool.run(0, 'restore', '--stream', 'MIRROR', '--server', url, ...site.location(), '--yes');
       assert.equal((await jsm.streams.info('MIRROR')).config.retention, RetentionPolicy.Interest);
     });
-  });
-});
-
-describe(`the restore of a replicated interest mirror with a filtered consumer on nats-server ${newestVersion}`, () => {
-  const site = useSwapSite(newestVersion, 3);
-
-  it('protects its first copies only if they cannot reach its size limit', async () => {
-    const limits = { ROOMY: 1_000_000, TIGHT: 100 };
-    await withClient(site.url(), async (_, jsm) => {
-      await jsm.streams.add({ ...origin, subjects: ['ORDERS.*'] });
-      for (const [name, max_msgs] of Object.entries(limits)) {
-        await jsm.streams.add({ name, mirror: origin, retention: RetentionPolicy.Interest, num_replicas: 3, max_msgs });
-        const worker = { durable_name: 'worker', ack_policy: AckPolicy.Explicit, filter_subject: 'ORDERS.new' };
-        await jsm.consumers.add(name, worker);
-      }
-    });
-    await site.tool.run(0, 'backup', ...site.target());
-    for (const name of Object.keys(limits)) await deleteStream(site.url(), name);
-
-    const plan = (name: string) => site.tool.run(0, 'restore', '--stream', name, '--dry-run', ...site.target());
-    assert.match((await plan('ROOMY')).out, /uploaded with retention limits/);
-    assert.doesNotMatch((await plan('TIGHT')).out, /uploaded with retention limits/);
   });
 });

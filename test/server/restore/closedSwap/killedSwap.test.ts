@@ -19,7 +19,7 @@ for (const { version, replicas } of swapServers) {
     const site = useSwapSite(version, replicas);
     const worker = declarableWorkerOf(version, replicas);
     const steps = (Object.keys(swapSteps) as SwapStep[]).filter(
-      (step) => !/retention|hold/.test(step) && (replicas > 1 || step !== 'before the replication'),
+      (step) => !/retention|hold|sweep/.test(step) && (replicas > 1 || step !== 'before the replication'),
     );
     const tagOf = (step: SwapStep) =>
       (replicas === 1 ? version === newestV1Version : step === 'in the middle of the upload') ? '' : ' @matrix';

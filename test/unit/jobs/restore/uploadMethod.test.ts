@@ -75,7 +75,7 @@ const conditions: Record<string, Partial<UploadConditions>> = {
   'no update': { isUpdateDenied: true, hasClosingObstacle: true },
   'no scale-up': { hasScaleUpObstacle: true },
   'no hold': { hasHoldObstacle: true },
-  room: { hasRoomForCopies: true },
+  'max_bytes required': { isMaxBytesRequired: true },
 };
 
 /** `S` is a standalone server, and `R1` and `R3` are the replicas in a cluster. A version has the patch number 11 unless it states one. */
@@ -86,8 +86,8 @@ const targets = [
 
 const legend = `How a stream is uploaded, by its consumers and its target. It has interest retention unless its heading names another.
 G: under a SwapGuard; C: closed; 1: one replica first; D: declared again; L: temporary limits retention;
-E: explicit replicas for ephemeral consumers.
-The remaining risks are !p for published messages, !c for the first copies, !a for all copies because of a size limit,
+U: size limits lifted; E: explicit replicas for ephemeral consumers.
+The remaining risks are !p for published messages, !c for the first copies, !a for all copies because the hold is impossible,
 and !k for new messages if a server is killed soon afterward.
 `;
 
@@ -104,7 +104,7 @@ function decide(stream: object, backup: Backup, changes: Partial<UploadCondition
     rules: serverRules(version.split('.').length === 3 ? version : `${version}.11`),
     clustered: kind !== 'S',
   };
-  return chooseUploadMethod(upload, { ...server, operation: 'restore', hasRoomForCopies: false, ...changes });
+  return chooseUploadMethod(upload, { ...server, operation: 'restore', ...changes });
 }
 
 function toCell({ temporaryRetention, risks, ...method }: UploadMethod): string {
@@ -114,6 +114,7 @@ function toCell({ temporaryRetention, risks, ...method }: UploadMethod): string 
     method.hasOneReplicaFirst && '1',
     method.isDeclaredAgain && 'D',
     temporaryRetention && 'L',
+    method.liftedLimits.length > 0 && 'U',
     method.ephemeralReplicas && 'E',
     risks.published && '!p',
     risks.copied && (risks.copied === 'all' ? '!a' : '!c'),

@@ -10,6 +10,7 @@ import { countOf } from '../../../util/text/format';
 import { countMessagesAtRisk } from '../../configuration/plan/messagesAtRisk';
 import type { OperationRecord } from '../../journal/operationRecord';
 import { resumeReturnToInterest, returnToInterest } from '../../restore/upload/returnToInterest';
+import { exceedsSizeLimit, listLimitsToSweep, sweepCopies } from '../../restore/upload/sweepCopies';
 import type { OperationContext } from '../../run/operationContext';
 import { findAssignedStream } from '../../server/findAssignedStream';
 import { assertSameServer, omitStreamFromIdentity } from '../../server/knownServer';
@@ -32,7 +33,7 @@ export async function planLimitReset(api: JetStreamApi, operation: OperationReco
  * Sets back the recorded limits, and changes no other field.
  *
  * @param isConfirmed Whether the user accepts that the limits remove messages.
- * @throws BackupError `confirmationRequired`, or the server's rejection of the update.
+ * @throws BackupError `confirmationRequired`, the server's rejection of the update, or the error of {@link sweepCopies}.
  */
 export async function applyLimitReset(
   api: JetStreamApi,
@@ -47,16 +48,28 @@ export async function applyLimitReset(
     const text = `Setting back the limits of stream ${operation.stream} removes messages. Confirm that by specifying the stream's name.`;
     throw new BackupError('confirmationRequired', text, { option: 'confirm' });
   }
-  const values = Object.fromEntries(limits.map(({ field, planned }) => [field, planned]));
-  const update = async (changes: Partial<StreamConfig>) =>
-    void (await api.updateStream({ ...withoutServerMetadata(live.config), ...values, ...changes }));
+  const lifted = listLiftedLimits(operation, live);
+  const others = limits.filter((limit) => !lifted.includes(limit));
+  const update = async (reset: readonly TemporaryValue[], changes: Partial<StreamConfig> = {}) => {
+    const values = Object.fromEntries(reset.map(({ field, planned }) => [field, planned]));
+    await api.updateStream({ ...withoutServerMetadata(live.config), ...values, ...changes });
+  };
   const isRetention = ({ field }: TemporaryValue) => field === 'retention';
   const isRelaxed = limits.some(isRetention);
-  if (!isRelaxed && limits.length > 0) await update({});
-  if (!isRelaxed && !(operation.limits?.some(isRetention) && live.config.retention === 'interest')) return;
-  const complete = isRelaxed ? returnToInterest : resumeReturnToInterest;
-  for (const text of (await complete(api, live.config, (retention) => update({ retention }), ctx.signal)).nextSteps)
-    ctx.emit({ kind: 'message', level: 'warning', text, affectsResult: true });
+  if (!isRelaxed && others.length > 0) await update(others);
+  if (isRelaxed || (operation.limits?.some(isRetention) && live.config.retention === 'interest')) {
+    const complete = isRelaxed ? returnToInterest : resumeReturnToInterest;
+    const { nextSteps } = await complete(api, live.config, (retention) => update(others, { retention }), ctx.signal);
+    for (const text of nextSteps) ctx.emit({ kind: 'message', level: 'warning', text, affectsResult: true });
+  }
+  if (lifted.length === 0) return;
+  await sweepCopies(api, operation.stream, lifted, ctx.signal);
+  await update(limits);
+}
+
+/** Returns the size limits of a follower that are still lifted. They are set back only if that removes no message. */
+function listLiftedLimits({ limits = [] }: OperationRecord, { config }: StreamInfo): TemporaryValue[] {
+  return listLimitsToSweep(config, limits).filter(({ field, relaxed }) => config[field] === relaxed);
 }
 
 async function readStream(api: JetStreamApi, { server, stream }: OperationRecord): Promise<StreamInfo | undefined> {
@@ -66,13 +79,15 @@ async function readStream(api: JetStreamApi, { server, stream }: OperationRecord
 
 async function buildLimitReset(
   api: JetStreamApi,
-  { stream, limits: recorded = [] }: OperationRecord,
+  operation: OperationRecord,
   live: StreamInfo | undefined,
 ): Promise<LimitReset> {
+  const { stream, limits: recorded = [] } = operation;
   if (live === undefined)
     return { limits: [], removesMessages: false, warnings: [`Stream ${stream} does not exist. Restore it again.`] };
   const limits = recorded.filter(({ field, relaxed }) => live.config[field] === relaxed);
-  const exceeded = limits.filter((limit) => isExceeded(live, limit));
+  const lifted = listLiftedLimits(operation, live);
+  const exceeded = limits.filter((limit) => !lifted.includes(limit) && isExceeded(live, limit));
   const unneeded = limits.some(({ field }) => field === 'retention') ? await countUnneeded(api, live) : undefined;
   const warnings = [
     ...(unneeded === undefined
@@ -108,8 +123,8 @@ async function countUnneeded(api: JetStreamApi, live: StreamInfo): Promise<Messa
   return messages > 0 ? { ...passed, messages } : undefined;
 }
 
-function isExceeded({ state }: StreamInfo, { field, planned }: TemporaryValue): boolean {
-  if (field === 'max_bytes') return state.bytes > Number(planned);
-  if (field === 'max_msgs') return state.messages > Number(planned);
+function isExceeded({ state }: StreamInfo, limit: TemporaryValue): boolean {
+  const { field, planned } = limit;
+  if (exceedsSizeLimit(state, limit)) return true;
   return field === 'max_age' && state.messages > 0 && Date.now() - Date.parse(state.firstTime) > Number(planned) / 1e6;
 }

@@ -1,8 +1,9 @@
 import { mayHoldMarkedJobs } from '../../../archive/merge/failedJobs';
 import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
 import { isSourcingConsumer } from '../../../config/names/serverOwned';
-import type { ConsumerSnapshot, StreamConfig } from '../../../model';
+import type { ConsumerSnapshot } from '../../../model';
 import { acceptsPublishes, copiesMessages } from '../../safety/intakeWarnings';
+import type { RelaxedLimit } from '../checks/findRelaxedLimits';
 import { hasInactiveTtls } from '../checks/limitRemovals';
 import {
   listConsumers,
@@ -36,10 +37,9 @@ export function chooseUploadMethod(upload: PlannedUpload, conditions: UploadCond
   // With limits retention, an ephemeral consumer gets one replica. If it kept that, the other replicas would remove its backlog.
   const needsExplicitReplicas =
     startsReplicated && !rules.retentionUpdateScalesConsumers && !listConsumers(upload).every(isDurable);
-  const findReason = (given: UploadConditions) =>
-    isInterest && findRetentionReason({ ...upload, config }, given, startsReplicated);
+  const wantedReason = isInterest && findRetentionReason({ ...upload, config }, conditions, startsReplicated);
   // Without the hold, that also happens if such a consumer is declared just as the retention changes back.
-  const reason = !(needsExplicitReplicas && conditions.hasHoldObstacle) && findReason(conditions);
+  const reason = !(needsExplicitReplicas && conditions.hasHoldObstacle) && wantedReason;
 
   // Omitted consumers are created after the upload. Replicas get all consumers that late, and so does a standalone server from a V1 archive.
   const hasLateConsumers =
@@ -61,10 +61,11 @@ export function chooseUploadMethod(upload: PlannedUpload, conditions: UploadCond
     // That declaration has not always sufficed after a deletion of the same name (seen on 2.14.11).
     mayLoseNewMessagesInCrash: followsDeletion && rules.crashUndoesScaleUp && isReplicated && keepsPublished,
     temporaryRetention: reason ? { field: 'retention', relaxed: 'limits', planned: 'interest', reason } : undefined,
+    liftedLimits: reason && isFollower ? listLiftedLimits({ ...upload, config }, conditions) : [],
     ephemeralReplicas: reason && needsExplicitReplicas ? config.num_replicas : undefined,
     risks: {
       published,
-      copied: losesCopies && (findReason({ ...conditions, hasRoomForCopies: true }) ? 'all' : 'first'),
+      copied: losesCopies && (wantedReason ? 'all' : 'first'),
     },
   };
 }
@@ -82,7 +83,7 @@ export function withConditions(upload: PlannedUpload, changes: Partial<UploadCon
 /** Returns why an interest stream gets limits retention for its upload, as a clause that continues "because". */
 function findRetentionReason(
   upload: PlannedUpload,
-  { rules, clustered, hasRoomForCopies, isUpdateDenied }: UploadConditions,
+  { rules, clustered, isUpdateDenied }: UploadConditions,
   startsReplicated: boolean,
 ): string | false {
   const { config, summary, source } = upload;
@@ -103,7 +104,7 @@ function findRetentionReason(
     ? startsReplicated && consumers.some(isDurable)
     : isStandaloneV1 && copiesWhileLoading(upload);
   // A follower cannot be closed, and starts to copy immediately.
-  if (copiesMessages(config) && isCopyingEarly && (hasRoomForCopies || !mayEvictBacklog(config, consumers)))
+  if (copiesMessages(config) && isCopyingEarly)
     return clustered
       ? 'its replicas would otherwise discard the messages that it copies before they have its consumers'
       : 'the server would otherwise discard the messages that it copies before it has loaded all consumers';
@@ -123,10 +124,15 @@ function isDurable({ config }: ConsumerSnapshot): boolean {
   return config.durable_name !== undefined;
 }
 
-/** Returns whether the copied messages that a consumer does not need could push its backlog over a limit, under limits retention. */
-function mayEvictBacklog(config: StreamConfig, consumers: readonly ConsumerSnapshot[]): boolean {
-  const limits = [config.max_msgs, config.max_bytes, config.max_msgs_per_subject];
-  return (
-    limits.some((limit) => Number(limit) > 0) && consumers.some((each) => filterSubjectsOf(each.config).length > 0)
-  );
+/**
+ * Returns the size limits with which the copies that no consumer needs could evict a follower's backlog, under limits retention.
+ * A limit for each subject evicts only messages of a subject that is needed, whatever the retention is.
+ */
+function listLiftedLimits(upload: PlannedUpload, { isMaxBytesRequired }: UploadConditions): RelaxedLimit[] {
+  if (!listConsumers(upload).some(({ config }) => filterSubjectsOf(config).length > 0)) return [];
+  const reason = 'the copies that no consumer needs could otherwise evict its backlog';
+  return (isMaxBytesRequired ? (['max_msgs'] as const) : (['max_msgs', 'max_bytes'] as const)).flatMap((field) => {
+    const planned = upload.config[field] ?? -1;
+    return planned > 0 ? [{ field, relaxed: -1, planned, reason }] : [];
+  });
 }

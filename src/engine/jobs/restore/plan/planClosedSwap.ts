@@ -5,7 +5,6 @@ import { stepsFieldOf, type NextStep } from '../../../nextStep';
 import { inParallel } from '../../../util/async/inParallel';
 import { fenceNameOf } from '../../../util/fenceName';
 import { joinNames } from '../../../util/text/format';
-import { optionName } from '../../../util/userTerms';
 import { findPlainRestores } from '../../journal/closedStreams';
 import {
   describeFence,
@@ -20,6 +19,7 @@ import {
   findClosingObstacle,
   findFenceObstacle,
   findHoldObstacle,
+  isMaxBytesRequired,
   findConsumerObstacle,
   orFalseWithoutReply,
   type SingleReplicaNeeds,
@@ -29,14 +29,15 @@ import { hasResettablePolicy } from '../../server/consumerPositioning';
 import { createDownServerWarner } from '../checks/downServers';
 import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
 import { minPeakBytesOf } from '../checks/listUploadVariants';
+import { checkRequiredMaxBytes } from './checkRequiredMaxBytes';
 import { chooseUploadMethod, findUploadMethod } from './chooseUploadMethod';
 import { buildInterestRetentionWarnings } from './effects/interest';
-import { hasRoomForCopies, listStreamSizes, suggestLimits } from './hasRoomForCopies';
 import type { RestoreTarget } from './readTarget';
 import { subtractStreamUsage } from './replacement';
 import {
   listConsumers,
   listNeededConsumers,
+  rejectPlannedStream,
   uploadsOf,
   withAdvice,
   type PlannedStream,
@@ -53,8 +54,8 @@ export async function planClosedSwaps(
   listing: StreamListing,
   { isRepair, isRecreation, followsDeletion, isTrial, liveBackup, plannedEarlier = [] }: RestoreRequest,
 ): Promise<PlannedStream[]> {
-  const configs = uploadsOf([...plannedEarlier, ...streams]).map(({ config }) => config);
-  const sizes = listStreamSizes(listing.streams, [...plannedEarlier, ...streams]);
+  const uploads = uploadsOf([...plannedEarlier, ...streams]);
+  const configs = uploads.map(({ config }) => config);
   const warnOfDownServers = createDownServerWarner(listing.streams);
   const { rules, clustered } = api;
   return await inParallel(streams, maxConcurrentApiRequests, async (planned) => {
@@ -67,12 +68,18 @@ export async function planClosedSwaps(
     const isFollowed = planned.followerWaitSeconds ?? (isRepair && planned.isFollowed);
     const isSwap = !isMissing || hasFence(listing, name) || followsDeletion || isFollowed;
     const operation = isSwap ? 'swap' : isRepair ? 'repair' : 'restore';
-    const facts: UploadConditions = { rules, clustered, operation, hasRoomForCopies: hasRoomForCopies(config, sizes) };
+    const facts: UploadConditions = { rules, clustered, operation };
     const isUpdateOptional =
       chooseUploadMethod(upload, facts).temporaryRetention &&
       !chooseUploadMethod(upload, { ...facts, isUpdateDenied: true }).temporaryRetention;
     // A recreation and a merge upload the live stream's own messages, and must keep all of them.
     if (isUpdateOptional && !isRecreation && !planned.merge) facts.isUpdateDenied = !(await mayUpdate(api, config));
+    if (chooseUploadMethod(upload, facts).liftedLimits.some(({ field }) => field === 'max_bytes'))
+      facts.isMaxBytesRequired = await isMaxBytesRequired(api, config);
+    // A stream that is already deleted must return in any case.
+    const mayRefuse = facts.isMaxBytesRequired && !followsDeletion;
+    const limitError = mayRefuse && checkRequiredMaxBytes(config, listing.streams, uploads);
+    if (limitError) return { ...rejectPlannedStream(planned, limitError), exists: planned.exists };
     const wanted = chooseUploadMethod(upload, facts);
     // With a live backup, this plan is a step of a merge that is already running.
     const mayClose = liveBackup === undefined && (wanted.isGuarded || wanted.risks.published || wanted.risks.copied);
@@ -101,17 +108,16 @@ export async function planClosedSwaps(
         : []),
       ...planned.warnings,
       ...buildInterestRetentionWarnings(upload, method),
-      ...(method.temporaryRetention ? [describeRelaxedLimit(method.temporaryRetention)] : []),
+      ...(method.temporaryRetention ? [method.temporaryRetention, ...method.liftedLimits] : []).map(
+        describeRelaxedLimit,
+      ),
       ...describeAwaitedFollowers(planned, method.isClosed),
       ...warnOfDownServers(config),
       ...(obstacle === undefined ? [] : describeObstacle(upload, method, obstacle)),
     ];
     const guard = method.isGuarded && { ...(isMissing && { isClosed: true as const }), ...(isRepair && { isRepair }) };
     const result = { ...planned, upload: decided, warnings, ...guard };
-    if (method.risks.copied !== 'all') return result;
-    if (holdObstacle) return warnOfSkippedCopies(result, holdObstacle);
-    const limits = !isRecreation && (await mayUpdate(api, config)) ? suggestLimits(config, sizes) : undefined;
-    return warnOfSkippedCopies(result, 'its size limit', limits);
+    return method.risks.copied === 'all' && holdObstacle ? warnOfSkippedCopies(result, holdObstacle) : result;
   });
 }
 
@@ -136,14 +142,10 @@ function describeObstacle(upload: PlannedUpload, { isGuarded, risks }: UploadMet
   ];
 }
 
-/** @param limits The size limits that would allow the temporary retention, if the user can use them. */
-function warnOfSkippedCopies(planned: PlannedStream, cause: string, limits?: Record<string, number>): PlannedStream {
-  const warned = withAdvice(planned, {
+function warnOfSkippedCopies(planned: PlannedStream, cause: string): PlannedStream {
+  return withAdvice(planned, {
     text: `The consumers of ${planned.name} can skip all messages since the backup, because ${cause} rules out the temporary limits retention that would protect them.`,
   });
-  if (limits === undefined) return warned;
-  const remedy = `To prevent that, restore ${planned.name} separately after its origins, with ${optionName('config')} set to ${JSON.stringify(limits)}. Lower the limit again only after its consumers have finished the backlog.`;
-  return { ...warned, warnings: [...warned.warnings, remedy] };
 }
 
 /** Offers to remove the fence of a plain restore that was killed after it had opened the stream, which now just exists. */

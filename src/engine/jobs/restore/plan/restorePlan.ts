@@ -370,8 +370,8 @@ export interface PlannedUpload {
 export interface UploadConditions extends Pick<JetStreamApi, 'rules' | 'clustered'> {
   /** A `swap` needs a guard for reasons of its own. A `repair` must survive a running application. */
   operation: 'restore' | 'repair' | 'swap';
-  /** Whether a follower stays below its size limits, even if it copies all messages of its origins. */
-  hasRoomForCopies: boolean;
+  /** Whether the account rejects a stream without `max_bytes`. */
+  isMaxBytesRequired?: boolean;
   /** Whether the upload takes the place of a stream that was just deleted. */
   followsDeletion?: boolean | undefined;
   /** Whether the user could not set a temporary retention back. */
@@ -394,11 +394,13 @@ export interface UploadMethod {
   /** Whether a crash in the next minutes can lose new messages despite that declaration. */
   mayLoseNewMessagesInCrash: boolean;
   temporaryRetention: RelaxedLimit | undefined;
+  /** The size limits that a follower lacks during that retention, and until its unneeded copies are removed. */
+  liftedLimits: RelaxedLimit[];
   /** The `num_replicas` that the consumers without a durable name have for as long as that retention. Default: their own. */
   ephemeralReplicas: number | undefined;
   /**
    * The new messages that an interest stream can still discard, because they arrive before its consumers. `all` is the risk of
-   * a follower that lacks the temporary retention only because of its size limit or an obstacle to the hold.
+   * a follower that lacks the temporary retention only because of an obstacle to the hold.
    */
   risks: { published: boolean; copied: false | 'first' | 'all' };
 }

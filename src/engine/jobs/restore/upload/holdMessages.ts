@@ -57,7 +57,10 @@ export function temporaryConsumerError(stream: string, purpose: string, thrown: 
         ? `Grant the permissions for CONSUMER.CREATE, NAMES, LIST, INFO and DELETE on ${stream}.`
         : `Check the servers of ${stream}.`;
   const text = `The temporary consumer that ${purpose} could not be used. ${withFinalPeriod(cause.message)} ${remedy}`;
-  return new BackupError(cause.code, text, { cause, ...(cause.serverCode !== undefined && { serverCode: cause.serverCode }) });
+  return new BackupError(cause.code, text, {
+    cause,
+    ...(cause.serverCode !== undefined && { serverCode: cause.serverCode }),
+  });
 }
 
 /** Deletes the consumer of {@link holdMessages}, if the stream has it. Never throws. */

@@ -164,7 +164,11 @@ async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas:
   const groups = await poll(read, { delayMs: groupPollIntervalMs, isDone });
   if (groups[0]?.cluster?.leader === undefined)
     throw new BackupError('timeout', `Stream ${stream} has no leader after it was given ${replicas} replicas.`);
-  const hold = () => holdMessages(api, { ...upload.config, num_replicas: replicas }).then(() => true, () => false);
+  const hold = () =>
+    holdMessages(api, { ...upload.config, num_replicas: replicas }).then(
+      () => true,
+      () => false,
+    );
   const canOpen = isMigratingConsumers(groups) && (retention !== 'interest' || (await hold()));
   return canOpen ? [] : groups.filter((group) => !isSettled(group));
 }

@@ -37,7 +37,11 @@ export async function returnToInterest(
   if (keepsConsumerReplicas(api, config)) return await update('interest').then(() => noShortfall);
   const consumers = new EphemeralConsumers(api, config, signal);
   const stop = (error: unknown) => {
-    throw temporaryConsumerError(config.name, `protects the backlog of ${config.name} while its retention changes`, error);
+    throw temporaryConsumerError(
+      config.name,
+      `protects the backlog of ${config.name} while its retention changes`,
+      error,
+    );
   };
   if (restored === undefined) await api.listConsumers(config.name).catch(stop);
   // A listing lacks a restored consumer until that has a leader.

@@ -169,11 +169,12 @@ export class StreamRestorer {
   ): Promise<StreamRestoreResult> {
     const { name, upload, variants: [variant] = [] } = planned;
     const { summary, source } = upload;
-    const retention = findUploadMethod(upload)?.temporaryRetention;
+    const { temporaryRetention, liftedLimits = [] } = findUploadMethod(upload) ?? {};
+    const isKept = ({ field }: RelaxedLimit) => !liftedLimits.some((lifted) => lifted.field === field);
     const limits = [
-      ...findRelaxedLimits({ ...upload, missingConsumers: source.missingConsumers }, this.api),
-      ...(retention ? [retention] : []),
-      ...(variant?.limits ?? []),
+      ...findRelaxedLimits({ ...upload, missingConsumers: source.missingConsumers }, this.api).filter(isKept),
+      ...(temporaryRetention ? [temporaryRetention, ...liftedLimits] : []),
+      ...(variant?.limits.every(isKept) ? variant.limits : []),
     ];
     const temporary = new TemporaryLimits(upload, limits);
     // Only repeating a closed plain restore can finish it, so a record would offer a resolution that does not work.

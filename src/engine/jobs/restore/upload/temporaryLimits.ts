@@ -1,4 +1,4 @@
-import { describePlannedValues } from '../../../config/fields/temporaryValue';
+import { describePlannedValues, describeTemporaryValues } from '../../../config/fields/temporaryValue';
 import { hasPlaceholderSubject } from '../../../config/names/pausedSubject';
 import { BackupError, isBackupError, messageOf, toBackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
@@ -18,6 +18,7 @@ import { listConsumers, listDurableConsumers, type PlannedUpload, type RestoreRe
 import { diffValues } from './diffValues';
 import { awaitGroups, groupPollIntervalMs, readConsumerGroups } from './readGroups';
 import { returnToInterest } from './returnToInterest';
+import { listLimitsToSweep, sweepCopies } from './sweepCopies';
 import { noShortfall } from './withShortfall';
 
 /** Time in which a cluster assigns the consumers of an archive, which it starts to do after its reply. */
@@ -78,6 +79,8 @@ export class TemporaryLimits {
         const { subjects } = hasPlaceholderSubject(config) ? (await api.streamInfo(config.name)).config : config;
         await api.updateStream({ ...config, ...(subjects && { subjects }), ...changes });
       });
+    const lifted = listLimitsToSweep(config, limits);
+    let remaining = limits;
     try {
       let left = noShortfall;
       if (limits.some(({ field }) => field === 'retention')) {
@@ -86,8 +89,12 @@ export class TemporaryLimits {
         const names = (findUploadMethod(upload)?.ephemeralReplicas ? listConsumers(upload) : []).flatMap((each) =>
           each.config.durable_name === undefined ? each.name : [],
         );
-        left = await returnToInterest(api, config, (retention) => update({ retention }), signal, names);
-      } else await update({});
+        const sizes = Object.fromEntries(lifted.map(({ field, relaxed }) => [field, relaxed]));
+        left = await returnToInterest(api, config, (retention) => update({ ...sizes, retention }), signal, names);
+        remaining = lifted;
+        if (lifted.length > 0) await sweepCopies(api, config.name, lifted, signal);
+      }
+      if (remaining.length > 0) await update({});
       await this.operation?.end();
       return left.nextSteps.length > 0 ? left : { differences: [] };
     } catch (thrown) {
@@ -95,13 +102,16 @@ export class TemporaryLimits {
       await this.operation?.interrupt();
       const { message, serverCode } = toBackupError(thrown);
       const sentences = [
-        `Set ${describePlannedValues(limits)} in stream ${config.name}, because the restore could not undo its temporary change.`,
+        // An update without the sweep would evict the backlog.
+        lifted.length > 0
+          ? `Stream ${config.name} still has ${describeTemporaryValues(remaining)}.`
+          : `Set ${describePlannedValues(limits)} in stream ${config.name}, because the restore could not undo its temporary change.`,
         message,
         ...(isOutOfSpace(serverCode) ? ['Raise the storage limit, or lower max_bytes of another stream.'] : []),
         ...(this.operation === undefined ? [] : ['To try again, finish the operation.']),
       ];
       return {
-        differences: limits.flatMap(({ field, planned, relaxed }) =>
+        differences: remaining.flatMap(({ field, planned, relaxed }) =>
           diffValues('configuration', field, String(planned), String(relaxed)),
         ),
         nextSteps: [sentences.join(' ')],
