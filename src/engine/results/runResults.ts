@@ -327,10 +327,7 @@ export interface StreamRestoreResult {
    * two minutes.
    */
   mayBeLostInCrash?: true;
-  /**
-   * Set if a crash of the cluster in the next two minutes can lose the new messages of a replicated interest stream, because it
-   * was uploaded directly after a deletion (2.12 to 2.14).
-   */
+  /** No longer set. */
   mayLoseNewMessagesInCrash?: true;
   /** The effect of a merge. Also present for a skipped stream that had nothing to merge. */
   merged?: MergeReport;

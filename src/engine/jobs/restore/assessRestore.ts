@@ -7,7 +7,7 @@ import { describePlannedChanges } from '../configuration/assessConfiguration';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
 import type { RunStatus } from '../run/exitCodes';
 import { clientRestartReminder, describeClientRestart } from '../server/clientRestart';
-import { describeCrashRisk, describeReplacedInterestRisk } from '../server/crashProtection';
+import { describeCrashRisk } from '../server/crashProtection';
 import { describeKnownServer } from '../server/knownServer';
 import { isOutage } from '../server/outages';
 import { keepExpiredAdvice } from './checks/limitRemovals';
@@ -106,7 +106,7 @@ interface RestoreAssessmentOptions {
   formatPath?: (path: string) => string;
 }
 
-/** Assesses a restore. The status is `ok` only if every restored stream was read back and matches. */
+/** Assesses a restore. The status is `ok` only if every restored stream was read back, matches, and would survive a crash. */
 export function assessRestore(
   context: string,
   { streams, seconds }: RestoreResult,
@@ -164,6 +164,8 @@ export function assessRestore(
   ) {
     return conclude('incomplete', 'The result was not confirmed to match the backup.');
   }
+  if (restored.some(({ mayBeLostInCrash }) => mayBeLostInCrash))
+    return conclude('incomplete', 'The result is not protected from a server crash yet.');
   const dropped = restored.reduce((sum, { filtered }) => sum + (filtered?.dropped ?? 0), 0);
   const expired = restored.flatMap((stream) => stream.expired ?? []);
   const expiredCount = countOf(
@@ -190,16 +192,10 @@ export function assessRestore(
   return { ...createAssessment(status, summary, remaining), conclusion: undefined, summarized };
 }
 
-/** Returns the warnings about the restored streams that a server crash can still harm. Each stream is in at most one. */
+/** Returns one warning about all restored streams that a server crash can still lose, or none. */
 export function describeUnprotectedStreams(streams: readonly StreamRestoreResult[]): string[] {
   const unprotected = streams.flatMap((each) => (each.mayBeLostInCrash ? each.restoredAs : []));
-  const replaced = streams.flatMap((each) =>
-    each.mayLoseNewMessagesInCrash && !each.mayBeLostInCrash ? each.restoredAs : [],
-  );
-  return [
-    ...(unprotected.length === 0 ? [] : [describeCrashRisk(unprotected)]),
-    ...(replaced.length === 0 ? [] : [describeReplacedInterestRisk(replaced)]),
-  ];
+  return unprotected.length === 0 ? [] : [describeCrashRisk(unprotected)];
 }
 
 /** Returns whether an outage has kept a stream from being restored, and no step of its own completes it. A rollback does not. */

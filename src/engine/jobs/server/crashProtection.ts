@@ -75,11 +75,6 @@ export function describeCrashRisk(streams: readonly string[]): string {
   );
 }
 
-/** Returns the warning about the replaced interest streams whose new messages no request can protect. */
-export function describeReplacedInterestRisk(streams: readonly string[]): string {
-  return `If you can, wait two minutes before you publish to ${joinFirstNames(streams, 5)}, because a crash of the cluster can lose the new messages of a replaced interest stream until then.`;
-}
-
 /**
  * Passes a stream's current configuration to `send`, and returns whether that succeeded.
  *

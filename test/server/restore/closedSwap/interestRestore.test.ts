@@ -164,38 +164,6 @@ describe(`a plain restore of a replicated interest stream on ${describeServers(n
   });
 });
 
-for (const [version, names] of [
-  [newestV1Version, ['EVENTS and ORDERS']],
-  [newestVersion, []],
-] as const)
-  describe(`a replace of interest streams on ${describeServers(version, 3)} @versions`, () => {
-    const site = useSwapSite(version, 3);
-    const title = names.length > 0 ? 'once for those with replicas and consumers @quick' : 'for none of them';
-
-    it(`advises a wait ${title}`, async () => {
-      const streams = {
-        EVENTS: {},
-        ORDERS: {},
-        SINGLE: { num_replicas: 1 },
-        LOG: { retention: RetentionPolicy.Limits },
-        UNREAD: {},
-      };
-      await withClient(site.url(), (_, jsm) =>
-        Promise.all(
-          Object.entries(streams).map(async ([name, config]) => {
-            await jsm.streams.add({ name, retention: RetentionPolicy.Interest, num_replicas: 3, ...config });
-            if (name !== 'UNREAD')
-              await jsm.consumers.add(name, { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
-          }),
-        ),
-      );
-      await site.tool.run(0, 'backup', ...site.target());
-      const confirmed = Object.keys(streams).flatMap((name) => ['--confirm', name]);
-      const { out, log } = await site.run(0, 'restore', '--existing', 'replace', ...confirmed);
-      assert.deepEqual((out + log).match(/(?<=wait two minutes before you publish to ).*(?=, because)/gi) ?? [], names);
-    });
-  });
-
 const withoutUpdates = buildDeniedUserConfig('no_update', '$JS.API.STREAM.UPDATE.*');
 
 describe(`a plain restore of an interest stream with a memory consumer on a cluster of nats-server ${newestV1Version}`, () => {

@@ -11,7 +11,7 @@ describe(`the protection of restored streams from a crash on a cluster of nats-s
   const site = useSwapSite(newestV1Version, 3, users);
   const names = ['AUDIT', 'ORDERS'];
 
-  it('causes one warning for the run if it is denied, and none otherwise', async () => {
+  it('causes exit code 3 with one warning only if it is denied', async () => {
     await withClient(site.url(), (_, jsm) => Promise.all(names.map((name) => jsm.streams.add({ name }))));
     await site.tool.run(0, 'backup', ...site.target());
     const prepareRestore = async (user: string) => {
@@ -19,7 +19,7 @@ describe(`the protection of restored streams from a crash on a cluster of nats-s
       return ['restore', '--server', site.url().replace('//', `//${user}:secret@`), ...site.location(), '--yes'];
     };
 
-    const { out, log } = await site.tool.run(0, ...(await prepareRestore('no_update')));
+    const { out, log } = await site.tool.run(3, ...(await prepareRestore('no_update')));
     assert.deepEqual((out + log).match(/Wait two minutes before you publish to [^,]*/g), [
       'Wait two minutes before you publish to AUDIT and ORDERS',
     ]);

@@ -85,7 +85,7 @@ describe('the protection of a restored stream from a crash', () => {
     assert.deepEqual(await listChanges('2.15.2', { format: 'v1' }), ['update']);
   });
 
-  it('warns once for all streams that it could not protect, and keeps the status', () => {
+  it('warns once for all streams that it could not protect, and is incomplete', () => {
     const streams = ['A', 'B', 'C'].map((name): StreamRestoreResult => ({
       name,
       restoredAs: name,
@@ -95,10 +95,10 @@ describe('the protection of a restored stream from a crash', () => {
       differences: [],
       explained: [],
       leftBehind: 'nothing',
-      ...(name !== 'C' && { mayBeLostInCrash: true, mayLoseNewMessagesInCrash: true }),
+      ...(name !== 'C' && { mayBeLostInCrash: true }),
     }));
     const { status, findings } = assessRestore('prod', { streams, seconds: 1 });
-    assert.deepEqual([status, findings.map(({ severity }) => severity)], ['ok', ['warning']]);
+    assert.deepEqual([status, findings.map(({ severity }) => severity)], ['incomplete', ['warning']]);
     assert.match(findings[0]?.text ?? '', /^Wait two minutes before you publish to A and B,/);
   });
 

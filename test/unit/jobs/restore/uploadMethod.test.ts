@@ -70,7 +70,6 @@ const conditions: Record<string, Partial<UploadConditions>> = {
   repair: { operation: 'repair' },
   swap: { operation: 'swap' },
   'swap, no fence': { operation: 'swap', hasFenceObstacle: true },
-  'after a deletion': { operation: 'swap', followsDeletion: true },
   'no fence': { hasFenceObstacle: true },
   'no update': { isUpdateDenied: true, hasClosingObstacle: true },
   'no scale-up': { hasScaleUpObstacle: true },
@@ -87,8 +86,7 @@ const targets = [
 const legend = `How a stream is uploaded, by its consumers and its target. It has interest retention unless its heading names another.
 G: under a SwapGuard; C: closed; 1: one replica first; D: declared again; L: temporary limits retention;
 U: size limits lifted; E: explicit replicas for ephemeral consumers.
-The remaining risks are !p for published messages, !c for the first copies, !a for all copies because the hold is impossible,
-and !k for new messages if a server is killed soon afterward.
+The remaining risks are !p for published messages, !c for the first copies, and !a for all copies because the hold is impossible.
 `;
 
 function decide(stream: object, backup: Backup, changes: Partial<UploadConditions>, target: string): UploadMethod {
@@ -118,7 +116,6 @@ function toCell({ temporaryRetention, risks, ...method }: UploadMethod): string 
     method.ephemeralReplicas && 'E',
     risks.published && '!p',
     risks.copied && (risks.copied === 'all' ? '!a' : '!c'),
-    method.mayLoseNewMessagesInCrash && '!k',
   ];
   return marks.filter(Boolean).join('') || '-';
 }

@@ -18,7 +18,7 @@ const maxQuicklyLoadedConsumers = 20;
 
 /** Decides how a stream is uploaded. `test/fixtures/uploadMethods.txt` lists the results. */
 export function chooseUploadMethod(upload: PlannedUpload, conditions: UploadConditions): UploadMethod {
-  const { rules, clustered, operation, followsDeletion = false } = conditions;
+  const { rules, clustered, operation } = conditions;
   const { summary, source, needsOneIdentity = false, openConfig: config = upload.config } = upload;
   const isInterest = config.retention === 'interest';
   const isReplicated = (config.num_replicas ?? 1) > 1;
@@ -49,8 +49,6 @@ export function chooseUploadMethod(upload: PlannedUpload, conditions: UploadCond
   const hasOneReplicaFirst = isClosed && isReplicated && canStartAlone;
   const published = isExposed && !isClosed && acceptsPublishes(config);
   const losesCopies = isExposed && isFollower && (published || (clustered ? isReplicated : copiesWhileLoading(upload)));
-  // Without a consumer, an interest stream keeps no message anyway.
-  const keepsPublished = isInterest && needsConsumers && acceptsPublishes(config);
   return {
     isGuarded: needsGuard || isClosed,
     isClosed,
@@ -58,8 +56,6 @@ export function chooseUploadMethod(upload: PlannedUpload, conditions: UploadCond
     // Creation times identify a stream and its cluster. Only the greater risk of an interest stream justifies changing one.
     isDeclaredAgain:
       hasOneReplicaFirst && rules.crashUndoesScaleUp && (isInterest || rules.declarationKeepsCreationTime),
-    // That declaration has not always sufficed after a deletion of the same name (seen on 2.14.11).
-    mayLoseNewMessagesInCrash: followsDeletion && rules.crashUndoesScaleUp && isReplicated && keepsPublished,
     temporaryRetention: reason ? { field: 'retention', relaxed: 'limits', planned: 'interest', reason } : undefined,
     liftedLimits: reason && isFollower ? listLiftedLimits({ ...upload, config }, conditions) : [],
     ephemeralReplicas: reason && needsExplicitReplicas ? config.num_replicas : undefined,

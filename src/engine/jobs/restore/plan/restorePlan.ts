@@ -372,8 +372,6 @@ export interface UploadConditions extends Pick<JetStreamApi, 'rules' | 'clustere
   operation: 'restore' | 'repair' | 'swap';
   /** Whether the account rejects a stream without `max_bytes`. */
   isMaxBytesRequired?: boolean;
-  /** Whether the upload takes the place of a stream that was just deleted. */
-  followsDeletion?: boolean | undefined;
   /** Whether the user could not set a temporary retention back. */
   isUpdateDenied?: boolean;
   hasClosingObstacle?: boolean;
@@ -391,8 +389,6 @@ export interface UploadMethod {
   hasOneReplicaFirst: boolean;
   /** Whether the stream needs `protectScaledStream` before it opens. */
   isDeclaredAgain: boolean;
-  /** Whether a crash in the next minutes can lose new messages despite that declaration. */
-  mayLoseNewMessagesInCrash: boolean;
   temporaryRetention: RelaxedLimit | undefined;
   /** The size limits that a follower lacks during that retention, and until its unneeded copies are removed. */
   liftedLimits: RelaxedLimit[];

@@ -8,7 +8,7 @@ import type { SwapGuard } from '../../safety/swapGuard';
 import { ServerMismatchError } from '../../server/knownServer';
 import { isOutage } from '../../server/outages';
 import { continueAfterOutage } from '../../server/withApi';
-import { findUploadMethod, withConditions } from '../plan/chooseUploadMethod';
+import { withConditions } from '../plan/chooseUploadMethod';
 import { findSingleReplicaNeeds } from '../plan/planClosedSwap';
 import {
   createFailedResult,
@@ -47,8 +47,7 @@ interface ClosedUpload {
  * result has `actual` only if the stream is open. Never throws.
  */
 export async function uploadClosed(upload: ClosedUpload, ctx: OperationContext): Promise<StreamRestoreResult> {
-  const { request, planned, guard } = upload;
-  const { followsDeletion } = request;
+  const { planned, guard } = upload;
   try {
     let canBeSingle = true;
     let wasDisturbed = false;
@@ -64,8 +63,6 @@ export async function uploadClosed(upload: ClosedUpload, ctx: OperationContext):
       const isRejected = hadSingleReplica && isAccountLimit(error?.serverCode);
       const isDisturbed = canRepeat && hadSingleReplica && error?.code === 'changedMeanwhile';
       if (!hasVanished && !isRejected && !isDisturbed) {
-        const method = planned.upload && findUploadMethod(withConditions(planned.upload, { followsDeletion }));
-        if (result.actual !== undefined && method?.mayLoseNewMessagesInCrash) result.mayLoseNewMessagesInCrash = true;
         return wasDisturbed ? { ...result, advice: [...(result.advice ?? []), { text: repetitionWarning }] } : result;
       }
       canBeSingle = !isRejected && attempt < maxSingleReplicaAttempts;
