@@ -29,6 +29,8 @@ interface ExplainOptions {
   above?: number;
   bytes?: number;
   newerMissingCount?: number;
+  /** The part of `delivered` that has arrived since the restore. */
+  newerCount?: number;
   discardNewKeepsAll?: boolean;
   /** Consumers that the archive and the restored stream both have. */
   saved?: ConsumerSnapshot[];
@@ -37,13 +39,14 @@ interface ExplainOptions {
 describe('explaining message differences between a restored stream and its archive', () => {
   const explain = (sent: Partial<StreamConfig>, remaining: number, options: ExplainOptions = {}, exact = true) => {
     const { lastSeq = 200n, delivered = 0, expiring = 0, above = 0, bytes = 100 * remaining } = options;
-    const { saved = [], newerMissingCount = 5 } = options;
+    const { saved = [], newerMissingCount, newerCount = 0 } = options;
     const spread = { parts, abovePerSubject: { messages: above, exact: true } };
     const stream: RestoredStream = {
       summary: { messages: 200, expiring, bytes: 20_000, exact, consumers: saved, spread },
       sent: { name: 'S', ...sent },
       consumers: saved as ConsumerInfo[],
-      consumed: { maxRemoved: delivered, newerMissingCount, cause: 'messages have been consumed since the restore' },
+      newerMissingCount,
+      consumed: { maxRemoved: delivered, newerCount, cause: 'messages have been consumed since the restore' },
       canExpireByTtl: sent['allow_msg_ttl'] === true,
       now,
       rules: { discardNewKeepsAll: options.discardNewKeepsAll ?? true },
@@ -73,6 +76,14 @@ describe('explaining message differences between a restored stream and its archi
     assert.deepEqual([explainWithFilter(''), explainWithFilter('s.*')], ['unexplained', 'unexplained']);
     assert.match(explainWithFilter('s.a'), /no consumer needs the new messages/);
     assert.equal(explainWithFilter('s.a', 4), 'unexplained');
+  });
+
+  it('counts a missing new message only once', () => {
+    const options = { lastSeq: 205n, newerMissingCount: 5, delivered: 3, newerCount: 3 };
+    for (const origin of [{ subjects: ['s.*'] }, { mirror: { name: 'ORIGIN' } }]) {
+      assert.notEqual(explain({ retention: 'interest', ...origin }, 200, options), 'unexplained');
+      assert.equal(explain({ retention: 'interest', ...origin }, 199, options), 'unexplained');
+    }
   });
 
   it('attributes missing messages to a limit only up to the number that the limit can remove', () => {

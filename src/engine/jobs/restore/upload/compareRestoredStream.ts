@@ -23,7 +23,7 @@ import {
   findRestartedConsumers,
   findSkippingConsumers,
 } from './compareConsumers';
-import { countConsumedMessages, type RunRemovalsTask } from './countConsumedMessages';
+import { countConsumedMessages, countNewerMissing, type RunRemovalsTask } from './countConsumedMessages';
 import { createRestoredInfoReader } from './createRestoredInfoReader';
 import { diffValues } from './diffValues';
 import { findConsumersPastBacklog, findWaitingConsumers } from './findWaitingConsumers';
@@ -91,6 +91,7 @@ export async function compareRestoredStream(
     summary,
     sent,
     consumers,
+    newerMissingCount: ranges && countNewerMissing(upload, { state, ranges }),
     canExpireByTtl:
       sent['allow_msg_ttl'] === true || (summary.format === 'v2' && upload.source.config['allow_msg_ttl'] === true),
     now: Date.now() + reply.clockAhead,

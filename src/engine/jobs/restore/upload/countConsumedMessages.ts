@@ -33,10 +33,11 @@ const unusedPosition = {
 /** Returns the number of missing messages that no consumer is still owed. Reads the archive, because only it has their subjects. */
 export async function countConsumedMessages(
   upload: PlannedUpload,
-  { state, ranges: present = [], consumers }: QueueReading,
+  reading: QueueReading,
   runTask: RunRemovalsTask,
 ): Promise<(QueueRemovalCause & Pick<RemovalCounts, 'unneeded' | 'failed'>) | undefined> {
   const { config, source, summary } = upload;
+  const { ranges: present = [], consumers } = reading;
   const isWorkQueue = config.retention === 'workqueue';
   const readers = listReaders(upload, consumers, isWorkQueue);
   const archive = { archivePath: archivePathOf(upload), stream: source.name, anyStream: true };
@@ -49,16 +50,17 @@ export async function countConsumedMessages(
     readers,
     present,
   });
-  const newerMissingCount =
-    Math.max(0, Number(state.lastSeq - summary.lastSeq)) -
-    countSequences(clipRanges(present, Number(summary.lastSeq) + 1));
-  return {
-    unneeded,
-    failed,
-    newerMissingCount,
-    maxRemoved: finished + Math.min(unusedDeliveries, newerMissingCount),
-    cause: describeCause(readers),
-  };
+  const newerCount = Math.min(unusedDeliveries, countNewerMissing(upload, reading));
+  return { unneeded, failed, newerCount, maxRemoved: finished + newerCount, cause: describeCause(readers) };
+}
+
+/** Returns an upper bound for the messages that have arrived since the restore and no longer exist. */
+export function countNewerMissing(
+  { summary }: PlannedUpload,
+  { state, ranges = [] }: Pick<QueueReading, 'state' | 'ranges'>,
+): number {
+  const newCount = Math.max(0, Number(state.lastSeq - summary.lastSeq));
+  return newCount - countSequences(clipRanges(ranges, Number(summary.lastSeq) + 1));
 }
 
 function describeCause(readers: readonly QueueReader[]): string {

@@ -18,6 +18,8 @@ export interface RestoredStream extends ArchiveWithLimits {
   /** Whether a message may be missing because of its own TTL. */
   canExpireByTtl: boolean;
   rollups?: Rollups | undefined;
+  /** Number of the messages that have arrived since the restore and no longer exist. Default: possibly all of them. */
+  newerMissingCount?: number | undefined;
   /** The result of `countConsumedMessages`, for a queue. */
   consumed?: QueueRemovalCause | undefined;
 }
@@ -35,8 +37,8 @@ interface RemovalCause {
 }
 
 export interface QueueRemovalCause extends RemovalCause {
-  /** Upper bound for the messages that have arrived since the restore and no longer exist. */
-  newerMissingCount: number;
+  /** The part of `maxRemoved` that has arrived since the restore. */
+  newerCount: number;
 }
 
 /** Compares a stream's state with its archive, and explains a difference if possible. */
@@ -96,6 +98,8 @@ function explainFewerMessages(causes: readonly RemovalCause[], removedCount: num
 function listRemovalCauses(stream: RestoredStream, state: StreamState, newMessageCount: number): RemovalCause[] {
   const { summary, sent, rollups, consumed, canExpireByTtl } = stream;
   const newCount = Math.max(0, newMessageCount);
+  // A new message that the stream still has, or that another cause counts, must not excuse a missing one of the archive.
+  const unstoredCount = Math.min(newCount, (stream.newerMissingCount ?? Infinity) - (consumed?.newerCount ?? 0));
   const limits = predictLimitRemovals(stream).map((removal) => ({
     removal,
     cause: removal.cause,
@@ -120,11 +124,9 @@ function listRemovalCauses(stream: RestoredStream, state: StreamState, newMessag
       maxRemoved: (canExpireByTtl ? (summary.expiring ?? 0) : 0) + (publishesWithTtl ? newCount : 0),
       cause: 'per-message TTLs have expired',
     },
-    { maxRemoved: sent.mirror === undefined ? 0 : newCount, cause: 'the mirror skips sequences that its origin lacks' },
-    {
-      maxRemoved: mayDiscardNewMessages(stream) ? (consumed?.newerMissingCount ?? newCount) : 0,
-      cause: 'no consumer needs the new messages',
-    },
+    sent.mirror === undefined
+      ? { maxRemoved: mayDiscardNewMessages(stream) ? unstoredCount : 0, cause: 'no consumer needs the new messages' }
+      : { maxRemoved: unstoredCount, cause: 'the mirror skips sequences that its origin lacks' },
     {
       maxRemoved: isStored(rollups?.all, state) ? Infinity : 0,
       cause: 'a new message rolled up older ones',
@@ -139,7 +141,7 @@ function mayDiscardNewMessages({ sent, summary }: RestoredStream): boolean {
     config.durable_name === undefined ? [] : [filterSubjectsOf(config)],
   );
   if (filters.some((each) => each.length === 0 || each.includes('>'))) return false;
-  const hasOtherSubjects = Boolean(sent.mirror ?? sent.sources ?? sent['subject_transform']);
+  const hasOtherSubjects = Boolean(sent.sources ?? sent['subject_transform']);
   return (
     hasOtherSubjects || !effectiveSubjects(sent).every((subject) => filters.some((each) => each.includes(subject)))
   );
