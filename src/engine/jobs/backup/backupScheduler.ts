@@ -157,7 +157,7 @@ export class BackupScheduler {
   private async takeFullBackup(backup: ListedStream, isRetry: boolean, turn: SnapshotTurn): Promise<StreamBackup> {
     const { api, request } = this.run;
     if (mayRejectSnapshot(api, backup.info) && request.memoryStreams === true) {
-      const read = await this.increments.readMemoryStream(backup);
+      const read = await this.increments.readMemoryStream(backup, isRetry);
       return typeof read === 'string' ? this.skipMemoryStreamData(backup, read) : read;
     }
     if (mayRejectSnapshot(api, backup.info) && !api.clustered) return this.skipMemoryStreamData(backup);

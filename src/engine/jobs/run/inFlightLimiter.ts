@@ -1,3 +1,4 @@
+import { isBackupError } from '../../errors';
 import { Semaphore } from '../../util/async/semaphore';
 import { TransferSlot } from './transferSlot';
 
@@ -19,6 +20,11 @@ export class InFlightLimiter {
   private readonly streams: Semaphore;
   private readonly bytes = new Semaphore(maxSmallStreamBytes);
   private totalTransferredBytes = 0;
+  /**
+   * Upper limit in bytes, which each lost connection lowers permanently. A server drops a client for which more than
+   * `max_pending` bytes are waiting, however fast the network is, and reports neither that limit nor the reason.
+   */
+  private ceiling: number;
 
   /**
    * Creates a limiter that initially allows {@link maxSmallStreamBytes} in flight.
@@ -26,10 +32,11 @@ export class InFlightLimiter {
    * @param limits Upper limits that apply regardless of throughput.
    */
   constructor(
-    private readonly limits: { streams: number; bytes: number },
+    limits: { streams: number; bytes: number },
     private readonly now: () => number = () => performance.now(),
   ) {
     this.streams = new Semaphore(limits.streams);
+    this.ceiling = limits.bytes;
   }
 
   /**
@@ -40,6 +47,8 @@ export class InFlightLimiter {
    */
   async run<T>(size: number, transfer: () => Promise<T>, transferredBytes: (result: T) => number): Promise<T> {
     const release = await this.acquire(size, false);
+    // The transfers that fail together lower the ceiling only once.
+    const loweredCeiling = this.ceiling / 4;
     let bytes = 0;
     try {
       const result = await transfer();
@@ -48,6 +57,8 @@ export class InFlightLimiter {
     } catch (error) {
       // The network may have become so slow that no transfer arrives to measure it.
       this.bytes.resize(maxSmallStreamBytes);
+      if (isBackupError(error) && error.code === 'connectionLost')
+        this.ceiling = Math.min(this.ceiling, loweredCeiling);
       throw error;
     } finally {
       release(bytes);
@@ -72,7 +83,7 @@ export class InFlightLimiter {
       const bytesPerWindow =
         ((this.totalTransferredBytes - transferredBefore) * targetLatencyMs) / Math.max(1, this.now() - startTime);
       if (bytes > 0)
-        this.bytes.resize(Math.max(maxSmallStreamBytes, Math.min(this.limits.bytes, Math.floor(bytesPerWindow))));
+        this.bytes.resize(Math.max(maxSmallStreamBytes, Math.floor(Math.min(this.ceiling, bytesPerWindow))));
       releaseBytes();
       releaseStream();
     };

@@ -36,17 +36,20 @@ export class TemporaryConsumer {
     private readonly maxMessages: number,
     /** Name of the server whose replica the consumer reads. Undefined on a standalone server. */
     readonly server: string | undefined,
+    private readonly keepsPullsSmall: boolean,
   ) {}
 
   /**
    * Creates a consumer, which reads nothing from the stream before the first call of {@link read}.
    *
+   * @param keepsPullsSmall Whether the requests keep their first size, which fits into any server's `max_pending`.
    * @throws BackupError as `apiRequest`
    */
   static async create(
     connection: ServerConnection,
     stream: StreamConfig,
     firstSeq: number,
+    keepsPullsSmall = false,
   ): Promise<TemporaryConsumer> {
     const name = generateBackupConsumerName();
     const streamLimit = numberOf(objectOf(stream['consumer_limits'])['inactive_threshold']);
@@ -75,7 +78,8 @@ export class TemporaryConsumer {
     );
     const serverLimit = numberOf(objectOf(reply['config'])['max_batch']);
     const maxMessages = Math.min(maxPullMessages, serverLimit || Infinity);
-    return new TemporaryConsumer(connection, stream.name, name, maxMessages, toClusterInfo(reply['cluster'])?.leader);
+    const server = toClusterInfo(reply['cluster'])?.leader;
+    return new TemporaryConsumer(connection, stream.name, name, maxMessages, server, keepsPullsSmall);
   }
 
   /**
@@ -104,7 +108,7 @@ export class TemporaryConsumer {
         );
       if (!messages.every(({ consumerSeq }) => consumerSeq === ++this.consumerSeq))
         throw new BackupError('serverError', 'A message of the temporary consumer did not arrive.');
-      if (isFull && performance.now() - startTime < fastPullMs)
+      if (isFull && !this.keepsPullsSmall && performance.now() - startTime < fastPullMs)
         this.pullBytes = Math.min(4 * this.pullBytes, maxPullBytes);
       return messages;
     }

@@ -45,8 +45,8 @@ export interface SpoolRequest {
  * @throws Declined; BackupError
  */
 export async function spoolNewMessages(request: SpoolRequest): Promise<Moment> {
-  const { connection, initial, anchor, file } = request;
-  const consumer = await TemporaryConsumer.create(connection, initial.config, anchor?.[0] ?? 1);
+  const { task, connection, initial, anchor, file } = request;
+  const consumer = await TemporaryConsumer.create(connection, initial.config, anchor?.[0] ?? 1, task.keepsPullsSmall);
   const writer = new EntryWriter((chunk) => file.write(chunk));
   const moment = await new MessageSpool(request, consumer, writer)
     .findCompleteMoment()

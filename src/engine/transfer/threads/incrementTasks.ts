@@ -40,6 +40,8 @@ export interface ReadStreamTask {
   recordsSequences: boolean;
   /** Whether to scan the sequences even if the server can list the gaps. */
   alwaysScans: boolean;
+  /** Whether to request few bytes at a time, because an earlier attempt was interrupted. Default: false. */
+  keepsPullsSmall?: boolean;
   /** Whether so few messages are expected that the task can share its thread. */
   isSmall: boolean;
   /** See `BackupTask.mediumBytes`. */

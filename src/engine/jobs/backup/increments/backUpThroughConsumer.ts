@@ -48,7 +48,7 @@ export function estimateNewBytes({ backup, parent }: StreamRead): number {
 /**
  * Backs up a stream through a temporary consumer, and adds its files to the set without flushing them.
  *
- * @param mayHaveQueued Whether a timeout or a lost connection may be caused by the other streams on that connection.
+ * @param isRetry Whether an earlier attempt failed.
  * @returns The backup, or a sentence that explains why there is none.
  * @throws BackupError if no other kind of backup should be attempted
  */
@@ -56,18 +56,22 @@ export async function backUpThroughConsumer(
   read: StreamRead,
   run: DataBackupRun,
   sizeClass: SizeClass,
-  mayHaveQueued = false,
+  isRetry: boolean,
 ): Promise<CompletedRead | string> {
   const what = `The backup of stream ${read.backup.info.config.name}`;
   run.server.assertCanStart(what);
   const { connectionId } = run.reconnection;
-  const outcome = await readAndAccept(read, run, sizeClass).catch(async (thrown: unknown) => {
+  const outcome = await readAndAccept(read, run, sizeClass, isRetry).catch(async (thrown: unknown) => {
     const error = toBackupError(thrown);
     if (endsBackupSet(error.code)) throw error;
     if (isOutage(error)) {
       await run.server.waitUntilReachable(what);
+      // A medium stream can time out behind the others on its connection. A server drops a connection with too much in flight.
+      const wasOverloaded = !isRetry && (sizeClass === 'medium' || error.code === 'connectionLost');
+      const hasNoAlternative = read.parent === undefined && error.code === 'connectionLost';
       // An outage is no reason for a full backup.
-      if (mayHaveQueued || isFailedDial(error) || run.reconnection.connectionId !== connectionId) throw error;
+      if (wasOverloaded || hasNoAlternative || isFailedDial(error) || run.reconnection.connectionId !== connectionId)
+        throw error;
     }
     return error.message;
   });
@@ -79,6 +83,7 @@ async function readAndAccept(
   read: StreamRead,
   run: DataBackupRun,
   sizeClass: SizeClass,
+  isRetry: boolean,
 ): Promise<CompletedRead | string> {
   const { backup, format, parent } = read;
   const { set, api, pool, server, meter, emit, signal, request } = run;
@@ -101,6 +106,7 @@ async function readAndAccept(
     expectsNoConsumers: request.consumers && !isListed,
     recordsSequences: request.incremental === true,
     alwaysScans: request.alwaysScansSequences === true,
+    keepsPullsSmall: isRetry,
     isSmall: sizeClass !== 'large',
     mediumBytes: sizeClass === 'medium' ? estimateNewBytes(read) : undefined,
   };

@@ -41,28 +41,28 @@ export class IncrementTaker {
 
   /** @throws BackupError if a full backup should not be attempted either */
   async take(plan: PlannedIncrement, sizeClass: SizeClass, isRetry: boolean): Promise<StreamBackup | string> {
-    const outcome = await (sizeClass === 'medium' ? this.readMedium(plan, isRetry) : this.read(plan));
+    const outcome = await (sizeClass === 'medium' ? this.readMedium(plan, isRetry) : this.read(plan, isRetry));
     return typeof outcome === 'string' ? outcome : linkTo(plan.predecessor, outcome.saved, outcome.after);
   }
 
   /** Reads all messages of a memory stream. Throws like {@link take}. */
-  async readMemoryStream(backup: ListedStream): Promise<StreamBackup | string> {
+  async readMemoryStream(backup: ListedStream, isRetry: boolean): Promise<StreamBackup | string> {
     const read: StreamRead = { backup, format: 'v2', parent: undefined };
-    const outcome = (await findReaderObstacle(backup, this.run)) ?? (await this.read(read));
+    const outcome = (await findReaderObstacle(backup, this.run)) ?? (await this.read(read, isRetry));
     return typeof outcome === 'string' ? outcome : outcome.saved;
   }
 
-  private async read(read: StreamRead): Promise<CompletedRead | string> {
+  private async read(read: StreamRead, isRetry: boolean): Promise<CompletedRead | string> {
     const bytes = estimateNewBytes(read);
-    if (bytes > maxSmallStreamBytes) return await backUpThroughConsumer(read, this.run, 'large');
-    const transfer = () => backUpThroughConsumer(read, this.run, 'small');
+    if (bytes > maxSmallStreamBytes) return await backUpThroughConsumer(read, this.run, 'large', isRetry);
+    const transfer = () => backUpThroughConsumer(read, this.run, 'small', isRetry);
     return await this.smallReads.run(bytes, transfer, (outcome) => (typeof outcome === 'string' ? 0 : bytes));
   }
 
   private async readMedium(read: StreamRead, isRetry: boolean): Promise<CompletedRead | string> {
     const bytes = estimateNewBytes(read);
     const share = Math.max(maxSmallStreamBytes, Math.ceil(bytes / requestsPerMediumRead));
-    const transfer = () => backUpThroughConsumer(read, this.run, 'medium', !isRetry);
+    const transfer = () => backUpThroughConsumer(read, this.run, 'medium', isRetry);
     // The estimate includes messages that were overwritten, and would make a slow network seem fast.
     return await this.mediumReads.run(share, transfer, (outcome) =>
       typeof outcome === 'string' ? 0 : outcome.saved.result.uncompressedBytes,

@@ -1,3 +1,4 @@
+import { isBackupError } from '../../../errors';
 import type { StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { leafNodeChunkBytes } from '../../../nats/api/leafNodeLimits';
@@ -30,7 +31,7 @@ const serverDefaultWindowSize = 8 * 1024 * 1024;
  * Window sizes in bytes to fall back to, in order. The first is safe down to about 0.5 Mbit/s per stream, and allows
  * 7 Mbit/s, below which the default window fails, at a round trip of up to 600 ms.
  */
-const fallbackWindowSizes = [512 * 1024, 64 * 1024];
+const fallbackWindowSizes = [512 * 1024, 64 * 1024] as const;
 /** Minimum number of chunks in a window that was chosen here. The server aborts if one chunk takes more than 5 s. */
 const chunksPerWindow = 16;
 /** Initial total of the windows that share a leaf node connection, in bytes. It takes about 2 s at 1 Mbit/s. */
@@ -53,9 +54,11 @@ const minRemainingSeconds = 3;
  * The remaining streams use the window that was found. A window that the user chose is never changed.
  */
 export class SnapshotWindow {
-  /** Window size in bytes since a snapshot failed on a slow network. */
+  /** Window size in bytes since a snapshot failed on a slow network, or repeatedly lost its connection. */
   private fallbackSize: number | undefined;
   private leafNodeWindowSize: number;
+  /** The streams whose snapshot has lost its connection. */
+  private readonly interrupted = new Set<string>();
 
   constructor(
     private readonly api: JetStreamApi,
@@ -87,6 +90,8 @@ export class SnapshotWindow {
         try {
           return await receive({ sizes, onProgress, restartSignal: restart.signal });
         } catch (error) {
+          if (isBackupError(error) && error.code === 'connectionLost' && !isSlowNetworkError(error))
+            this.recordLostConnection(info.config.name);
           const smallerSize = fallbackWindowSizes.find((size) => size < (chosenSize ?? Infinity));
           if (!isAutomatic || !isSlowNetworkError(error) || smallerSize === undefined) throw error;
           isTooLarge = true;
@@ -107,6 +112,12 @@ export class SnapshotWindow {
         );
       }
     }
+  }
+
+  /** Shrinks the window once a stream has lost its connection twice, because the window may exceed the server's `max_pending`. */
+  private recordLostConnection(stream: string): void {
+    if (this.interrupted.has(stream)) this.fallbackSize ??= fallbackWindowSizes[0];
+    this.interrupted.add(stream);
   }
 
   /** Returns the window size in bytes, or undefined for the server's default. */
