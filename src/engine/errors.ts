@@ -93,7 +93,7 @@ export interface ErrorDetails {
   serverText?: string;
   /** Name of the consumer whose state in an archive cannot be restored. Default: that of the cause. */
   consumer?: string;
-  /** Path or address of the damaged file that the message names. */
+  /** Path or address of the damaged or archived file that the message names. */
   path?: string;
   /** True if object storage rejected a write because of a quota, not because of the credentials. */
   isOverQuota?: true;

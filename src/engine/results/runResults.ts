@@ -449,6 +449,8 @@ export type ExtraSetCopy = {
   streams: string[];
   /** Present if one of those streams has an open data loss. */
   hasOpenLoss?: true;
+  /** Present if the target has the set, and `error` only reports that archived files prevented a check of it. */
+  isInTarget?: true;
 } & ({ copy: CopyBackupResult; error?: never } | { error: PlainError; copy?: never });
 
 export interface RenameBackupResult {

@@ -70,6 +70,16 @@ describe('copy latest', () => {
     await site.run(7, 'status', '--directory', 'offsite');
   });
 
+  it('copies the last set before an open loss of an excluded stream @quick', async () => {
+    const before = await site.backUp();
+    await site.delete('ORDERS');
+    await site.create('ORDERS', 1);
+    await site.backUp();
+    const newest = await site.backUp('--exclude', 'ORDERS');
+    await site.run(0, ...copy, '--exclude', 'ORDERS');
+    assertCopied(before, newest);
+  });
+
   it('copies a base once if the newest set continues it', async () => {
     await site.publish('ORDERS', 100);
     const base = await site.backUp('--incremental');
@@ -86,10 +96,10 @@ describe('copy latest', () => {
     assertCopied(events);
   });
 
-  it('warns if the key of an extra set is missing for a standalone copy', async () => {
+  it('is incomplete if the key of an extra set is missing for a standalone copy', async () => {
     const encrypted = await site.backUp('--stream', 'ORDERS', '--recipient', testKey.recipient);
     await site.backUp('--stream', 'EVENTS');
-    assert.ok((await site.run(0, ...copy, '--full', '--quiet')).includes(`Warning: Could not copy ${encrypted}`));
+    assert.ok((await site.run(3, ...copy, '--full', '--quiet')).includes(`Could not copy ${encrypted}`));
     // A standalone copy is a new set, whose name lacks the suffix of a second backup within one second.
     assert.deepEqual(
       site.listSets('offsite').map((set) => readdirSync(join(copyOf(set), 'data'))),

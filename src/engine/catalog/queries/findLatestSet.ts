@@ -27,7 +27,7 @@ export interface ExtraSet {
 
 /**
  * Returns the newest set, and the regular sets with the other restore points that recover the streams: the latest good one, and
- * the last good one before each open loss. Deleted and excluded streams are left out.
+ * the last good one before each open loss. Deleted streams are left out. An excluded stream keeps only the points before its losses.
  *
  * @throws BackupError as {@link findLatestSet}. The choice of the extra sets never fails.
  */
@@ -40,9 +40,11 @@ export async function findSetsToCopy(
   const { histories, regularSets } = backups.catalog;
   const points = [...histories.values()]
     .filter((history) => !isDeleted(history))
-    .flatMap(({ latest, resets }) => [latest, ...resets.map(({ before }) => before)])
-    .filter((point) => point !== undefined)
-    .filter(({ stream }) => isStreamSelected(stream, { exclude }));
+    .flatMap(({ latest, resets }) => [
+      latest && isStreamSelected(latest.stream, { exclude }) ? latest : undefined,
+      ...resets.map(({ before }) => before),
+    ])
+    .filter((point) => point !== undefined);
   const bySet = groupBy(points, ({ set }) => set.directory);
   const extraSets = regularSets.flatMap(({ directory }) => {
     const streams = bySet.get(directory)?.map(({ stream }) => stream);

@@ -47,5 +47,5 @@ export function createArchivedError({ bucket, key, path, version }: S3Call, erro
   ];
   const command = words.map((word) => (/^[\w./=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`));
   const text = `Could not read ${path}: it is archived in ${place}. Thaw it, wait until the service has finished, which can take hours, and try again. To thaw it, run: ${command.join(' ')}`;
-  return new BackupError('archived', text);
+  return new BackupError('archived', text, { path });
 }

@@ -278,7 +278,8 @@ export async function isUndamaged(copy: string): Promise<boolean> {
   const { damage, archived, unverified } = await readHealth(copy);
   // Only its content shows whether a large archive that was written after the copy is intact.
   if (damage.size > 0 || [...unverified.values()].includes(locationOf(copy).modifiedReason)) return false;
-  if (archived.size > 0) throw new BackupError('archived', `Its copy ${copy} is archived. ${describeThawing(copy)}`);
+  if (archived.size > 0)
+    throw new BackupError('archived', `Its copy ${copy} is archived. ${describeThawing(copy)}`, { path: copy });
   return true;
 }
 

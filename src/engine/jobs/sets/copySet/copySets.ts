@@ -1,7 +1,9 @@
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
+import { locationOf } from '../../../backupSet/location/locationOf';
 import type { ExtraSet } from '../../../catalog/queries/findLatestSet';
-import { isCancelled, toPlainError } from '../../../errors';
+import { isCancelled, toPlainError, type PlainError } from '../../../errors';
 import type { CopyBackupResult, ExtraSetCopy } from '../../../results/runResults';
+import { isWithin, joinPath } from '../../../storage/address';
 import type { OperationContext } from '../../run/operationContext';
 import { copySet, type CopySetRequest } from './copySet';
 import { copyStandaloneSet } from './copyStandaloneSet';
@@ -30,10 +32,24 @@ export async function copySets(request: CopySetsRequest, ctx: OperationContext):
       const copied = await copy({ ...request, source, trustsExistingCopy: true }, ctx);
       ancestors.push(...(copied.ancestors ?? []));
       extraSets.push({ source, ...purpose, copy: copied });
-    } catch (error) {
-      if (isCancelled(error)) throw error;
-      extraSets.push({ source, ...purpose, error: toPlainError(error) });
+    } catch (thrown) {
+      if (isCancelled(thrown)) throw thrown;
+      const error = toPlainError(thrown);
+      const isInTarget = await hasArchivedCopy({ ...request, source }, dirname(result.directory), error);
+      extraSets.push({ source, ...purpose, error, ...(isInTarget && { isInTarget }) });
     }
   }
   return extraSets.length === 0 ? result : { ...result, extraSets };
+}
+
+/** Returns whether a copy failed only because a lifecycle rule has archived a set that the target's context folder already has. */
+async function hasArchivedCopy(
+  { source, full }: CopySetsRequest,
+  folder: string,
+  { code, path }: PlainError,
+): Promise<boolean> {
+  if (code !== 'archived') return false;
+  // A standalone copy can have another name, and reads no other set in the target.
+  if (full) return path !== undefined && isWithin(path, folder);
+  return await locationOf(folder).isTaken(joinPath(folder, basename(source)));
 }

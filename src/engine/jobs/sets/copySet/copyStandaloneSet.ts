@@ -76,7 +76,7 @@ async function assertVerifies(directory: string, ctx: OperationContext): Promise
   const problems = [...result.archives.flatMap((archive) => archive.problems), ...result.problems];
   if (findDamage(problems).length > 0)
     throw new BackupError('archiveMismatch', `${directory} already exists and is damaged. Remove it, then copy again.`);
-  if (problems[0] !== undefined) throw new BackupError(problems[0].code, problems[0].message);
+  if (problems[0] !== undefined) throw new BackupError(problems[0].code, problems[0].message, { path: directory });
 }
 
 /** @param rejectsArchived Whether to throw `archived` if the set can only be one whose manifest must be thawed. */
