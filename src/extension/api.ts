@@ -158,21 +158,14 @@ export interface BackupStreamOptions extends BackupOptions {
   windowSize?: number;
 }
 
-/**
- * Options of `jetstream.backupAccount`, which backs up the configuration of every stream and consumer.
- *
- * **Messages are not backed up by default**, unlike in the command-line tool. Set `data: true` to include them.
- */
+/** Options of `jetstream.backupAccount`, which backs up every stream and consumer. */
 export interface BackupAccountOptions extends Omit<BackupOptions, 'context'> {
   /**
    * Name of the context, or a list of names. Several contexts are backed up in one operation, and the result's
    * `accounts` describes each backup set.
    */
   context: string | string[];
-  /**
-   * Whether to include the messages. **Default: false**, which saves only configuration. The command-line tool includes
-   * messages by default.
-   */
+  /** Whether to include the messages. Default: true. */
   data?: boolean;
   /** Streams to back up. Allowed only with a single context. Default: all streams. */
   streams?: string | string[];
@@ -250,7 +243,8 @@ export interface RestoreStreamOptions extends Cancellable, BackingUpFirst, Savin
    * Whether to disable the outputs of the restored streams. If true, push consumers deliver to
    * `_INACTIVE.<stream>.<subject>`, and `republish` and `allow_msg_schedules` are removed, as is a mirror or source
    * that reads a work queue or uses a named consumer. If false, the result's `warnings` list each active output of a
-   * stream that is restored under a new name. Default: false.
+   * stream that is restored under a new name. Default: true for a stream that gets a new name in its original account,
+   * and otherwise false.
    */
   inactive?: boolean;
   /** Number of replicas, from 1 to 5. Default: the number in the backup. */
@@ -269,7 +263,7 @@ export interface RestoreStreamOptions extends Cancellable, BackingUpFirst, Savin
   /**
    * Whether a KV bucket or object store that `renameTo` gives another `KV_` or `OBJ_` name is rewritten, so that clients
    * can use it under that name. This changes the subjects of its messages and the metadata of its objects. If false,
-   * the result's `warnings` report that the bucket is unusable. Default: false.
+   * the result's `warnings` report that the bucket is unusable. Default: true.
    */
   renameBuckets?: boolean;
   /**

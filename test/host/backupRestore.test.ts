@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { AckPolicy } from 'nats';
 import { CancellationTokenSource, commands, workspace } from 'vscode';
 import type { BackupResult, RestoreResult } from '../../src/extension/api';
 import { writeContext } from '../support/vscode/hostContext';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
-import { deleteStream, createSampleStreams, readStream } from '../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams, readStream, withClient } from '../support/streams/sampleStreams';
 import { natsServerVersions } from '../support/servers/tools';
 
 const version = natsServerVersions.at(-1) ?? '';
@@ -49,17 +50,39 @@ describe('the backup and restore commands @quick', () => {
     });
   }
 
-  it('back up only an account\'s configuration by default, and also its messages if "data" is true', async () => {
+  it('back up the messages of an account unless "data" is false', async () => {
     const backUpAccount = (options: object) =>
       commands.executeCommand<BackupResult>('jetstream.backupAccount', options);
-    const configurationOnlyResult = await backUpAccount({ context: 'host' });
+    const configurationOnlyResult = await backUpAccount({ context: 'host', data: false });
     assert.deepEqual(
       new Set(configurationOnlyResult.streams.map(({ outcome }) => outcome)),
       new Set(['configurationOnly']),
     );
-    const withData = await backUpAccount({ context: 'host', data: true });
+    const withData = await backUpAccount({ context: 'host' });
     assert.equal(withData.streams.length, 3);
     assert.ok(withData.streams.every(({ outcome, verified }) => outcome === 'backedUp' && verified));
+  });
+
+  it('restore an inactive copy under a new name unless "inactive" is false', async () => {
+    await withClient(server.url, async (_, jsm) => {
+      await jsm.streams.add({ name: 'JOBS' });
+      await jsm.consumers.add('JOBS', { durable_name: 'push', deliver_subject: 'work', ack_policy: AckPolicy.Explicit });
+      const { directory: source } = await backup({ context: 'host', streams: 'JOBS' });
+      const subjects: unknown[] = [];
+      for (const [renameTo, options] of Object.entries({ COPY: {}, ACTIVE: { inactive: false } })) {
+        await restore({ context: 'host', source, renameTo, config: { subjects: [renameTo] }, ...options });
+        subjects.push((await jsm.consumers.info(renameTo, 'push')).config.deliver_subject);
+      }
+      assert.deepEqual(subjects, ['_INACTIVE.COPY.work', 'work']);
+    });
+  });
+
+  it('restore a usable bucket under a new name', async () => {
+    const { directory: source } = await backup({ context: 'host', streams: 'KV_settings' });
+    const { streams } = await restore({ context: 'host', source, renameTo: 'KV_earlier' });
+    assert.equal(streams[0]?.outcome, 'restored', streams[0]?.error?.message);
+    const { config } = await withClient(server.url, (_, jsm) => jsm.streams.info('KV_earlier'));
+    assert.deepEqual(config.subjects, ['$KV.earlier.>']);
   });
 
   it('reject restoring an existing stream, or skip it if "existing" is "skip"', async () => {

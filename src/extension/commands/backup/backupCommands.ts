@@ -27,11 +27,7 @@ export function createBackupStreamCommand(transfers: Transfers, prompts: BackupP
     run: async (options) => {
       const request = readBackupOptions(options, knownStreamOptions, (directory) => transfers.backupFolder(directory));
       if (request.streams === undefined) throw invalidOptionError('streams', t('is missing'));
-      return await transfers.backup(
-        { ...request, data: true },
-        prompts.formatProgressTitle(request),
-        readToken(options),
-      );
+      return await transfers.backup(request, prompts.formatProgressTitle(request), readToken(options));
     },
     prompt: async (selection) => {
       transfers.prestartWorker('backup');
@@ -58,10 +54,7 @@ const knownAccountOptions = [
   ...consumerReadOptions,
 ];
 
-/**
- * Creates the command that backs up the configuration of every stream and consumer in an account and, with `data`, the
- * messages. If it is run interactively, it always includes the messages.
- */
+/** Creates the command that backs up every stream and consumer of an account. */
 export function createBackupAccountCommand(transfers: Transfers, prompts: BackupPrompts): Command<'backupAccount'> {
   return {
     run: async (options) => {

@@ -29,7 +29,7 @@ export function readBackupOptions(
   return {
     context: readRequiredString(raw, 'context'),
     backupFolder: backupFolder(readOptionalString(raw, 'directory')),
-    data: readBooleanOption(raw, 'data', false),
+    data: readBooleanOption(raw, 'data', true),
     consumers: readBooleanOption(raw, 'consumers', true),
     checkMessages: readBooleanOption(raw, 'checkMessages', false),
     keepPartial: readBooleanOption(raw, 'keepPartial', true),

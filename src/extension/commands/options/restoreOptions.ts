@@ -78,8 +78,8 @@ export function readTargetOptions(
     confirmedDeletions: readOptionalStrings(raw, 'confirm') ?? [],
     assumeLost: readOptionalStrings(raw, 'assumeLost') ?? [],
     acceptDamaged: readOptionalStrings(raw, 'acceptDamaged') ?? [],
-    inactive: readBooleanOption(raw, 'inactive', false),
-    renameBuckets: readBooleanOption(raw, 'renameBuckets', false),
+    inactive: (raw['inactive'] ?? undefined) === undefined ? 'copiesInSameAccount' : readBooleanOption(raw, 'inactive', false),
+    renameBuckets: readBooleanOption(raw, 'renameBuckets', true),
     ...(renameTo === undefined ? {} : { renameTo }),
   };
 }
