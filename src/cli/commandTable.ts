@@ -115,6 +115,7 @@ export const commandTable = {
       'no-consumers',
       'incremental',
       'memory-streams',
+      'no-memory-streams',
       'expect-resets',
       'parallel',
       'window-size',
@@ -282,7 +283,9 @@ export const commandTable = {
     description:
       "Copies a set to <target>/<name>/<UTC time>, and verifies the copy. The source is a set's path, or its name or latest in the location that --directory and --name select. An existing copy is verified, never replaced. The sets that increments need are copied too. With latest, so are the sets with each stream's latest good backup and its last one before an open data loss.",
     flags: ['full', 'identity', 'as-of', 'exclude'],
-    flagHelp: { exclude: 'With latest, copy no older set for this stream, unless it has an open data loss; * matches any text' },
+    flagHelp: {
+      exclude: 'With latest, copy no older set for this stream, unless it has an open data loss; * matches any text',
+    },
     examples: [
       'copy /mnt/backups/prod/2026-03-01T02-30-00Z /mnt/offsite',
       'copy latest s3://acme-backups/nats --directory /mnt/backups --name prod',

@@ -250,18 +250,12 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
         words: ['backup', ...formatFlag('stream', step.streams)],
         archives: 'writes',
       };
-    case 'repeatBackup': {
-      const { exclude, readsMemoryStreams } = step;
-      const flags = { ...invocation.flags, ...(readsMemoryStreams && { 'memory-streams': true }) };
+    case 'repeatBackup':
       return {
-        goal:
-          exclude.length === 0
-            ? 'save the memory streams too'
-            : `back up without ${describeStreams(exclude, 'the streams that cannot be saved')}`,
-        words: ['backup', ...repeatFlags(flags, backupFlags), ...formatFlag('exclude', exclude)],
+        goal: `back up without ${describeStreams(step.exclude, 'the streams that cannot be saved')}`,
+        words: ['backup', ...repeatFlags(invocation.flags, backupFlags), ...formatFlag('exclude', step.exclude)],
         archives: 'writes',
       };
-    }
     case 'promoteMirror':
       return {
         goal: `replace ${step.stream} with a copy of its mirror ${step.mirror}`,

@@ -37,8 +37,8 @@ type StepAction =
   | { kind: 'resolve'; stream: string; resolution: 'finish' | 'roll-back' | 'dismiss'; location?: string }
   /** Without `streams`, backs up all streams. */
   | { kind: 'backUp'; streams?: string[] }
-  /** Repeats the tool's backup with its options, and with those that its unsaved memory streams need. */
-  | { kind: 'repeatBackup'; exclude: string[]; readsMemoryStreams: boolean }
+  /** Repeats the tool's backup with its options, but without the memory streams that it could not save. */
+  | { kind: 'repeatBackup'; exclude: string[] }
   /** Replaces the lost origin `stream` with its mirror. */
   | { kind: 'promoteMirror'; stream: string; mirror: string; assumeLost?: string[] }
   | { kind: 'removePeer'; stream: string; server: string }

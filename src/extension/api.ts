@@ -130,7 +130,10 @@ export interface BackupOptions extends Cancellable, SavingMessages {
    * temporary consumer. Default: false.
    */
   incremental?: boolean;
-  /** Whether to read memory streams through a temporary consumer on servers before 2.15. Default: false. */
+  /**
+   * Whether to read memory streams through a temporary consumer on servers before 2.15. Default: true, unless that could
+   * close a leaf node connection.
+   */
   memoryStreams?: boolean;
   /**
    * Names of the streams that applications routinely purge or recreate, in which `*` matches any text. This backup

@@ -79,7 +79,9 @@ describe('the confirmation of a plan', () => {
     await waitForLine(/SKIPS\smessages/);
     await vscode.screenshot('effects-plan');
     await locatePageButton(vscode, 'Apply (3)').click();
-    await vscode.waitForDialog(/EVENTS will be sealed.*mail of EVENTS will skip.*Memory streams cannot be backed up/s);
+    await vscode.waitForDialog(
+      /EVENTS will be sealed.*mail of EVENTS will skip.*Memory streams have no safety backup/s,
+    );
     await vscode.screenshot('effects-dialog');
     assert.equal(await vscode.page.getByRole('button', { name: 'Back Up and Delete…' }).count(), 0);
     await vscode.answerDialog('Delete Without Backup…');

@@ -66,7 +66,11 @@ describe('the backup and restore commands @quick', () => {
   it('restore an inactive copy under a new name unless "inactive" is false', async () => {
     await withClient(server.url, async (_, jsm) => {
       await jsm.streams.add({ name: 'JOBS' });
-      await jsm.consumers.add('JOBS', { durable_name: 'push', deliver_subject: 'work', ack_policy: AckPolicy.Explicit });
+      await jsm.consumers.add('JOBS', {
+        durable_name: 'push',
+        deliver_subject: 'work',
+        ack_policy: AckPolicy.Explicit,
+      });
       const { directory: source } = await backup({ context: 'host', streams: 'JOBS' });
       const subjects: unknown[] = [];
       for (const [renameTo, options] of Object.entries({ COPY: {}, ACTIVE: { inactive: false } })) {

@@ -153,7 +153,7 @@ export async function backUp(
     }
   };
   const backup = runBackup(
-    backupRequest(plainSettings(origin.url), folder, { streams: names, parallel: 1, ...options }),
+    backupRequest(plainSettings(origin.url), folder, { streams: names, parallel: 1, memoryStreams: false, ...options }),
     createAbortSignal(),
   );
   const backgroundLoad = inUse ? Promise.all(streams.map(keepStreamBusy)) : undefined;

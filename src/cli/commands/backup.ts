@@ -12,7 +12,9 @@ export async function runBackup(invocation: Invocation, ctx: OperationContext): 
   const { directory, streams, exclude, data, consumers, parallel, flags } = invocation;
   const { 'window-size': windowSize, 'metrics-file': metricsFile } = flags;
   const incremental = flags.incremental === true;
-  const memoryStreams = flags['memory-streams'] === true;
+  if (flags['memory-streams'] && flags['no-memory-streams'])
+    throw usageError('--memory-streams cannot be combined with --no-memory-streams.');
+  const memoryStreams = flags['no-memory-streams'] ? false : flags['memory-streams'];
   if (!data && (incremental || memoryStreams))
     throw usageError(
       `--${incremental ? 'incremental' : 'memory-streams'} saves messages, so it cannot be combined with --no-data.`,
@@ -24,7 +26,7 @@ export async function runBackup(invocation: Invocation, ctx: OperationContext): 
     await ctx.keyring.recipients();
     return {
       ...(await resolveReadOnlySettings(invocation, ctx.signal)),
-      allowsBackupConsumer: incremental || memoryStreams,
+      allowsBackupConsumer: true,
       overridesContext: hasConnectionFlags(flags) && (await findContext(invocation)) !== undefined,
     };
   };

@@ -49,6 +49,8 @@ export interface StreamBackupResult extends Partial<ComparedArchive> {
   increment?: { messages: number };
   /** Consumers that were saved at their ack floor because they had unacknowledged messages. Absent if there are none. */
   rolledBackConsumers?: string[];
+  /** Present for a memory stream of a server before 2.15. Such a server can restore its messages only to file storage. */
+  needsFileStorage?: true;
   /** Durable consumers that skip new messages, because they are ahead of the live stream. Absent if there are none. */
   consumersAhead?: ConsumerAhead[];
   /** Present if the backup may lack messages, because the stream's leader seems to have fewer than another replica. */

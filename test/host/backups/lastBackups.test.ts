@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { StorageType } from 'nats';
+import { RetentionPolicy, StorageType } from 'nats';
 import { commands, ConfigurationTarget, workspace } from 'vscode';
 import type { BackupResult } from '../../../src/extension/api';
 import { Disposables } from '../../../src/extension/services/disposables';
@@ -27,7 +27,12 @@ describe('the last verified backup in the Contexts tree', () => {
     await withClient(server.url, async (nc, jsm) => {
       await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] });
       await jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' } });
-      await jsm.streams.add({ name: 'CACHE', subjects: ['cache'], storage: StorageType.Memory });
+      await jsm.streams.add({
+        name: 'CACHE',
+        subjects: ['cache'],
+        storage: StorageType.Memory,
+        retention: RetentionPolicy.Interest,
+      });
       await nc.jetstream().views.kv('settings');
     });
     writeContext('reminded', { url: server.url });

@@ -68,7 +68,9 @@ describe('the command-line tool', () => {
   it('reports a backup as incomplete if the server cannot back up the messages of a memory stream', async () => {
     await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'CACHE', storage: StorageType.Memory }));
     const code = hasArchiveV2(server.version) ? 0 : 3;
-    const { directory = '' } = (await runWithJson<BackupResult>(code, 'backup', '--stream', 'CACHE')).result;
+    const { directory = '' } = (
+      await runWithJson<BackupResult>(code, 'backup', '--stream', 'CACHE', '--no-memory-streams')
+    ).result;
     await runExpectingExit(code, 'verify', directory);
     await deleteStream(server.url, 'CACHE');
   });

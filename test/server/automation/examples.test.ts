@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { closeSync, constants, mkdirSync, openSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { credsAuthenticator, StorageType } from 'nats';
+import { credsAuthenticator, RetentionPolicy, StorageType } from 'nats';
 import { isSetFolderName } from '../../../src/engine/backupSet/layout/layout';
 import { swapSteps } from '../../support/application/useSwapSite';
 import {
@@ -127,10 +127,10 @@ describe('the deployment examples', () => {
     });
 
     it(`fail ${title} after an incomplete backup, but prune and check the status first`, async () => {
-      // Before 2.15, a snapshot cannot contain the messages of a memory stream.
+      // Before 2.15, the messages of a work queue in memory cannot be saved.
       const { url, js, jsm } = await startServerWithOrder(natsServerVersions[0]);
       const prunable = await createPrunableSet(readJob(), url);
-      await jsm.streams.add({ name: 'CACHE', storage: StorageType.Memory });
+      await jsm.streams.add({ name: 'CACHE', storage: StorageType.Memory, retention: RetentionPolicy.Workqueue });
       await js.publish('CACHE', 'value');
       assert.match(await runJob(3, readJob(), url), /backup exited with 3[^]*status exited with \d/);
       assert.ok(!listSets().includes(prunable));

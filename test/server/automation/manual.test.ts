@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { StorageType } from 'nats';
+import { RetentionPolicy, StorageType } from 'nats';
 import { commandTable } from '../../../src/cli/commandTable';
 import { answerOnTerminal } from '../../support/cli/answerOnTerminal';
 import { useCleanUp } from '../../support/disk/cleanUp';
@@ -272,8 +272,9 @@ describe('the shell examples of the task pages', () => {
         const { url } = await startServer({ version: natsServerVersions.at(-2) ?? '' });
         writeContextFiles(folder(), { legacy: { url } });
         await withClient(url, async (nc, jsm) => {
-          await jsm.streams.add({ name: 'CACHE', storage: StorageType.Memory });
-          await nc.jetstream().publish('CACHE', 'entry');
+          await jsm.streams.add({ name: 'JOBS', storage: StorageType.Memory, retention: RetentionPolicy.Workqueue });
+          await jsm.streams.add({ name: 'ORDERS' });
+          await nc.jetstream().publish('JOBS', 'entry');
         });
       },
       exitCodes: [3],

@@ -21,7 +21,7 @@ for (const version of natsServerVersions)
       await site.create('CACHE', 5, { storage: StorageType.Memory });
       await site.create('JOBS', 5, { retention: RetentionPolicy.Workqueue, num_replicas: 3 });
       await site.addConsumer('JOBS');
-      await site.backUp('--memory-streams');
+      await site.backUp();
       await site.drain('JOBS');
       await site.publish('JOBS', 2);
       const { cluster } = await withClient(url, (_, jsm) => jsm.streams.info('CACHE'));
@@ -29,7 +29,7 @@ for (const version of natsServerVersions)
       await host.end();
       cleanUp(await host.restart(), (each) => each.stop());
       await eventually(async () => assert.deepEqual(await site.countMessages(), { CACHE: 0, JOBS: 2 }));
-      assert.doesNotMatch(await site.run(0, 'backup', '--memory-streams', '--expect-resets', 'CACHE'), /JOBS.*lost/);
+      assert.doesNotMatch(await site.run(0, 'backup', '--expect-resets', 'CACHE'), /JOBS.*lost/);
       assert.doesNotMatch(await site.run(0, 'status'), /JOBS.*lost/);
     });
 

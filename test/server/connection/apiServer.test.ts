@@ -117,7 +117,7 @@ if ([oldestVersion, hubVersion, newestVersion].every((version) => natsServerVers
 
     it(`backs up with the features of the ${hubVersion} hub when connected to a ${newestVersion} leaf node`, async () => {
       const { streams, version } = await backUp(hubViaNewestSettings);
-      const memory = ['HUB-memory', 'configurationOnly', undefined, false];
+      const memory = ['HUB-memory', 'backedUp', 'v2', true];
       assert.deepEqual(streams, [['HUB-file', 'backedUp', 'v1', true], memory]);
       assert.equal(version, hubVersion);
     });

@@ -98,8 +98,8 @@ eachCluster('a temporary consumer whose server has crashed', (cluster) => {
     assert.deepEqual([await listNames('CHAIN'), await listNames('FULL')], [[], [deadReader]]);
   });
 
-  it('is removed by a backup of memory streams that saves no consumers', async () => {
-    await backUp('BARE', { memoryStreams: true, consumers: false });
+  it('is removed by an incremental backup that saves no consumers', async () => {
+    await backUp('BARE', { incremental: true, consumers: false });
     assert.deepEqual(await listNames('BARE'), []);
   });
 

@@ -163,13 +163,13 @@ eachServer('an incremental backup', (server, version) => {
     assert.deepEqual(await replaceFrom(set), state);
   });
 
-  it('reads a memory stream only on request if the server cannot snapshot it', async function () {
+  it('reads a memory stream if the server cannot snapshot it', async function () {
     if (hasArchiveV2(version)) this.skip();
     await create('CACHE', { storage: 'memory' });
     await publish(20, 'cache.a');
     for (const seq of [7, 20]) await request('STREAM.MSG.DELETE.CACHE', { seq });
-    assert.equal((await backUp()).stream.outcome, 'configurationOnly');
-    const { set, stream } = await backUp({ incremental: false, memoryStreams: true });
+    assert.equal((await backUp({ memoryStreams: false })).stream.outcome, 'configurationOnly');
+    const { set, stream } = await backUp({ incremental: false });
     const { messages } = await observe('CACHE');
     assert.deepEqual([stream.outcome, stream.messages], ['backedUp', 18], stream.error?.message);
     const restored = await replaceFrom(set, 'CACHE', { overrides: { config: { storage: 'file' } } });

@@ -82,7 +82,7 @@ async function assertResolved(site: IncidentSite, incident: Incident, transcript
     assert.equal(consumer.num_pending + consumer.num_ack_pending, pending, transcript);
   }
   await incident.check?.(site, transcript);
-  const backup = await site.run(incident.setup?.includes('oldest') ? 'backup --memory-streams' : 'backup');
+  const backup = await site.run('backup');
   assert.equal(backup.exitCode, 0, backup.output);
   const { exitCode, out } = await site.run('status --json');
   const { result, details } = JSON.parse(out) as { result: BackupStatus; details: string[] };

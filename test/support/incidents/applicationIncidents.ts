@@ -362,7 +362,7 @@ export const applicationIncidents: Incident[] = [
     setup: ['oldest'],
     async arrange(site) {
       await site.create('CACHE', 5, inMemory);
-      await site.backUp();
+      await site.backUp('--no-memory-streams');
       await site.restart();
     },
     start: 'repair',
@@ -380,7 +380,7 @@ export const applicationIncidents: Incident[] = [
     setup: ['oldest'],
     async arrange(site) {
       await site.create('CACHE', 5, inMemory);
-      await site.backUp('--memory-streams');
+      await site.backUp();
       await site.restart();
     },
     start: 'repair --yes',

@@ -66,7 +66,7 @@ export const bucketIncidents: Incident[] = [
     async arrange(site) {
       await site.create('KV_CONFIG', 25, { storage: StorageType.Memory, max_msgs_per_subject: 5 });
       await site.consume(20, 'KV_CONFIG');
-      await site.backUp('--memory-streams');
+      await site.backUp();
       await site.wipe();
       await site.create('KV_CONFIG', 1, { storage: StorageType.Memory });
     },

@@ -30,6 +30,7 @@ export function assessBackup(result: BackupResult, selection: StreamSelection = 
     ...findShortLeaderWarnings(streams),
     ...combineRepetitions(streams.flatMap(findStreamProblems), streams.length),
     ...toFindings('note', describeFullBackups(streams)),
+    ...toFindings('note', [describeMemoryStreams(streams)]),
     ...toFindings('note', [describeRolledBackConsumers(streams)], { brief: '' }),
     ...sets.flatMap(({ context, mayLackStreams }) => toFindings('error', [mayLackStreams], { context })),
     ...accounts.flatMap(({ error }) => toFindings('error', [error?.message])),
@@ -148,6 +149,12 @@ function findStreamProblems(result: StreamBackupResult): Finding[] {
   ];
 }
 
+function describeMemoryStreams(streams: readonly StreamBackupResult[]): string | undefined {
+  const names = streams.filter(({ needsFileStorage }) => needsFileStorage).map(({ name }) => name);
+  if (names.length === 0) return undefined;
+  return `Before nats-server 2.15, the messages of ${joinFirstNames(names, 3)} can be restored only to file storage, not into memory.`;
+}
+
 /** Returns one note for all consumers that were saved at their ack floor. The plan of a restore names them. */
 function describeRolledBackConsumers(streams: readonly StreamBackupResult[]): string | undefined {
   const count = streams.reduce((sum, { rolledBackConsumers = [] }) => sum + rolledBackConsumers.length, 0);
@@ -159,9 +166,7 @@ function describeRolledBackConsumers(streams: readonly StreamBackupResult[]): st
 function combineRepetitions(findings: readonly Finding[], streamCount: number): Finding[] {
   const steps = collectSteps(findings).filter((step) => step.kind === 'repeatBackup');
   const exclude = steps.flatMap((step) => step.exclude);
-  const readsMemoryStreams = steps.some((step) => step.readsMemoryStreams);
-  const combined: NextStep[] =
-    exclude.length < streamCount ? [{ kind: 'repeatBackup', exclude, readsMemoryStreams }] : [];
+  const combined: NextStep[] = exclude.length < streamCount ? [{ kind: 'repeatBackup', exclude }] : [];
   return findings.map((finding) =>
     finding.steps?.some(({ kind }) => kind === 'repeatBackup') ? { ...finding, steps: combined } : finding,
   );

@@ -52,6 +52,7 @@ import {
 } from './describeLosses';
 import { failOrphanedIncrements } from './increments/failOrphanedIncrements';
 import { findPredecessors } from './increments/findPredecessors';
+import { mayRejectSnapshot } from './mayRejectSnapshot';
 import { reportPreflight } from './reportPreflight';
 import { revisitMissedStreams } from './revisitMissedStreams';
 
@@ -228,7 +229,7 @@ async function backUpAndFinishSet(set: BackupSetWriter, run: BackupRun): Promise
     const { judgement, findings, isFirstBackup } =
       request.safety === undefined ? await compareWithCatalog(run, all, warn) : {};
     const directory = await finishOrDiscardSet(set, run, all, judgement);
-    const result = { streams: await withLimitWarnings(all, run), seconds: elapsedSecondsOf(run) };
+    const result = { streams: await buildStreamResults(all, run), seconds: elapsedSecondsOf(run) };
     if (directory !== undefined) return { directory, ...result, ...findings, ...(isFirstBackup && { isFirstBackup }) };
     if (run.signal.aborted || judgement === undefined) return result;
     await recordFindings(request, judgement).catch((error: unknown) =>
@@ -245,14 +246,19 @@ async function backUpAndFinishSet(set: BackupSetWriter, run: BackupRun): Promise
   }
 }
 
-async function withLimitWarnings(
+async function buildStreamResults(
   backups: readonly StreamBackup[],
-  { request, streams }: BackupRun,
+  { request, streams, api }: BackupRun,
 ): Promise<StreamBackupResult[]> {
   const warnings = await findTemporaryLimitWarnings(request.backupFolder, request.settings.context, streams);
-  return backups.map(({ result }) => {
+  return backups.map(({ result, info }) => {
+    const needsFileStorage = result.outcome === 'backedUp' && info !== undefined && mayRejectSnapshot(api, info);
     const warning = result.error === undefined ? warnings.get(result.name) : undefined;
-    return warning === undefined ? result : { ...result, temporaryLimits: warning.text, steps: warning.steps };
+    return {
+      ...result,
+      ...(needsFileStorage && { needsFileStorage }),
+      ...(warning && { temporaryLimits: warning.text, steps: warning.steps }),
+    };
   });
 }
 

@@ -27,8 +27,11 @@ export interface BackupRequest {
   checkMessages: boolean;
   /** Whether to save only the changes since a stream's last backup with this option, if possible. Default: false. */
   incremental?: boolean;
-  /** Whether to read memory streams through a temporary consumer if the server cannot snapshot them. Default: false. */
-  memoryStreams?: boolean;
+  /**
+   * Whether to read memory streams through a temporary consumer if the server cannot snapshot them. Default: true, unless
+   * that could close a leaf node connection.
+   */
+  memoryStreams?: boolean | undefined;
   /** Names and patterns of the streams that applications routinely purge or recreate. Their new resets are accepted. */
   expectResets?: readonly string[] | undefined;
   /** Whether to write an increment even if a full backup would not be much larger. Intended for tests. */

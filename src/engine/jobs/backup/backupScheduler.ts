@@ -20,10 +20,11 @@ import { estimateNewBytes } from './increments/backUpThroughConsumer';
 import type { FindPredecessor } from './increments/findPredecessors';
 import { IncrementTaker, type PlannedIncrement } from './increments/incrementTaker';
 import { removeDeadReaders } from './increments/removeDeadReaders';
+import { mayRejectSnapshot } from './mayRejectSnapshot';
 import { OutageRetries } from './outageRetries';
 import { runInReplicationOrder } from './runInReplicationOrder';
 import { classifyBytes, classifySnapshot, maxMediumBytesInFlight, type SizeClass } from './sizeClass';
-import { diagnoseSnapshotError, mayRejectSnapshot } from './snapshot/snapshotErrors';
+import { diagnoseSnapshotError } from './snapshot/snapshotErrors';
 import { SnapshotTaker, type SnapshotTurn } from './snapshot/snapshotTaker';
 
 type TransferKind = 'snapshot' | 'increment';
@@ -125,11 +126,10 @@ export class BackupScheduler {
   /** Takes an increment if that was requested and is possible, and otherwise a full backup. */
   private async backUp(backup: ListedStream): Promise<StreamBackup> {
     const {
-      run: { api, request },
+      run: { api },
       findPredecessor,
     } = this;
-    const skipsMessages = mayRejectSnapshot(api, backup.info) && request.memoryStreams !== true;
-    const plan = skipsMessages ? undefined : findPredecessor && (await this.increments.plan(backup, findPredecessor));
+    const plan = findPredecessor && (await this.increments.plan(backup, findPredecessor));
     const increment = typeof plan === 'object' ? await this.takeIncrement(plan) : plan;
     if (typeof increment === 'object') return increment;
     const sizeClass = classifySnapshot(backup.info, api.rules);
@@ -155,13 +155,22 @@ export class BackupScheduler {
 
   /** @param isRetry Whether an increment or a snapshot was attempted. */
   private async takeFullBackup(backup: ListedStream, isRetry: boolean, turn: SnapshotTurn): Promise<StreamBackup> {
-    const { api, request } = this.run;
-    if (mayRejectSnapshot(api, backup.info) && request.memoryStreams === true) {
-      const read = await this.increments.readMemoryStream(backup, isRetry);
-      return typeof read === 'string' ? this.skipMemoryStreamData(backup, read) : read;
+    const { api, set } = this.run;
+    if (!mayRejectSnapshot(api, backup.info)) return await this.takeSnapshot(backup, isRetry, turn);
+    const read = await this.increments.readMemoryStream(backup, isRetry);
+    if (typeof read === 'object') return read;
+    if (!api.clustered) return this.skipMemoryStreamData(backup, read);
+    try {
+      return await this.takeSnapshot(backup, isRetry, turn);
+    } catch (error) {
+      if (toBackupError(error).serverCode !== serverCodes.snapshotFailed) throw error;
+      await set.discardStream(backup.info.config.name);
+      return this.skipMemoryStreamData(backup, read);
     }
-    if (mayRejectSnapshot(api, backup.info) && !api.clustered) return this.skipMemoryStreamData(backup);
-    if (this.lacksExports) throw missingExportsError(backup.info.config.name, request.settings);
+  }
+
+  private async takeSnapshot(backup: ListedStream, isRetry: boolean, turn: SnapshotTurn): Promise<StreamBackup> {
+    if (this.lacksExports) throw missingExportsError(backup.info.config.name, this.run.request.settings);
     const { saved, isFlushed } = await this.snapshots.take(backup, { isRetry }, turn);
     if (isFlushed) this.flushedStreams.add(saved.result.name);
     return saved;
@@ -194,8 +203,6 @@ export class BackupScheduler {
       // After cancellation, leave the cleanup to the set. Otherwise an unresponsive disk would be accessed once per
       // stream.
       if (error.code !== 'cancelled') await this.run.set.discardStream(name);
-      if (mayRejectSnapshot(this.run.api, backup.info) && error.serverCode === serverCodes.snapshotFailed)
-        return this.skipMemoryStreamData(backup);
       return this.reportFailure(backup, error);
     } finally {
       slot.release();
@@ -258,24 +265,19 @@ export class BackupScheduler {
     }
   }
 
-  private skipMemoryStreamData(backup: ListedStream, readerProblem?: string): StreamBackup {
-    const { name, retention = 'limits' } = backup.info.config;
-    const isReadable = retention === 'limits' && readerProblem === undefined;
-    const remedy = isCommandLine()
-      ? 'the option --memory-streams saves its messages too'
-      : 'a schedule or a task can be set to save its messages too: see "Memory streams" in the manual';
+  /** @param obstacle Sentences that explain why the stream was not read through a consumer. */
+  private skipMemoryStreamData(backup: ListedStream, obstacle: string): StreamBackup {
+    const { name } = backup.info.config;
+    const isRegular = this.run.request.safety === undefined;
     const text =
       `Only the configuration of stream ${name} was saved, because nats-server ${this.run.api.rules.version} cannot ` +
-      'snapshot memory streams. That requires version 2.15 or later.' +
-      (readerProblem === undefined
-        ? ` With limits retention, ${remedy}.`
-        : ` Reading it through a consumer was not possible either. ${readerProblem}`) +
-      (isReadable ? '' : ' If you do not need its messages, exclude the stream.');
-    const step: NextStep = { kind: 'repeatBackup', exclude: isReadable ? [] : [name], readsMemoryStreams: isReadable };
+      `snapshot memory streams. That requires version 2.15 or later. ${obstacle}` +
+      (isRegular ? ' If you do not need its messages, exclude the stream.' : '');
+    const step: NextStep = { kind: 'repeatBackup', exclude: [name] };
     this.run.emit({ kind: 'message', level: 'warning', text });
     const errors = mergeIntoErrorField([
       backup.result.error,
-      { code: 'notSupported', message: text, ...(isCommandLine() && { steps: [step] }) },
+      { code: 'notSupported', message: text, ...(isRegular && isCommandLine() && { steps: [step] }) },
     ]);
     return { ...backup, result: { ...createEmptyStreamResult(name), ...errors } };
   }

@@ -149,7 +149,9 @@ export function describeSafetyBackups(plan: ConfigurationPlan, backsUpFirst: boo
   if (!backsUpFirst) return ['No safety backup is taken, so the deleted data cannot be brought back.'];
   const unsavable = formatFirstNames(listUnsavableStreams(plan), maxListedNames);
   if (unsavable === '') return [`A safety backup of ${formatFirstNames(listLosingStreams(plan), 3)} is taken first.`];
-  return [`This server cannot back up memory streams, so the changes to ${unsavable} need --no-backup-first.`];
+  return [
+    `This server cannot restore messages into memory streams, so the changes to ${unsavable} need --no-backup-first.`,
+  ];
 }
 
 /** Returns the result of a plan that was not applied. */

@@ -55,7 +55,7 @@ export async function assertCanBackUpFirst(
   const unsavable = listUnsavableStreams(plan);
   if (unsavable.length > 0) {
     const advice = unsavable.length < streams.length ? ' To back up the others, apply those streams separately.' : '';
-    const text = `Memory streams cannot be backed up before nats-server 2.15: ${formatFirstNames(unsavable, 3)}.${advice}`;
+    const text = `Memory streams have no safety backup before nats-server 2.15, because those servers cannot restore messages into memory: ${formatFirstNames(unsavable, 3)}.${advice}`;
     throw noSafetyBackupError(new BackupError('notSupported', text), 'Nothing was changed.');
   }
   await assertKeyAvailable(first, ctx).catch((thrown: unknown) => Promise.reject(noSafetyBackupError(thrown)));

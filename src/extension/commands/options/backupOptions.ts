@@ -5,6 +5,7 @@ import {
   checkOptionNames,
   invalidOptionError,
   readBooleanOption,
+  readOptionalBoolean,
   readOptionalInteger,
   readOptionalString,
   readOptionalStrings,
@@ -44,10 +45,13 @@ export function readBackupOptions(
 /** The options that make a backup read messages through a temporary consumer. */
 export const consumerReadOptions = ['incremental', 'memoryStreams'] as const;
 
-/** Reads {@link consumerReadOptions}, and returns those that are true. */
-export function readConsumerReadOptions(raw: RawOptions): Pick<BackupRequest, 'incremental' | 'memoryStreams'> {
-  const enabled = consumerReadOptions.filter((option) => readBooleanOption(raw, option, false));
-  return Object.fromEntries(enabled.map((option) => [option, true]));
+/** Reads {@link consumerReadOptions}, and omits those that the engine decides. */
+export function readConsumerReadOptions(raw: RawOptions): { incremental?: true; memoryStreams?: boolean } {
+  const memoryStreams = readOptionalBoolean(raw, 'memoryStreams');
+  return {
+    ...(readBooleanOption(raw, 'incremental', false) && { incremental: true }),
+    ...(memoryStreams !== undefined && { memoryStreams }),
+  };
 }
 
 /**

@@ -55,8 +55,13 @@ export function readOptionalString(options: RawOptions, option: string): string 
  * @throws BackupError `invalidOption` if the option has any other type.
  */
 export function readBooleanOption(options: RawOptions, option: string, defaultValue: boolean): boolean {
-  const value = options[option] ?? defaultValue;
-  if (typeof value !== 'boolean') throw invalidOptionError(option, t('must be true or false'));
+  return readOptionalBoolean(options, option) ?? defaultValue;
+}
+
+/** Like {@link readBooleanOption}, for an option whose default is decided later. */
+export function readOptionalBoolean(options: RawOptions, option: string): boolean | undefined {
+  const value = options[option] ?? undefined;
+  if (value !== undefined && typeof value !== 'boolean') throw invalidOptionError(option, t('must be true or false'));
   return value;
 }
 

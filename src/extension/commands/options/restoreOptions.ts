@@ -14,6 +14,7 @@ import {
   checkOptionNames,
   invalidOptionError,
   readBooleanOption,
+  readOptionalBoolean,
   readOptionalInteger,
   readOptionalString,
   readOptionalStrings,
@@ -78,7 +79,7 @@ export function readTargetOptions(
     confirmedDeletions: readOptionalStrings(raw, 'confirm') ?? [],
     assumeLost: readOptionalStrings(raw, 'assumeLost') ?? [],
     acceptDamaged: readOptionalStrings(raw, 'acceptDamaged') ?? [],
-    inactive: (raw['inactive'] ?? undefined) === undefined ? 'copiesInSameAccount' : readBooleanOption(raw, 'inactive', false),
+    inactive: readOptionalBoolean(raw, 'inactive') ?? 'copiesInSameAccount',
     renameBuckets: readBooleanOption(raw, 'renameBuckets', true),
     ...(renameTo === undefined ? {} : { renameTo }),
   };

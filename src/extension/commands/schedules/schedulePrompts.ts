@@ -98,7 +98,7 @@ export async function promptForContents(
   return {
     data: true,
     ...(picked === 'incremental' && { incremental: true }),
-    ...(current?.memoryStreams && { memoryStreams: true }),
+    ...(current?.memoryStreams !== undefined && { memoryStreams: current.memoryStreams }),
   };
 }
 

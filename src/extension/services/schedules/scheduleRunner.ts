@@ -123,7 +123,7 @@ export class ScheduleRunner implements Disposable {
   }
 
   private async backUp(): Promise<BackupResult> {
-    const { context, directory: backupFolder, data, incremental = false, memoryStreams = false } = this.schedule;
+    const { context, directory: backupFolder, data, incremental = false, memoryStreams } = this.schedule;
     const contents = { data, incremental, memoryStreams, consumers: true, expectResets: this.schedule.expectResets };
     const request = { context, backupFolder, ...contents, checkMessages: false, keepPartial: false };
     const { transfers, notifier } = this.services;

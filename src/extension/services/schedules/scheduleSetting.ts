@@ -29,13 +29,15 @@ export function readSchedules(): { schedules: BackupSchedule[]; invalid: string[
 }
 
 function parseSchedule(context: string, entry: Record<string, unknown>): BackupSchedule | undefined {
-  const { hours, data = true, timeOfDay, retention, expectResets } = entry;
+  const { hours, data = true, incremental = false, memoryStreams, timeOfDay, retention, expectResets } = entry;
   const directory = parseScheduleDirectory(entry['directory']);
   if (!isValidIntervalHours(hours) || directory === undefined || typeof data !== 'boolean') return undefined;
   const schedule: BackupSchedule = { context, hours, directory, data };
-  for (const option of ['incremental', 'memoryStreams'] as const) {
-    if (entry[option] === true) schedule[option] = true;
-    else if (entry[option] !== undefined && entry[option] !== false) return undefined;
+  if (typeof incremental !== 'boolean') return undefined;
+  if (incremental) schedule.incremental = true;
+  if (memoryStreams !== undefined) {
+    if (typeof memoryStreams !== 'boolean') return undefined;
+    schedule.memoryStreams = memoryStreams;
   }
   if (timeOfDay !== undefined) {
     if (!isTimeOfDay(timeOfDay) || !canHaveTimeOfDay(hours)) return undefined;

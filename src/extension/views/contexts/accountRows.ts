@@ -209,9 +209,11 @@ function nonPermissionErrorOf(result: PromiseSettledResult<unknown> | undefined)
 }
 
 function toListedStreams({ streams, missing }: StreamListing, supportsMemorySnapshots: boolean): ListedStreams {
-  const inMemory = streams.filter(({ config }) => config.storage === 'memory').map(({ config }) => config.name);
+  const unreadable = streams
+    .filter(({ config: { storage, retention = 'limits' } }) => storage === 'memory' && retention !== 'limits')
+    .map(({ config }) => config.name);
   const names = [...streams.map(({ config }) => config.name), ...missing];
-  return { names, notBackedUp: new Set(supportsMemorySnapshots ? [] : inMemory) };
+  return { names, notBackedUp: new Set(supportsMemorySnapshots ? [] : unreadable) };
 }
 
 /** The account row, which shows the age of the backups, usage and limits. */

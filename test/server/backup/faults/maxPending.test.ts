@@ -49,6 +49,6 @@ for (const version of [newestV1Version, newestVersion])
 
     it('saves a large memory stream @versions', async () => {
       await fill(1, { megabytes: 24, isInMemory: true });
-      await backUp({ memoryStreams: true });
+      await backUp();
     });
   });

@@ -40,7 +40,7 @@ for (const version of natsServerVersions)
 
     it('takes a memory stream again', async () => {
       const { relay } = await start(true);
-      assertRetried(await backUp(relay, () => relay.dropConnections(), { memoryStreams: true }));
+      assertRetried(await backUp(relay, () => relay.dropConnections()));
     });
 
     it('takes the stream again after a restart', async () => {

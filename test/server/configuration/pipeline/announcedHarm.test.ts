@@ -49,7 +49,7 @@ describe('applying an edit that deletes messages', () => {
   it('prints a command that works for a stream that cannot be backed up', async () => {
     await fill({ storage: 'memory' });
     const dryRun = await plan(0);
-    assert.match(dryRun, /cannot back up memory streams/);
+    assert.match(dryRun, /cannot restore messages into memory streams/);
     await runInShell(findPrintedCommand(dryRun));
     assert.equal(await count(), 5);
   });

@@ -72,7 +72,7 @@ describe('the safety backup before an update that deletes messages', () => {
     },
     'snapshot of a memory stream': {
       exitCode: 1,
-      cause: /Memory streams cannot be backed up/,
+      cause: /Memory streams have no safety backup/,
       fields: { storage: 'memory' },
       args: () => location,
     },

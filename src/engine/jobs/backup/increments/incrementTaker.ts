@@ -2,10 +2,11 @@ import { maxSmallTransfersPerWorker } from '../../../transfer/threads/workerPool
 import { InFlightLimiter, maxSmallStreamBytes } from '../../run/inFlightLimiter';
 import type { DataBackupRun } from '../backupRequest';
 import type { ListedStream, StreamBackup } from '../buildBackupManifest';
+import { mayRejectSnapshot } from '../mayRejectSnapshot';
 import { maxMediumBytesInFlight, type SizeClass } from '../sizeClass';
 import { backUpThroughConsumer, estimateNewBytes, type CompletedRead, type StreamRead } from './backUpThroughConsumer';
 import type { FindPredecessor, Predecessor } from './findPredecessors';
-import { findReaderObstacle, fullFormatOf, planIncrement } from './planIncrement';
+import { findMemoryReadObstacle, findReaderObstacle, fullFormatOf, planIncrement } from './planIncrement';
 
 /** Maximum total bytes in flight for small increments. */
 const maxInFlightBytes = 4 * 1024 * 1024;
@@ -30,7 +31,8 @@ export class IncrementTaker {
   constructor(private readonly run: DataBackupRun) {}
 
   async plan(backup: ListedStream, findPredecessor: FindPredecessor): Promise<PlannedIncrement | string> {
-    const predecessor = (await findReaderObstacle(backup, this.run)) ?? findPredecessor(backup.info.config.name);
+    const findObstacle = mayRejectSnapshot(this.run.api, backup.info) ? findMemoryReadObstacle : findReaderObstacle;
+    const predecessor = (await findObstacle(backup, this.run)) ?? findPredecessor(backup.info.config.name);
     if (typeof predecessor === 'string') return predecessor;
     const format = fullFormatOf(this.run.api, backup);
     const parent = planIncrement(predecessor, format, this.run.request);
@@ -48,7 +50,7 @@ export class IncrementTaker {
   /** Reads all messages of a memory stream. Throws like {@link take}. */
   async readMemoryStream(backup: ListedStream, isRetry: boolean): Promise<StreamBackup | string> {
     const read: StreamRead = { backup, format: 'v2', parent: undefined };
-    const outcome = (await findReaderObstacle(backup, this.run)) ?? (await this.read(read, isRetry));
+    const outcome = (await findMemoryReadObstacle(backup, this.run)) ?? (await this.read(read, isRetry));
     return typeof outcome === 'string' ? outcome : outcome.saved;
   }
 

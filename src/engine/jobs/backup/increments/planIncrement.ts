@@ -1,8 +1,9 @@
 import type { ArchiveFormat } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { safeReplyBytes } from '../../../nats/api/leafNodeLimits';
+import { canReadMessages, safeReplyBytes } from '../../../nats/api/leafNodeLimits';
 import type { IncrementParent } from '../../../transfer/threads/incrementTasks';
 import { bucketOf } from '../../../util/bucketNames';
+import { optionName } from '../../../util/userTerms';
 import type { BackupRequest } from '../backupRequest';
 import type { ListedStream } from '../buildBackupManifest';
 import type { Predecessor } from './findPredecessors';
@@ -15,8 +16,10 @@ export const unlistedConsumersReason = 'Not all consumers could be listed.';
 interface ReaderConditions {
   api: JetStreamApi;
   isApiImported: boolean;
-  request: BackupRequest;
+  request: Pick<BackupRequest, 'settings' | 'checkMessages' | 'memoryStreams' | 'safety'>;
 }
+
+type ReadStream = Pick<ListedStream, 'info' | 'offlineConsumers' | 'listingDenial'>;
 
 /** Returns why a run cannot create temporary consumers on any stream, as a sentence, or undefined if it can. */
 export function findAccessObstacle({ isApiImported, request: { settings } }: ReaderConditions): string | undefined {
@@ -26,7 +29,7 @@ export function findAccessObstacle({ isApiImported, request: { settings } }: Rea
 
 /** Returns why a stream cannot be backed up through a temporary consumer, as a sentence, or undefined if it can. */
 export async function findReaderObstacle(
-  { info, offlineConsumers = [], listingDenial }: ListedStream,
+  { info, offlineConsumers = [], listingDenial }: ReadStream,
   conditions: ReaderConditions,
 ): Promise<string | undefined> {
   const { api, request } = conditions;
@@ -40,6 +43,24 @@ export async function findReaderObstacle(
   if (sources !== undefined && (await safeReplyBytes(api, info).catch(() => 0)) !== Infinity)
     return 'Reading its sourced messages could close a leaf node connection.';
   return undefined;
+}
+
+/** Like {@link findReaderObstacle}, for a memory stream that its server cannot snapshot. */
+export async function findMemoryReadObstacle(
+  stream: ReadStream,
+  conditions: ReaderConditions,
+): Promise<string | undefined> {
+  const { api, request } = conditions;
+  // A safety backup is only of use if the server can put it back, and these servers restore no messages into memory.
+  if (request.safety !== undefined) return 'This operation needs a snapshot.';
+  if (request.memoryStreams === false) return 'Reading it through a consumer is turned off.';
+  const obstacle = await findReaderObstacle(stream, conditions);
+  if (obstacle !== undefined || request.memoryStreams === true) return obstacle;
+  if (await canReadMessages(api, stream.info).catch(() => false)) return undefined;
+  return (
+    "Reading a message above the connected server's max_payload could close a leaf node connection. Connect directly to " +
+    `the stream's cluster, or, if it has no such message, set the option ${optionName('memoryStreams')}.`
+  );
 }
 
 /** Returns the format of a full backup of a stream. */

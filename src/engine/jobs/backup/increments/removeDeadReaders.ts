@@ -5,21 +5,23 @@ import { deleteTemporaryConsumer } from '../../../nats/stream/temporaryConsumer'
 import { inParallel } from '../../../util/async/inParallel';
 import type { DataBackupRun } from '../backupRequest';
 import type { ListedStream } from '../buildBackupManifest';
+import { mayRejectSnapshot } from '../mayRejectSnapshot';
 import { findAccessObstacle } from './planIncrement';
 
 /** Maximum number of streams handled concurrently. Most of the time is spent waiting for replies that do not come. */
 const maxConcurrentStreams = 64;
 
 /**
- * Deletes the temporary consumers on the run's streams that no longer respond, if the run may create such consumers
+ * Deletes the temporary consumers that no longer respond, from the streams on which the run may create such consumers
  * itself. Only the server that hosts a consumer lets it expire, so it stays assigned while that server is down. It then
  * takes a consumer slot, delays every listing by 4 seconds, and fails snapshots with consumers on 2.15. Never throws.
  */
 export async function removeDeadReaders(run: DataBackupRun, backups: readonly ListedStream[]): Promise<void> {
   const { api, request } = run;
-  const usesReaders = request.incremental === true || request.memoryStreams === true;
-  if (!api.clustered || !usesReaders || findAccessObstacle(run) !== undefined) return;
-  await inParallel(backups, maxConcurrentStreams, async ({ info: { config }, unresponsiveReaders }) => {
+  if (!api.clustered || request.safety !== undefined || findAccessObstacle(run) !== undefined) return;
+  const mayRead = ({ info }: ListedStream) =>
+    request.incremental === true || (request.memoryStreams !== false && mayRejectSnapshot(api, info));
+  await inParallel(backups.filter(mayRead), maxConcurrentStreams, async ({ info: { config }, unresponsiveReaders }) => {
     const listing = request.consumers
       ? { unresponsiveReaders }
       : await api.readConsumerListing(config.name).catch(() => undefined);

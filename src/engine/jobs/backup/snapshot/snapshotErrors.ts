@@ -16,14 +16,6 @@ export function isRetryableSnapshotError(error: BackupError): boolean {
 }
 
 /**
- * Returns whether the server may reject a snapshot of a memory stream. In a cluster this depends on the stream's
- * leader, which may be newer than the connected server.
- */
-export function mayRejectSnapshot(api: JetStreamApi, info: StreamInfo): boolean {
-  return info.config.storage === 'memory' && !api.rules.supportsMemorySnapshots;
-}
-
-/**
  * Returns a `streamNotFound` error if the snapshot stalled or was truncated because the stream was deleted. Otherwise
  * returns the original error.
  */

@@ -12,11 +12,12 @@ import { unavailableStreamError } from '../../server/findAssignedStream';
 import { isUnreachable, readAvailability } from '../../server/streamAvailability';
 import type { DataBackupRun } from '../backupRequest';
 import type { ListedStream, StreamBackup } from '../buildBackupManifest';
+import { mayRejectSnapshot } from '../mayRejectSnapshot';
 import { estimateSnapshotBytes, maxMediumBytesInFlight, type SizeClass } from '../sizeClass';
 import { acceptSnapshot, type AcceptSnapshotContext, type EarlierAttempts } from './acceptSnapshot';
 import { mayNeedRewrite, type Snapshot } from './completeSnapshot';
 import { retakeUntilNoBlockIsSkipped } from './skippedBlock';
-import { diagnoseSnapshotError, isRetryableSnapshotError, mayRejectSnapshot } from './snapshotErrors';
+import { diagnoseSnapshotError, isRetryableSnapshotError } from './snapshotErrors';
 import { SnapshotWindow, type SnapshotAttempt, type WithWindow } from './snapshotWindow';
 
 /** Default timeout between two chunks. A server with a slow disk may need more than 5 s. */

@@ -10,6 +10,7 @@ export interface BackupSchedule {
   data: boolean;
   /** See `BackupRequest`. Default: false. */
   incremental?: boolean;
+  /** See `BackupRequest`. */
   memoryStreams?: boolean;
   /** Names and patterns of the streams that applications routinely purge or recreate. Default: none. */
   expectResets?: string[];

@@ -2,21 +2,25 @@ import { contextFolderIn } from '../../../backupSet/layout/names';
 import { canWriteToFolder } from '../../../disk/canWriteToFolder';
 import type { PlainError } from '../../../errors';
 import type { ConnectionSettings, StreamInfo } from '../../../model';
+import { isApiImported } from '../../../nats/api/importedApi';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { assertNotAsOf, traitsOf } from '../../../storage/address';
 import { hasPatternsOrExclusions } from '../../../util/streamSelection';
 import { countOf, formatBytes } from '../../../util/text/format';
-import { optionName } from '../../../util/userTerms';
 import type { BackupRequest } from '../../backup/backupRequest';
 import { readSelectedStreams, selectMatchingStreams } from '../../backup/backupStreams';
-import { mayRejectSnapshot } from '../../backup/snapshot/snapshotErrors';
+import { findMemoryReadObstacle } from '../../backup/increments/planIncrement';
+import { mayRejectSnapshot } from '../../backup/mayRejectSnapshot';
 import { assertStaysEncrypted } from '../../run/assertStaysEncrypted';
 import type { RunReport } from '../../run/assessment';
 import type { OperationContext } from '../../run/operationContext';
 import { connectForRun } from '../../server/connectForRun';
 import { describeKnownServer, identifyServer } from '../../server/knownServer';
 
-interface PreviewRequest extends Pick<BackupRequest, 'backupFolder' | 'data' | 'consumers' | 'memoryStreams'> {
+interface PreviewRequest extends Pick<
+  BackupRequest,
+  'backupFolder' | 'data' | 'consumers' | 'checkMessages' | 'memoryStreams'
+> {
   settings: ConnectionSettings;
   streams: string[] | undefined;
   exclude: string[] | undefined;
@@ -50,7 +54,7 @@ export async function previewBackup(request: PreviewRequest, ctx: OperationConte
       ? selectMatchingStreams(api, request, ctx.emit)
       : readSelectedStreams(api, request.streams));
     await api.detectLeaderVersions(streams);
-    const plan = streams.map((info) => previewStream(api, info, request));
+    const plan = await Promise.all(streams.map((info) => previewStream(api, info, request)));
     for (const { name, error } of unreachable)
       plan.push({ name, saves: 'nothing', messages: 0, bytes: 0, consumers: 0, error });
     const saved = request.data ? plan.map(({ name }) => name) : [];
@@ -67,16 +71,17 @@ export async function previewBackup(request: PreviewRequest, ctx: OperationConte
   }
 }
 
-function previewStream(api: JetStreamApi, info: StreamInfo, request: PreviewRequest): PreviewedStream {
-  const { name, retention = 'limits' } = info.config;
+async function previewStream(api: JetStreamApi, info: StreamInfo, request: PreviewRequest): Promise<PreviewedStream> {
+  const { name } = info.config;
   const { messages, bytes, consumerCount } = info.state;
   const consumers = request.consumers ? consumerCount : 0;
   const configuration: PreviewedStream = { name, saves: 'configuration', messages: 0, bytes: 0, consumers };
   if (!request.data) return configuration;
-  if (!mayRejectSnapshot(api, info) || (request.memoryStreams === true && retention === 'limits'))
-    return { name, saves: 'messages', messages, bytes, consumers };
-  const advice = retention === 'limits' ? ` The option ${optionName('memoryStreams')} saves its messages too.` : '';
-  const message = `nats-server ${api.rules.version} cannot snapshot memory streams.${advice}`;
+  const obstacle = mayRejectSnapshot(api, info)
+    ? await findMemoryReadObstacle({ info }, { api, isApiImported: await isApiImported(api.connection), request })
+    : undefined;
+  if (obstacle === undefined) return { name, saves: 'messages', messages, bytes, consumers };
+  const message = `nats-server ${api.rules.version} cannot snapshot memory streams. ${obstacle}`;
   return { ...configuration, error: { code: 'notSupported', message } };
 }
 
