@@ -176,6 +176,14 @@ export interface BucketEntries {
   peakSize: number;
 }
 
+/** The place of a stored message in an atomic batch (2.12+). The messages of a batch have consecutive sequences. */
+export interface BatchPlace {
+  id: string;
+  /** Position in the batch, starting at 1. */
+  position: number;
+  isLast: boolean;
+}
+
 /** Contents of an intact, verified archive. */
 export interface ArchiveSummary {
   /** The sequences of the messages. Present only if requested, and if there are not too many gaps. */
@@ -216,6 +224,8 @@ export interface ArchiveSummary {
   /** First sequence, or 0 if the stream never held a message. A server may report 1 in that case. */
   firstSeq: bigint;
   lastSeq: bigint;
+  /** Present if the message at `lastSeq` belongs to an atomic batch, and does not commit it. */
+  openBatch?: BatchPlace;
   /** Times of the oldest and newest records (RFC 3339). Present only for a V1 archive with at least one record. */
   firstTime?: string;
   lastTime?: string;

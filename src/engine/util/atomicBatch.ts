@@ -1,12 +1,5 @@
+import type { BatchPlace } from '../model';
 import { readMessageHeaders } from './messageHeaders';
-
-/** The place of a stored message in an atomic batch (2.12+). The messages of a batch have consecutive sequences. */
-export interface BatchPlace {
-  id: string;
-  /** Position in the batch, starting at 1. */
-  position: number;
-  isLast: boolean;
-}
 
 /** Returns undefined if a message's header block names no atomic batch. */
 export function readBatchPlace(block: Uint8Array): BatchPlace | undefined {
@@ -16,4 +9,10 @@ export function readBatchPlace(block: Uint8Array): BatchPlace | undefined {
   const position = Number(read('Sequence'));
   if (id === undefined || !Number.isSafeInteger(position)) return undefined;
   return { id, position, isLast: read('Commit') !== undefined };
+}
+
+/** Returns a message's place if more messages of its batch should follow it. */
+export function readOpenBatch(block: Uint8Array): BatchPlace | undefined {
+  const place = readBatchPlace(block);
+  return place?.isLast === false ? place : undefined;
 }

@@ -3,6 +3,7 @@ import type { EntryTally } from '../bytes/entryTally';
 import { ItemReader } from '../bytes/itemReader';
 import { limits } from '../bytes/limits';
 import type { BlockIndex } from './blockIndex';
+import type { OpenBatchTracker } from './openBatchTracker';
 import type { MessageObserver } from '../bytes/messageObserver';
 import type { SequenceSet } from '../bytes/sequenceSet';
 import type { SourceTally } from '../bytes/sourceTally';
@@ -57,6 +58,8 @@ export interface RecordTally {
    * stream.
    */
   sources?: SourceTally;
+  /** Present if the stream allows atomic batches. */
+  batches?: OpenBatchTracker;
   /** The keys or objects. Collected only for a bucket. */
   entries?: EntryTally | undefined;
   /** Observer that is notified of each live record. */
@@ -188,10 +191,13 @@ export class MessageBlockScanner {
       this.trackTime(timeHigh, timeLow);
       if ((flags & messageFlags.hasTtl) !== 0) tally.expiring++;
       if ((flags & messageFlags.hasOddForm) !== 0) tally.oddMessages++;
-      const { spread, sources, entries, observer } = tally;
+      const { spread, sources, batches, entries, observer } = tally;
       observer?.message(this.offset, size, high, low, timeHigh * 0x1_0000_0000 + timeLow);
       observer?.subject(memory, results[4]!, results[5]!);
-      if (lengthField >= hasHeadersBit) sources?.add(high * 0x1_0000_0000 + low, memory, results[6]!, results[7]!);
+      if (lengthField >= hasHeadersBit) {
+        sources?.add(high * 0x1_0000_0000 + low, memory, results[6]!, results[7]!);
+        batches?.add(high * 0x1_0000_0000 + low, memory, results[6]!, results[7]!);
+      }
       const body = results[7]! || results[5]!;
       entries?.add(high * 0x1_0000_0000 + low, memory, results[4]!, results[5]!, body, address + size - hashSize);
       spread?.parts.add(high, low, size, timeHigh * 0x1_0000_0000 + timeLow);

@@ -23,6 +23,7 @@ export type MessageSummary = Pick<
   | 'bytes'
   | 'firstSeq'
   | 'lastSeq'
+  | 'openBatch'
   | 'exact'
   | 'hasTombstones'
   | 'hasGaps'
@@ -109,13 +110,17 @@ export class StreamContents {
    * not match the messages in the blocks.
    */
   summarize(config: StreamConfig): MessageSummary {
-    const { times, expiring, oddMessages, sources, hasGaps } = this.tally;
+    const { times, expiring, oddMessages, sources, batches, hasGaps } = this.tally;
     const blockGap = findBlockGap([...this.blocks.values()], this.streamIndex, this.hasRepeatedBlock);
     this.checkBlockOrder();
     const index = this.isIndexAfterBlocks ? this.streamIndex : undefined;
     const truncated = index && findTruncatedBlocks(this.blocks, index, this.tally.live);
+    const counts =
+      truncated === undefined ? this.countMessages(config) : { ...this.rebuildFromBlocks(config), truncated };
+    const openBatch = batches?.find(counts.lastSeq);
     const contents = {
-      ...(truncated === undefined ? this.countMessages(config) : { ...this.rebuildFromBlocks(config), truncated }),
+      ...counts,
+      ...(openBatch && { openBatch }),
       ...(blockGap === undefined ? {} : { blockGap }),
       ...(expiring === 0 ? {} : { expiring }),
       ...(oddMessages === 0 ? {} : { oddMessages }),

@@ -17,6 +17,7 @@ import { hashKeys } from '../bytes/highwayHash';
 import { limits } from '../bytes/limits';
 import { MessageBlockScanner, minRecordSize } from './messageBlock';
 import { MetaFile, streamFromMeta } from '../bytes/metaFile';
+import { OpenBatchTracker } from './openBatchTracker';
 import { SourceTally } from '../bytes/sourceTally';
 import { SpreadTally } from '../bytes/spreadTally';
 import type { VerifierOptions } from '../bytes/verifierOptions';
@@ -172,6 +173,7 @@ export class TarArchiveReader {
       throw new BackupError('archiveMismatch', `it contains stream ${JSON.stringify(name)}`);
     }
     this.stream = stream;
+    if (stream.config['allow_atomic'] === true) this.contents.tally.batches = new OpenBatchTracker();
     if (sent === undefined) return;
     const config = { ...stream.config, ...sent };
     this.contents.tally.spread = new SpreadTally(config);

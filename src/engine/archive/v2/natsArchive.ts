@@ -1,4 +1,5 @@
-import type { ConsumerSnapshot, JsonObject, SequenceOutline, StreamConfig } from '../../model';
+import type { BatchPlace, ConsumerSnapshot, JsonObject, SequenceOutline, StreamConfig } from '../../model';
+import { readOpenBatch } from '../../util/atomicBatch';
 import { hasMessageId } from '../../util/messageHeaders';
 import { describeInvalidName } from '../../util/existingName';
 import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErrors';
@@ -91,6 +92,7 @@ export class NatsArchiveReader {
   /** Last sequence that `state.json` declares, as two 32-bit halves. */
   private declaredLastSeqHigh = 0;
   private declaredLastSeqLow = 0;
+  private openBatch: BatchPlace | undefined;
   private readonly wasm = loadWasm();
   private readonly rejectionRisks = new RejectionRiskTracker();
   private readonly spread: SpreadTally | undefined;
@@ -135,6 +137,7 @@ export class NatsArchiveReader {
       bytes: this.bytes,
       firstSeq: this.firstSeq ?? (lastSeq === 0n ? 0n : lastSeq + 1n),
       lastSeq,
+      ...(this.openBatch && { openBatch: this.openBatch }),
       exact: true,
       hasTombstones: false,
       ...(this.spread === undefined ? {} : { spread: this.spread.summarize() }),
@@ -277,6 +280,8 @@ export class NatsArchiveReader {
         time,
       );
     }
+    if (low === this.declaredLastSeqLow && high === this.declaredLastSeqHigh && shouldInspectHeaders)
+      this.openBatch = readOpenBatch(bytes.subarray(start + headersOffset, start + bodyOffset));
     const { spread, sources, observer } = this;
     if (shouldInspectHeaders)
       sources?.add(this.messages, bytes, start + headersOffset, start + headersOffset + headersSize);

@@ -6,7 +6,8 @@ import type { Checkpoint, SequenceRange } from '../../model';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { readLiveSequences, type LiveSequences } from '../../nats/messages/readLiveSequences';
 import { TemporaryConsumer } from '../../nats/stream/temporaryConsumer';
-import { appendRange, clipRanges, containsAllRanges, countSequences } from '../../util/sequenceRanges';
+import { readOpenBatch } from '../../util/atomicBatch';
+import { appendRange, clipRanges, containsAllRanges, containsRange, countSequences } from '../../util/sequenceRanges';
 import { formatNanosecondTime } from '../../util/serverTime';
 import type { ReadStreamTask, ReplacingMessage } from '../threads/incrementTasks';
 import { assertContinues, Declined, unlistableGapsReason } from './findAnchor';
@@ -14,6 +15,8 @@ import { readsLeader, scanSequences, shouldScan } from './scanSequences';
 
 /** Maximum number of attempts to find a moment whose messages have all been received. */
 const maxAttempts = 5;
+/** Maximum number of consecutive moments inside atomic batches. A server reports its state while it stores one. */
+const maxMomentsInBatches = 100;
 /** Number of the newest messages that a scan reads first. */
 const recentMessageCount = 256;
 
@@ -63,6 +66,8 @@ export async function spoolNewMessages(request: SpoolRequest): Promise<Moment> {
 
 class MessageSpool {
   private readonly received: SequenceRange[] = [];
+  /** The recent messages that belong to an atomic batch, and do not commit it. */
+  private readonly insideBatches: SequenceRange[] = [];
   private lastSeq = 0n;
   private bytes = 0;
   private uncheckedAnchor: Checkpoint | undefined;
@@ -83,7 +88,7 @@ class MessageSpool {
     let { isScanned } = this.request;
     let live = initial;
     for (let attempt = 1; attempt <= maxAttempts; attempt++) {
-      const moment = await this.readMoment(isScanned ? live : undefined);
+      const moment = await this.readMomentBetweenBatches(isScanned ? live : undefined);
       live = moment;
       if (task.parent !== undefined) assertContinues(task.parent, moment, after);
       const { ranges } = moment;
@@ -93,6 +98,21 @@ class MessageSpool {
     }
     const isListed = isScanned || live.ranges !== undefined;
     throw new Declined(isListed ? 'Messages were removed faster than they could be read.' : unlistableGapsReason);
+  }
+
+  /** Repeats {@link readMoment} until the last message is not inside a batch, or the stream itself lacks the rest of that batch. */
+  private async readMomentBetweenBatches(
+    toScan: LiveSequences | undefined,
+  ): Promise<LiveSequences & { takenAt: string }> {
+    let previous: LiveSequences | undefined;
+    for (let count = 0; count < maxMomentsInBatches; count++) {
+      const moment = await this.readMoment(toScan && (previous ?? toScan));
+      const { lastSeq } = moment.state;
+      const isLast = lastSeq === previous?.state.lastSeq && this.lastSeq === lastSeq;
+      if (isLast || !containsRange(this.insideBatches, Number(lastSeq))) return moment;
+      previous = moment;
+    }
+    throw new Declined('The stream was storing an atomic batch whenever its state was read.');
   }
 
   /**
@@ -165,6 +185,9 @@ class MessageSpool {
     this.writer.add(record);
     this.bytes += record.end;
     appendRange(this.received, Number(seq));
+    const { config, state } = this.request.initial;
+    if (config['allow_atomic'] === true && seq >= state.lastSeq && readOpenBatch(message.headers) !== undefined)
+      appendRange(this.insideBatches, Number(seq));
   }
 }
 

@@ -13,7 +13,8 @@ import { apiRequest } from '../../nats/api/apiRequest';
 import { hasSubject } from '../../nats/api/streamDetails';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { readNextRawMessage, type RawMessage } from '../../nats/messages/storedMessages';
-import { readTail } from '../../nats/stream/readTail';
+import { readTail, type TailRequest } from '../../nats/stream/readTail';
+import { readBatchPlace, readOpenBatch } from '../../util/atomicBatch';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
 import { countOf } from '../../util/text/format';
 import type { TransferConnectionPool } from '../threads/transferConnectionPool';
@@ -118,16 +119,45 @@ async function spoolTail(
   file: ArchiveSink,
   signal: AbortSignal,
 ): Promise<MessageRecord | undefined> {
-  const nextMessage = (from: bigint) => readNextRawMessage(connection, task.stream, from, '>', replyTimeoutMs);
   let last: MessageRecord | undefined;
   const writer = new EntryWriter((chunk) => file.write(chunk));
-  for await (const messages of readTail({ ...task, nextMessage }, signal)) {
-    for (const message of messages) writer.add((last = toRecord(message)));
-  }
+  const nextMessage = (from: bigint) => readNextRawMessage(connection, task.stream, from, '>', replyTimeoutMs);
+  const read = task.shouldCatchUp ? readUntilCaughtUp : readRestOfBatch;
+  for await (const message of read({ ...task, nextMessage }, signal)) writer.add((last = toRecord(message)));
   writer.end();
   file.end();
   await assertSameStream(task, connection);
   return last;
+}
+
+/** Reads to the end of the stream. Replies can be out of order, so that end may have been reported inside an atomic batch. */
+async function* readUntilCaughtUp(request: TailRequest, signal: AbortSignal): AsyncGenerator<RawMessage> {
+  for (let { after } = request; ;) {
+    let last: RawMessage | undefined;
+    for await (const messages of readTail({ ...request, after }, signal)) {
+      yield* messages;
+      last = messages.at(-1) ?? last;
+    }
+    if (last === undefined || readOpenBatch(last.headers) === undefined) return;
+    after = last.seq;
+  }
+}
+
+/** Reads the messages that continue the snapshot's last batch. There are none if the stream itself lacks the rest of it. */
+async function* readRestOfBatch(
+  request: TailRequest & Pick<TailTask, 'openBatch'>,
+  signal: AbortSignal,
+): AsyncGenerator<RawMessage> {
+  let previous = request.openBatch;
+  for await (const messages of readTail(request, signal)) {
+    for (const message of messages) {
+      const place = readBatchPlace(message.headers);
+      if (place === undefined || place.id !== previous?.id || place.position <= previous.position) return;
+      yield message;
+      if (place.isLast) return;
+      previous = place;
+    }
+  }
 }
 
 /**

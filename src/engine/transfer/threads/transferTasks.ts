@@ -11,6 +11,7 @@ import type { PlainError } from '../../errors';
 import type {
   ArchiveFormat,
   ArchiveSummary,
+  BatchPlace,
   ConnectionSettings,
   JsonObject,
   MessageFilter,
@@ -109,6 +110,10 @@ export interface TailTask extends SnapshotToRewrite {
   created: string;
   /** The last sequence of the snapshot. */
   after: bigint;
+  /** The atomic batch that the snapshot ends in. */
+  openBatch: BatchPlace | undefined;
+  /** Whether to read up to the end of the stream, instead of the end of that batch. */
+  shouldCatchUp: boolean;
   timeLimitMs: number;
 }
 

@@ -143,7 +143,7 @@ function updateComparisonAfterTail(
   const differsBecause =
     missingCount > 0
       ? explainMissingMessages(snapshot.config, missingCount, vanished !== undefined)
-      : `messages were overwritten during the snapshot, so it was extended to sequence ${summary.lastSeq}`;
+      : `${snapshot.summary.openBatch ? 'the snapshot ended inside an atomic batch' : 'messages were overwritten during the snapshot'}, so it was extended to sequence ${summary.lastSeq}`;
   return { ...compared, differsBecause };
 }
 

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { archiveFileNameOf } from '../../../backupSet/layout/layout';
 import type { Encryption } from '../../../encryption/fileKeys';
 import type { PlainError } from '../../../errors';
-import type { ConnectionSettings, StreamConfig, StreamInfo, StreamState } from '../../../model';
+import type { BatchPlace, ConnectionSettings, StreamConfig, StreamInfo, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { describeMessageRisk, maxMessageBytesOf, safeMessageBytes } from '../../../nats/api/leafNodeLimits';
 import { numberOf, toStreamState } from '../../../nats/api/replies';
@@ -55,8 +55,8 @@ export interface TailContext {
 }
 
 /**
- * Appends the messages published during a snapshot to its archive, if the archive may lack subjects. If they cannot be
- * appended, the snapshot is unchanged and `error` reports how many subjects may be missing.
+ * Appends the messages published during a snapshot to its archive, if the archive may lack subjects or ends inside an
+ * atomic batch. If they cannot be appended, the snapshot is unchanged and `error` reports what may be missing.
  *
  * @param after The stream's state after the snapshot, if known.
  * @throws BackupError in the same cases as `appendTail`.
@@ -68,13 +68,21 @@ export async function completeSnapshot(
   after: StreamState | undefined,
 ): Promise<SnapshotRewriteResult> {
   const subjectsAtRisk = countSubjectsAtRisk(snapshot, after, context.api.rules);
-  if (subjectsAtRisk === 0) return {};
   const { config, summary } = snapshot;
+  if (subjectsAtRisk === 0 && findOpenBatch(snapshot) === undefined) return {};
+  // A message of the batch may have been overwritten too.
+  const shouldCatchUp =
+    subjectsAtRisk > 0 || config['allow_rollup_hdrs'] === true || hasOverwritingSubjectLimit(config);
   const blockingError =
     summary.format === 'v1' ? cannotExtendV1Error : await findLeafNodePayloadError(context.api, info, config);
-  const result = blockingError === undefined ? await runTailTask(context, info, snapshot) : { error: blockingError };
+  const result =
+    blockingError === undefined ? await runTailTask(context, info, snapshot, shouldCatchUp) : { error: blockingError };
   if (result.error === undefined) return result;
-  if (wereExpiredOrConsumed(snapshot, after)) return {};
+  if (subjectsAtRisk === 0 || wereExpiredOrConsumed(snapshot, after)) {
+    if (!mayHaveCutBatch(snapshot, after)) return {};
+    const text = `The backup of stream ${config.name} ends inside an atomic batch, whose remaining messages could not be added.`;
+    return { error: { ...result.error, message: `${text} ${result.error.message}` } };
+  }
   const message =
     `Up to ${countOf(subjectsAtRisk, 'subject')} of stream ${config.name} may be missing or outdated in the backup. ` +
     `Messages may have been overwritten during the snapshot, and their replacements could not be added. ` +
@@ -107,7 +115,11 @@ export async function removeReadersFromSnapshot(
 /** Returns whether {@link completeSnapshot} or {@link removeReadersFromSnapshot} may need a worker for a snapshot. */
 export function mayNeedRewrite(context: TailContext, snapshot: Snapshot): boolean {
   const { readerCount } = toSnapshotToRewrite(context, snapshot);
-  return readerCount > 0 || countSubjectsAtRisk(snapshot, undefined, context.api.rules) > 0;
+  return (
+    readerCount > 0 ||
+    findOpenBatch(snapshot) !== undefined ||
+    countSubjectsAtRisk(snapshot, undefined, context.api.rules) > 0
+  );
 }
 
 function toSnapshotToRewrite(
@@ -131,6 +143,7 @@ async function runTailTask(
   context: TailContext,
   { created }: StreamInfo,
   snapshot: Snapshot,
+  shouldCatchUp: boolean,
 ): Promise<SnapshotRewriteResult> {
   const { pool, settings, tailReadSemaphore, log, signal } = context;
   const { config, summary, seconds } = snapshot;
@@ -140,6 +153,8 @@ async function runTailTask(
     settings,
     created,
     after: summary.lastSeq,
+    openBatch: summary.openBatch,
+    shouldCatchUp,
     timeLimitMs: Math.max(minTimeLimitMs, 2000 * seconds),
   };
   log('info', `Stream ${config.name} changed during its snapshot. Adding the newer messages.`);
@@ -158,6 +173,20 @@ async function findLeafNodePayloadError(
 }
 
 type TakenSnapshot = Pick<BackupTaskResult, 'config' | 'state' | 'summary'>;
+
+function findOpenBatch({ config, summary }: TakenSnapshot): BatchPlace | undefined {
+  return config['allow_atomic'] === true ? summary.openBatch : undefined;
+}
+
+/**
+ * Returns whether the stream may have more of the atomic batch that its snapshot ends in. A server stores a batch message by
+ * message, and does not hold a snapshot back until the last.
+ *
+ * @param after The stream's state after the snapshot, if known.
+ */
+export function mayHaveCutBatch(snapshot: TakenSnapshot, after: StreamState | undefined): boolean {
+  return findOpenBatch(snapshot) !== undefined && (after === undefined || after.lastSeq > snapshot.summary.lastSeq);
+}
 
 /**
  * Returns how many subjects a snapshot may lack although the stream had them throughout. A server omits a message that is

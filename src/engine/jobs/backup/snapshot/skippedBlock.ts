@@ -5,7 +5,7 @@ import { toStreamState } from '../../../nats/api/replies';
 import { isBlockGone } from '../../../nats/api/serverTexts';
 import { poll } from '../../../util/async/retry';
 import { describeSkippedBlocks } from '../../source/describeOmittedBlock';
-import type { Snapshot } from './completeSnapshot';
+import { mayHaveCutBatch, type Snapshot } from './completeSnapshot';
 
 const maxAttempts = 4;
 
@@ -19,13 +19,13 @@ interface RetakeContext {
   api: JetStreamApi;
   /** Removes the files of the last snapshot. */
   discard: () => Promise<void>;
-  log: (level: 'warning', text: string) => void;
+  log: (level: 'info' | 'warning', text: string) => void;
   signal: AbortSignal;
 }
 
 /**
- * Takes snapshots until the server skips no block. See `findBlockGap` for the fault. The last attempt is returned even
- * if it lacks a block, which {@link findSkippedBlockError} then reports.
+ * Takes snapshots until the server skips no block, and cuts no atomic batch that cannot be completed. See `findBlockGap` for the
+ * first fault. The last attempt is returned even if it lacks a block, which {@link findSkippedBlockError} then reports.
  *
  * @throws BackupError `changedMeanwhile` if the last attempt is not a valid archive, because it was aborted or has a block twice.
  */
@@ -39,7 +39,12 @@ export async function retakeUntilNoBlockIsSkipped(
       if (!isBlockGone(toBackupError(error))) throw error;
       return undefined;
     });
-    if (snapshot && !mayHaveSkippedBlock(snapshot)) return snapshot;
+    if (snapshot && !mayHaveSkippedBlock(snapshot)) {
+      if (attempts === maxAttempts || !(await hasCutBatchOfV1(snapshot, context.api))) return snapshot;
+      context.log('info', `Retrying the backup of stream ${name}, because its snapshot ended inside an atomic batch.`);
+      await context.discard();
+      continue;
+    }
     if (attempts === maxAttempts) {
       if (snapshot && snapshot.summary.blockGap?.hasRepeatedBlock !== true) return snapshot;
       const text = `Stream ${name} was not backed up, because the server may have skipped messages in each of ${attempts} snapshots.`;
@@ -57,6 +62,13 @@ export function findSkippedBlockError(snapshot: Snapshot): PlainError | undefine
   const { name } = snapshot.config;
   const [text = `The backup of stream ${name} may be missing messages.`] = describeSkippedBlocks(snapshot.summary);
   return { code: 'changedMeanwhile', message: `${text} ${advice}` };
+}
+
+/** Only a V2 archive can be extended by the rest of a batch. */
+async function hasCutBatchOfV1(snapshot: Snapshot, api: JetStreamApi): Promise<boolean> {
+  if (snapshot.summary.format !== 'v1' || snapshot.summary.openBatch === undefined) return false;
+  const live = await api.findStream(snapshot.config.name).catch(() => undefined);
+  return mayHaveCutBatch(snapshot, live?.state);
 }
 
 function mayHaveSkippedBlock({ summary, state }: Snapshot): boolean {

@@ -1,0 +1,148 @@
+import assert from 'node:assert/strict';
+import { headers, type MsgHdrs, type NatsConnection } from 'nats';
+import { assessBackup } from '../../../src/engine/jobs/backup/assessBackup';
+import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
+import { useTempDir } from '../../support/disk/tempDir';
+import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
+import { useFlakyLink } from '../../support/servers/network/useFlakyLink';
+import { newestV1Version, newestVersion } from '../../support/servers/tools';
+import { withClient } from '../../support/streams/sampleStreams';
+
+function buildBatchHeaders(id: string, position: number, size: number): MsgHdrs {
+  const place = headers();
+  place.set('Nats-Batch-Id', id);
+  place.set('Nats-Batch-Sequence', String(position));
+  if (position === size) place.set('Nats-Batch-Commit', '1');
+  return place;
+}
+
+async function publishBatch(nc: NatsConnection, size: number): Promise<void> {
+  const id = crypto.randomUUID();
+  for (let position = 1; position < size; position += 1)
+    nc.publish(`ledger.${position}`, '', { headers: buildBatchHeaders(id, position, size) });
+  await nc.request(`ledger.${size}`, '', { headers: buildBatchHeaders(id, size, size), timeout: 30_000 });
+}
+
+for (const version of [newestV1Version, newestVersion])
+  describe(`a backup of atomic batches on nats-server ${version} @versions`, () => {
+    const folder = useTempDir();
+    const link = useFlakyLink(version);
+    let url: string;
+
+    async function start(config: object = {}): Promise<void> {
+      ({ url } = await link.startServer());
+      const ledger = { name: 'LEDGER', subjects: ['ledger.>'], allow_atomic: true, ...config };
+      await withClient(url, (_, jsm) => jsm.streams.add(ledger));
+    }
+
+    /** Stores parts of a batch of four. The server stores each message immediately, because the batch's ID is empty. */
+    const storeParts = (...positions: number[]) =>
+      withClient(url, async (nc) => {
+        for (const position of positions)
+          await nc.jetstream().publish(`ledger.${position}`, '', { headers: buildBatchHeaders('', position, 4) });
+      });
+
+    async function backUp(address: string, options: Partial<BackupRequest> = {}) {
+      const { result } = await runBackup(backupRequest(plainSettings(address), folder(), options));
+      return { ...result.streams[0]!, status: assessBackup(result).status };
+    }
+
+    /** Returns the address of a link that runs `act` once, before the first request after a snapshot. */
+    async function connectAfterSnapshot(act: () => Promise<unknown>): Promise<string> {
+      let hasSnapshot = false;
+      let done: Promise<unknown> | undefined;
+      const relay = await link.connect(url, (bytes) => {
+        if (hasSnapshot && bytes.includes('PUB $JS.API.')) return (done ??= act());
+        hasSnapshot ||= bytes.includes('STREAM.SNAPSHOT.');
+        return undefined;
+      });
+      return relay.url;
+    }
+
+    it(`has the whole batch that its snapshot has cut${version === newestVersion ? ' @quick' : ''}`, async () => {
+      await start();
+      await storeParts(1, 2);
+      const { status, messages } = await backUp(await connectAfterSnapshot(() => storeParts(3, 4)));
+      assert.deepEqual([status, messages], ['ok', 4]);
+    });
+
+    it('is complete if the stream itself lacks the rest of the batch', async () => {
+      await start();
+      await storeParts(1, 2);
+      assert.equal((await backUp(url)).status, 'ok');
+      await storeParts(1);
+      await backUp(url, { incremental: true });
+      await storeParts(2);
+      const { status, increment } = await backUp(url, { incremental: true, ignoresIncrementSize: true });
+      assert.deepEqual([status, increment], ['ok', { messages: 1 }]);
+    });
+
+    it('ends an increment after the batch that the stream was storing', async () => {
+      await start();
+      await storeParts(1, 2, 3, 4);
+      await backUp(url, { incremental: true });
+      await storeParts(1, 2);
+      let statesSinceRead: number | undefined;
+      const relay = await link.connect(url, (bytes) => {
+        if (bytes.includes('MSG.NEXT.')) statesSinceRead ??= 0;
+        if (statesSinceRead === undefined || !bytes.includes('STREAM.INFO.')) return undefined;
+        return (statesSinceRead += 1) === 2 ? storeParts(3, 4) : undefined;
+      });
+      const { increment } = await backUp(relay.url, { incremental: true, ignoresIncrementSize: true });
+      assert.deepEqual(increment, { messages: 4 });
+    });
+
+    for (const incremental of [false, true])
+      it(`has only whole batches in ${incremental ? 'increments' : 'full backups'} under load`, async () => {
+        const size = 1000;
+        await start();
+        await withClient(url, async (nc) => {
+          for (let round = 0; round < 12; round += 1) {
+            let isDone = false;
+            const options = { incremental, ignoresIncrementSize: true };
+            const publish = async () => {
+              while (!isDone) await publishBatch(nc, size);
+            };
+            const [{ status, messages, error }] = await Promise.all([
+              backUp(url, options).finally(() => (isDone = true)),
+              publish(),
+            ]);
+            if (status === 'ok') assert.equal(messages % size, 0, `${messages} messages in round ${round}`);
+            else assert.match(`${version} ${error?.message}`, /^2\.14.*inside an atomic batch/);
+          }
+        });
+      });
+
+    if (version !== newestVersion) {
+      it('is incomplete if every snapshot ends inside a batch', async () => {
+        await start();
+        await storeParts(1);
+        const relay = await link.connect(url, (bytes) => (bytes.includes('STREAM.INFO.') ? storeParts(1) : undefined));
+        const { status, error } = await backUp(relay.url);
+        assert.equal(status, 'incomplete');
+        assert.match(error?.message ?? '', /ends inside an atomic batch/);
+      });
+      return;
+    }
+
+    it('adds no message after the batch', async () => {
+      await start();
+      await storeParts(1, 2);
+      assert.equal((await backUp(await connectAfterSnapshot(() => storeParts(3, 4, 1)))).messages, 4);
+    });
+
+    it('adds no message of another batch', async () => {
+      await start();
+      await storeParts(1, 2);
+      const { status, messages } = await backUp(await connectAfterSnapshot(() => storeParts(1, 2, 3, 4)));
+      assert.deepEqual([status, messages], ['ok', 2]);
+    });
+
+    it('adds the replacement of a message of the batch that was overwritten', async () => {
+      await start({ max_msgs_per_subject: 1 });
+      await storeParts(1, 2);
+      const overwrite = () => withClient(url, (nc) => nc.jetstream().publish('ledger.3'));
+      const { status, messages } = await backUp(await connectAfterSnapshot(() => storeParts(3, 4).then(overwrite)));
+      assert.deepEqual([status, messages], ['ok', 4]);
+    });
+  });
