@@ -7,6 +7,7 @@ import type { ConnectionSettings } from '../../../src/engine/model';
 import { findPrintedCommand, listPrintedCommands, useToolWithServer } from '../../support/cli/useConfigurationTool';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
+import { runDrill } from '../../support/engine/drillRun';
 import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { acrossLeafNode } from '../../support/servers/acrossLeafNode';
 import { startCluster } from '../../support/servers/cluster';
@@ -78,6 +79,16 @@ describe('the backup of a memory stream before 2.15', () => {
     assert.deepEqual([assessBackup(result).status, result.streams[0]?.outcome], ['incomplete', 'configurationOnly']);
     assert.match(result.streams[0]?.error?.message ?? '', reason);
   }
+
+  it('passes a drill on its own version', async () => {
+    await withNatsServer({ version }, async ({ url }) => {
+      await createBigStream(url, cache);
+      const { directory = '' } = await backUp(plainSettings(url));
+      const [stream] = (await runDrill(directory, version)).streams;
+      assert.equal(stream?.outcome, 'passed', stream?.error?.message);
+      assert.match(stream.notes.join(), /with file storage, because nats-server/);
+    });
+  });
 
   it('is incomplete in a read-only context', async () => {
     await withNatsServer({ version }, async ({ url }) => {

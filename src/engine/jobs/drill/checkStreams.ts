@@ -76,7 +76,7 @@ async function checkStream(
   const { name, expected, actual, differences, explained, error, notComparedBecause } = restored;
   const findings: StreamFindings = {
     ...createStreamResult(name),
-    ...(upload && { expected, notes: describeRequirements(upload) }),
+    ...(upload && { expected, notes: describeRequirements(upload, api) }),
     ...(actual && { actual }),
     differences,
     explained,
@@ -123,7 +123,10 @@ function buildDrillTask(server: DrillServer, upload: PlannedUpload): DrillTask<V
 }
 
 /** Describes what a real restore needs although the drill did not. */
-function describeRequirements({ source, summary, config }: PlannedUpload): string[] {
+function describeRequirements({ source, summary, config }: PlannedUpload, { rules }: JetStreamApi): string[] {
+  const reason = rules.supportsMemorySnapshots
+    ? 'this machine has too little memory'
+    : `nats-server ${rules.version} cannot restore messages into memory`;
   const size = summary.largest?.size ?? 0;
   return [
     // A stream with file storage would be restored from a V1 copy, whatever the limit.
@@ -131,7 +134,7 @@ function describeRequirements({ source, summary, config }: PlannedUpload): strin
       ? [`A real restore needs a max_payload of at least ${size} bytes (${formatBytes(size)}).`]
       : []),
     ...(source.config.storage === 'memory' && config.storage !== 'memory'
-      ? ['It was restored with file storage, because this machine has too little memory.']
+      ? [`It was restored with file storage, because ${reason}.`]
       : []),
   ];
 }

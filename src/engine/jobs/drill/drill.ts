@@ -5,6 +5,7 @@ import { appendDrillRecord, updateDrillFailures } from '../../catalog/logs/drill
 import { readFreeDiskBytes } from '../../disk/freeSpace';
 import { BackupError, messageOf, toPlainError } from '../../errors';
 import { compareNames } from '../../nats/api/jetstreamApi';
+import { serverRules } from '../../nats/api/serverRules';
 import type { DrilledBackup, DrillResult, StreamDrillResult } from '../../results/drillResults';
 import type { StreamRestoreResult } from '../../results/runResults';
 import { countOf, formatBytes } from '../../util/text/format';
@@ -95,7 +96,7 @@ async function drillBackup(
     try {
       const startTime = performance.now();
       const archives = await opened.fetch(backup.streams, run);
-      const plan = await planIsolatedRestore(backup, server, run);
+      const plan = await planIsolatedRestore(backup, server, run, serverRules(program.version).supportsMemorySnapshots);
       const restored = await runIsolatedRestore(backup, plan, server, run);
       drilled.restoreSeconds = (performance.now() - startTime) / 1000;
       return await checkStreams(plan, restored, { server, archives }, run);
@@ -171,15 +172,24 @@ async function recordDrill(
   }
 }
 
-/** Verifies a backup and plans its restore into a drill's server. */
+/**
+ * Verifies a backup and plans its restore into a drill's server.
+ *
+ * @param canRestoreIntoMemory Whether the server can restore the messages of a memory stream as such.
+ */
 export async function planIsolatedRestore(
   backup: SelectedBackup,
   server: DrillServer,
   run: DrillRun,
+  canRestoreIntoMemory = true,
 ): Promise<RestorePlan> {
-  return isolatePlan(
-    await planRestore({ ...buildRequest(backup, server, run), source: backup.opened }, withoutMessages(run)),
-  );
+  const config = { ...drillOverrides.config, ...(!canRestoreIntoMemory && { storage: 'file' }) };
+  const request = {
+    ...buildRequest(backup, server, run),
+    source: backup.opened,
+    overrides: { ...drillOverrides, config },
+  };
+  return isolatePlan(await planRestore(request, withoutMessages(run)));
 }
 
 /**
