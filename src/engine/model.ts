@@ -456,6 +456,8 @@ export interface StreamListing {
    * configuration. They are not the user's streams, so the other fields omit them.
    */
   fences?: ReadonlyMap<string, StreamConfig | undefined>;
+  /** Names of the empty streams that a restore has created to load skipped files. They count as missing, so `streams` omits them. */
+  emptyLoads?: string[];
   /** Streams that are offline because their server is too old for them (2.12+). Maps each name to the reason. */
   keptOffline?: Readonly<Record<string, string>>;
   /**

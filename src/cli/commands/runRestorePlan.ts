@@ -109,12 +109,13 @@ export async function runRestorePlan(
     ...(hasExistingStreams ? [existingStreamHint] : []),
     ...(mayHaveEmptyStreams ? [emptyStreamHint] : []),
   ];
-  const isRefused = hasExistingStreams || result.streams.some(({ error }) => error?.code === 'streamNotEmpty');
+  const hasUsedStreams =
+    result.streams.some(({ error }) => error?.code === 'streamNotEmpty') && request.existing === 'replace-empty';
   // A repair chooses its own backups, and restores them as they are.
   const isDefault = [invocation.source, flags.before, request.filter, request.renameTo].every(
     (each) => each === undefined,
   );
-  const repairSteps = isRefused && isDefault ? [createRepairStep(invocation)] : [];
+  const repairSteps = (hasExistingStreams || hasUsedStreams) && isDefault ? [createRepairStep(invocation)] : [];
   return {
     ...report,
     details,

@@ -219,9 +219,6 @@ describe('a repair or restore on a terminal of 80 columns', () => {
     await backUpAndWipe();
     const { rows, text } = await answer(0, ['repair'], { 'Type prod': 'prod' });
     assert.ok(rows.length < 24, text);
-    assert.match(
-      text,
-      /^Repair prod[^]*294 more\n +Total +300\n[^]*First copy the server's data directory.*\nDo not create or delete streams/,
-    );
+    assert.match(text, /^Repair prod[^]*294 more\n +Total +300\n[^]*Do not create or delete streams/);
   });
 });

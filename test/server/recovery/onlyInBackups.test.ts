@@ -26,7 +26,6 @@ describe('recovery assessment of a server that has lost streams', () => {
       const { result } = await finishRun((ctx) => assessRecovery({ settings, catalog }, ctx));
       const { steps } = await buildRunbook(result);
       const step = steps.find(({ kind }) => kind === 'restoreAnew');
-      if (step !== undefined) assert.match(step.why ?? '', /Copy the server's data directory before you restore/);
       return {
         saved: result.onlyInBackups?.map(({ name, lastVerifiedBackup }) => [name, lastVerifiedBackup.directory]),
         advised: step?.commands?.[0]?.targets,

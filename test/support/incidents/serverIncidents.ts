@@ -34,7 +34,6 @@ export const serverIncidents: Incident[] = [
     },
     start: 'assess',
     paste: [{ exits: 0 }],
-    prints: [/Copy the server's data directory[^]*Plan for[^]*Copy the server's data directory/],
   },
   {
     title: 'a wipe that the next backup finds',
@@ -266,11 +265,8 @@ export const serverIncidents: Incident[] = [
       await site.backUp();
       await site.publish('ORDERS', 30);
       await site.restart((folderOf) => writeFileSync(join(folderOf('ORDERS'), 'meta.sum'), 'wrong'));
-      for (const command of ['restore', 'repair'])
-        assert.match((await site.run(`${command} --stream ORDERS`)).out, /Copy the server's data directory/);
-      await site.run(`salvage '${await site.copyVolume()}'`);
     },
-    start: 'repair',
+    start: 'repair --stream ORDERS --yes',
     paste: [{ exits: 0 }],
     contents: { ORDERS: '1-70' },
   },

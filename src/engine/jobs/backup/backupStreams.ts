@@ -10,12 +10,14 @@ import type { Emit } from '../../progress';
 import type { StreamBackupResult } from '../../results/runResults';
 import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
+import { hasLoadingSubject } from '../../util/loadingSubject';
 import { isStreamPattern, isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { findClosedStreamError, listClosedStreams } from '../journal/closedStreams';
 import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import { findConsumersAhead } from '../server/consumersAhead';
 import { listUnavailableStreams } from '../server/findAssignedStream';
 import { hasNoConsumers } from '../server/hasNoConsumers';
+import { createLoadedStreamError } from '../server/loadedStreams';
 import { findShortLeader, shortLeaderError } from '../server/shortLeader';
 import type { BackupRequest } from './backupRequest';
 import type { StreamBackup } from './buildBackupManifest';
@@ -92,6 +94,7 @@ export async function writeConfigurations(
     try {
       throwIfAborted(signal, `The backup of stream ${name}`);
       if (hasPlaceholderSubject(info.config)) throw createPlaceholderSubjectError(name);
+      if (hasLoadingSubject(info.config) && request.safety === undefined) throw createLoadedStreamError(info);
       const listing =
         request.consumers && !hasNoConsumers(api, info) ? await orDenial(api.readConsumerListing(name)) : noConsumers;
       if (isBackupError(listing) && !isListingOptional(api, info, request)) throw listing;

@@ -36,10 +36,12 @@ import { isWithin } from '../../storage/address';
 import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
 import { checkStreamNames } from '../../util/existingName';
+import { hasLoadingSubject } from '../../util/loadingSubject';
 import { readSelectedStreams } from '../backup/backupStreams';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { StreamCountMeter } from '../run/runMeter';
 import { unavailableConsumerError } from '../server/findAssignedStream';
+import { createLoadedStreamError } from '../server/loadedStreams';
 import { ServerWatch } from '../server/serverWatch';
 import { ExistingFiles } from './existingFiles';
 import { createStreamHints } from './read/createStreamHints';
@@ -271,8 +273,9 @@ async function writeStreamFiles(run: SaveRun, { info, consumers, missing, error 
   const { files, existing, replaced, server, streams, isOmitted, result } = run;
   const config = withoutApplyMark(info.config);
   const stream = config.name;
-  if (hasPlaceholderSubject(config)) {
-    result.failed.push({ stream, error: toPlainError(createPlaceholderSubjectError(stream)) });
+  if (hasPlaceholderSubject(config) || hasLoadingSubject(config)) {
+    const closed = hasLoadingSubject(config) ? createLoadedStreamError(info) : createPlaceholderSubjectError(stream);
+    result.failed.push({ stream, error: toPlainError(closed) });
     return;
   }
   if (error !== undefined) result.failed.push({ stream, error: toPlainError(error) });

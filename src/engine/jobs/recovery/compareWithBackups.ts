@@ -6,9 +6,10 @@ import type { ContextBackups } from '../../catalog/readLocation';
 import type { ConnectionSettings } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
-import type { Advice } from '../../nextStep';
+import { stepsFieldOf, type Advice } from '../../nextStep';
 import type { RepairResult } from '../../results/repairResults';
 import { inParallel } from '../../util/async/inParallel';
+import { hasLoadingSubject } from '../../util/loadingSubject';
 import { isStreamSelected } from '../../util/streamSelection';
 import { findOperationWarnings } from '../journal/operationWarnings';
 import type { RepairOptions } from '../repairPlan/decideRepair';
@@ -16,6 +17,7 @@ import { planRepairWithLosses } from '../repairPlan/planRepair';
 import type { OperationContext } from '../run/operationContext';
 import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import { readLiveAccount } from '../server/knownServer';
+import { createLoadedStreamError } from '../server/loadedStreams';
 import { addMessageTimes } from '../server/readMessageTimes';
 import { awaitStreamLeader, electionTimeoutMs } from '../server/streamAvailability';
 import { withApi } from '../server/withApi';
@@ -46,13 +48,14 @@ export interface RepairComparison extends Pick<RepairResult, 'plan' | 'gaps' | '
  * @throws BackupError if the server or the backups cannot be read.
  */
 export async function compareWithBackups(request: ComparisonRequest, ctx: OperationContext): Promise<RepairComparison> {
-  const { streams, exclude = [], obstacles = new Map<string, Advice>(), safetyFolder, settings } = request;
+  const { streams, exclude = [], safetyFolder, settings } = request;
   return await withApi(request, ctx.signal, async (api) => {
     // Read the backups after the server, so that they have the record of every change that the server shows.
     const listed = await readAfterElections(api, request.isFollowUp ? [] : (streams ?? []), ctx.signal);
     const backups = await request.readBackups();
     const { catalog, doubts = [] } = backups;
     const live = await addMessageTimes(api, catalog, listed, ctx.signal);
+    const obstacles = new Map([...(request.obstacles ?? []), ...adviseOnLoadedStreams(catalog, live, request)]);
     // The safety backup of an unfinished operation can have newer messages than any restore point.
     const operations = [...(await findOperationWarnings(safetyFolder, settings.context))].filter(([name]) =>
       isStreamSelected(name, request),
@@ -85,6 +88,16 @@ export async function compareWithBackups(request: ComparisonRequest, ctx: Operat
       unfinished: [...operations.flatMap(([, advice]) => advice), ...obstacles.values()],
       ...(absences.length > 0 && { absences }),
     };
+  });
+}
+
+/** Returns the steps that open each selected stream whose files a restore has loaded, by its name. */
+function adviseOnLoadedStreams(catalog: Catalog, live: LiveAccount, request: RepairOptions): [string, Advice][] {
+  return [...live.streams].flatMap(([name, info]): [string, Advice][] => {
+    if (info === undefined || !hasLoadingSubject(info.config) || !isStreamSelected(name, request)) return [];
+    const config = catalog.histories.get(name)?.latest?.sample.config;
+    const error = createLoadedStreamError(info, { config });
+    return [[name, { text: error.message, ...stepsFieldOf([error]) }]];
   });
 }
 

@@ -263,15 +263,9 @@ function replaceByName<T extends { name: string }>(items: readonly T[], replacem
   return items.map((each) => byName.get(each.name) ?? each);
 }
 
-/** Returns the lines of a repair plan: each action with its reason and effects, then the omissions and the cautions. */
+/** Returns the lines of a repair plan: each action with its reason, cautions and effects, then the omissions. */
 function describeRepairPlan(comparison: Comparison, restorePlan: RestorePlan): string[] {
-  const cautions = comparison.plan.flatMap((each) => (isLeftOut(each) ? [] : each.cautions));
-  const copyStore = cautions.find(({ kind }) => kind === 'copyStore');
-  return [
-    ...describeRestorePlan(withReasons(restorePlan, comparison)),
-    ...describeOmissions(comparison),
-    ...(copyStore === undefined ? [] : [copyStore.text]),
-  ];
+  return [...describeRestorePlan(withReasons(restorePlan, comparison)), ...describeOmissions(comparison)];
 }
 
 function describeOmissions({ plan, gaps }: Comparison): string[] {
@@ -282,7 +276,7 @@ function describeOmissions({ plan, gaps }: Comparison): string[] {
 function withReasons(restorePlan: RestorePlan, { plan }: Comparison): RestorePlan {
   const reasons = new Map(
     plan.map(({ name, why, cautions, offers }) => {
-      const own = [...cautions.filter(({ kind }) => kind !== 'copyStore'), ...offers];
+      const own = [...cautions, ...offers];
       return [name, [toDetail(why), ...own.map(({ text }) => text)]];
     }),
   );

@@ -176,10 +176,6 @@ const filledFirst: Remedy & Pick<StreamRepair, 'actionIfNamed'> = {
   why: 'The stream lost data. It receives messages as soon as its origins are repaired, and cannot be merged.',
 };
 
-export const copyStoreAdvice =
-  "Copy the server's data directory before you restore: if the server skipped a stream at startup, its files may hold " +
-  'newer messages, and a restore can overwrite them.';
-
 /** Returns the facts that the user should know before an action uses the chosen restore point. */
 function listCautions(
   catalog: Catalog,
@@ -197,14 +193,6 @@ function listCautions(
     .map(({ before, after }) => describeServerChange(before?.set, after?.set.verdict?.deployment))
     .findLast((text) => text !== undefined);
   const texts: [RepairCaution['kind'], string | false | undefined][] = [
-    [
-      'copyStore',
-      action === 'restore' &&
-        !point.sample.isInMemory &&
-        !foreignSet &&
-        !history.isDeletionConfirmed &&
-        copyStoreAdvice,
-    ],
     ['otherServer', [serverChange ?? foreignSet, ...doubts].filter(Boolean).join(' ')],
     ['olderBackup', describeUnusableBackup(catalog, history, base, point)],
     ['noConsumers', createsStream && point.consumers === undefined && 'The backup was taken without consumers.'],

@@ -1,11 +1,9 @@
 import type { NextStep } from '../../nextStep';
 import { listNamesToConfirm } from '../configuration/plan/confirmations';
-import { copyStoreAdvice } from '../repairPlan/planRepair';
 import type { RunStatus } from '../run/exitCodes';
 import { describeRestorePlan, statusOfRestorePlan, stepsOfRestorePlan } from './assessRestore';
 import { needsConfirmation, type RestorePlan } from './plan/restorePlan';
 import type { AnnotatedPlan } from './planSelectedStreams';
-import { mayOverwriteFiles } from './outlinePlan';
 
 interface PlanAssessment {
   /** The status that the restore would have if every planned change succeeded. */
@@ -22,12 +20,7 @@ export function assessRestorePlan({ plan, notes, gaps }: AnnotatedPlan): PlanAss
   const status = statusOfRestorePlan(plan);
   return {
     status: status === 'ok' && gaps.length > 0 ? 'incomplete' : status,
-    lines: [
-      ...describeRestorePlan(plan),
-      ...notes,
-      ...gaps,
-      ...(plan.streams.some(mayOverwriteFiles) ? [copyStoreAdvice] : []),
-    ],
+    lines: [...describeRestorePlan(plan), ...notes, ...gaps],
     advice: stepsOfRestorePlan(plan),
     destroyed: listDestroyedStreams(plan),
   };

@@ -1,10 +1,10 @@
 import { groupBy } from '../../util/groupBy';
 import { joinFirstNames } from '../../util/text/format';
 import {
+  hasNote,
   isShownInFull,
   textOfWarning,
   listNotedConsumers,
-  listNotes,
   noteSummaries,
   type NoteKind,
 } from '../run/planNotes';
@@ -47,7 +47,7 @@ export function outlinePlan({ streams }: Pick<RestorePlan, 'streams'>): PlanOutl
   const changed = streams.filter(isChanged);
   const routine = (Object.keys(noteSummaries) as NoteKind[]).flatMap((kind) => {
     const text = noteSummaries[kind];
-    const names = changed.flatMap((planned) => (listKinds(planned).includes(kind) ? planned.name : []));
+    const names = changed.flatMap((planned) => (hasNote(planned, kind) ? planned.name : []));
     return text === undefined || names.length === 0 ? [] : { kind, streams: names, text };
   });
   return {
@@ -93,16 +93,6 @@ export function isLongRestore(streams: readonly PlannedStream[]): boolean {
   const changed = streams.filter(isChanged);
   const bytes = changed.reduce((sum, { expected }) => sum + expected.bytes, 0);
   return bytes >= minLongRestoreBytes || changed.length >= minLongRestoreStreams;
-}
-
-function listKinds(planned: PlannedStream): NoteKind[] {
-  const kinds = listNotes(planned).map(({ kind }) => kind);
-  return mayOverwriteFiles(planned) ? [...kinds, 'copyStore'] : kinds;
-}
-
-/** Returns whether a plan creates a stream whose files the server may still have. */
-export function mayOverwriteFiles({ action, renamedFrom, upload, hasNoStoredFiles }: PlannedStream): boolean {
-  return !hasNoStoredFiles && action === 'restore' && renamedFrom === undefined && upload?.config.storage !== 'memory';
 }
 
 function listOwnWarnings(planned: PlannedStream): string[] {

@@ -77,11 +77,8 @@ export async function planSelectedStreams(
   const sources = [...points].map(([name, point]) => ({ name, source: point.directory, existing: request.existing }));
   const plan = await planRestoreFromSources({ ...request, sources, manifests }, ctx);
   const rejected = [...unavailable].map(([stream, error]) => createRejectedStream(stream, error));
-  const streams = plan.streams.map((each) =>
-    catalog.histories.get(each.name)?.isDeletionConfirmed ? { ...each, hasNoStoredFiles: true as const } : each,
-  );
   return {
-    plan: { ...plan, streams: [...streams, ...rejected] },
+    plan: { ...plan, streams: [...plan.streams, ...rejected] },
     notes,
     steps: alternatives,
     gaps: [

@@ -16,6 +16,7 @@ import type { OpenedBackup } from '../source/openBackup';
 import { addPlannedAdvice } from './addPlannedAdvice';
 import { assertRestoreStaysEncrypted } from './assertRestoreStaysEncrypted';
 import { continueAfterRestoredFollowers } from './continueAfterRestoredFollowers';
+import { loadStoredFiles } from './loadStoredFiles';
 import { mergeKeptBackups } from './mergeKeptBackups';
 import { closeRepeatedReplaces } from './plan/effects/earlierOperations';
 import { listRepairStages } from './plan/repairOrder';
@@ -67,7 +68,8 @@ export async function restore(
       await assertCanBackUpFirst(request.settings, plan.configuration, ctx);
     // Hold the read locks throughout, because a backup may be the only copy of a stream that this run deletes.
     const run = async () => {
-      const current = await continueAfterRestoredFollowers(await withCurrentCopies({ ...plan, server }, ctx), ctx);
+      const continued = await continueAfterRestoredFollowers(await withCurrentCopies({ ...plan, server }, ctx), ctx);
+      const current = await loadStoredFiles(request, continued, ctx);
       return await withRecordedRun({ ...request, repairStarted, disk }, current, (recorded) =>
         executePlan(recorded, current, ctx),
       );

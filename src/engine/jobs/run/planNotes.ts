@@ -25,7 +25,7 @@ export const noteSummaries = {
   repeated: undefined,
   lateAck: undefined,
   pause: 'During the restore, publishers get errors, and plain NATS messages are dropped.',
-  copyStore: "First copy the server's data directory, which may still hold newer messages.",
+  storedFiles: 'If the server skipped a stream at startup, the restore can delete its files.',
 } as const;
 
 export type NoteKind = keyof typeof noteSummaries;

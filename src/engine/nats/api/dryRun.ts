@@ -118,6 +118,16 @@ export async function assertMayDelete(api: JetStreamApi, unusedName: string): Pr
 }
 
 /**
+ * Tests the permission to delete a stream that may exist. The server rejects a deletion that has a body.
+ *
+ * @throws BackupError as {@link dryRunStream}
+ */
+export async function assertMayDeleteExisting(api: JetStreamApi, stream: string): Promise<void> {
+  const operation = `Checking the permission to delete stream ${stream}`;
+  await requestExpectingRejection(api.connection, ['STREAM', 'DELETE', stream], operation, { dry_run: true });
+}
+
+/**
  * Tests the permission to delete any stream, or any consumer of `stream`. The request names one that does not exist.
  *
  * @throws BackupError as {@link dryRunStream}

@@ -12,6 +12,7 @@ import type {
 import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { inParallel } from '../../util/async/inParallel';
 import { isFenceName } from '../../util/fenceName';
+import { isEmptyLoad } from '../../util/loadingSubject';
 import { isBackupConsumerName, withoutBackupConsumers } from '../connection/readOnly';
 import type { ServerConnection, ServerFacts } from '../connection/serverConnection';
 import { apiRequest, sendChangeRequest, serverCodes } from './apiRequest';
@@ -109,7 +110,13 @@ export class JetStreamApi {
     );
     const reasons = pages.flatMap((page) => Object.entries(objectOf(page['offline'])));
     const keptOffline = Object.fromEntries(reasons.map(([name, reason]) => [name, textOf(reason)]));
-    return separateFences({ streams: entries, ...rest, ...(reasons.length === 0 ? {} : { keptOffline }) });
+    const emptyLoads = entries.filter(isEmptyLoad).map(nameOf);
+    return separateFences({
+      streams: entries.filter((info) => !isEmptyLoad(info)),
+      ...rest,
+      ...(emptyLoads.length > 0 && { emptyLoads }),
+      ...(reasons.length > 0 && { keptOffline }),
+    });
   }
 
   /** Lists the names of all assigned streams, including fences. */

@@ -59,6 +59,8 @@ export interface ServerRules {
   restoreWindow: RestoreWindow;
   /** Whether `max_msgs` and `max_bytes` keep all existing messages if `discard` is "new" (2.10+). */
   discardNewKeepsAll: boolean;
+  /** Whether that also applies to the files that a new stream loads. 2.10.0 applies `max_bytes` to them, and 2.10.29 does not. */
+  discardNewKeepsLoadedFiles: boolean;
   /**
    * Whether a standalone server needs restores to run one at a time, with no concurrent stream creation or deletion
    * (2.10+). When a restore starts, the server iterates over the account's streams without a lock. If a stream is added
@@ -262,6 +264,7 @@ function buildRules(version: string): ServerRules {
     keepsMessagesBeforeLateConsumer: isVersionAtLeast(15, 3),
     streamIndexVersion: indexVersionMinors.filter((minor) => isVersionAtLeast(minor)).length,
     discardNewKeepsAll: isVersionAtLeast(10),
+    discardNewKeepsLoadedFiles: isVersionAtLeast(10, 29),
     requiresExclusiveRestore: isVersionAtLeast(10),
     allowsEarlyRestoreRequest: isVersionAtLeast(15),
     restoreCountsMaxBytes: (isVersionAtLeast(10, 27) && !isVersionAtLeast(11)) || isVersionAtLeast(11, 1),

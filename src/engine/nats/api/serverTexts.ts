@@ -60,6 +60,11 @@ export function isStalledRestore({ serverText = '' }: ServerError): boolean {
   return /read\/write on closed pipe|restore for stream .* is stalled/.test(serverText);
 }
 
+/** Returns whether a server could not create a stream because it cannot create or read the stream's files. */
+export function isStoreFailure({ serverText = '' }: ServerError): boolean {
+  return serverText.includes('error creating store for stream');
+}
+
 /** Returns whether a server before 2.15 rejected an archive because it expected the tar format. */
 export function isUnknownArchiveFormat({ serverText = '' }: ServerError): boolean {
   return serverText.includes('archive/tar: invalid tar header');

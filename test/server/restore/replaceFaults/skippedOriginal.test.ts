@@ -22,12 +22,16 @@ const publish = (url: string, from: number, to: number) =>
   });
 const folderOf = (server: NatsServer) => streamFolderOf(server.storeDirectory, 'ORDERS');
 
-describe('restoring a V2 archive over a stream that the server skipped at startup', () => {
+describe('restoring a V2 archive over a skipped stream whose files were not loaded first', () => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
   const restart = async (server: NatsServer) => cleanUp(await server.restart(), (each) => each.stop());
-  const replace = async (url: string, source: string) =>
-    await runReplace(await planReplace(url, 'ORDERS', { source, safetyFolder: temp('safe') }));
+  const replace = async (url: string, source: string) => {
+    const planned = await planReplace(url, 'ORDERS', { source, safetyFolder: temp('safe') });
+    // A plan omits that step for a user who may not delete streams.
+    for (const stream of planned.plan.streams) delete stream.mayHaveFiles;
+    return await runReplace(planned);
+  };
 
   async function startWithOrders(): Promise<NatsServer> {
     const server = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());

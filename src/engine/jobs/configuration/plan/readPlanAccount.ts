@@ -10,6 +10,7 @@ import { inParallel } from '../../../util/async/inParallel';
 import { poll } from '../../../util/async/retry';
 import type { OperationContext } from '../../run/operationContext';
 import { assignedStreamsOf, leaderlessStreamError, listUnavailableStreams } from '../../server/findAssignedStream';
+import { findEarlyOpeningError } from '../../server/loadedStreams';
 import { readLiveAccount, type LiveAccount } from '../read/liveAccount';
 import { findUnfinishedSwaps } from './findUnfinishedSwaps';
 import { findObsoleteStarts } from './obsoleteStarts';
@@ -57,6 +58,11 @@ export async function readPlanAccount(
   );
   for (const [stream, error] of swaps.errors) errors.set(stream, error);
   const configs = new Map(streams.map(({ config }) => [config.name, config]));
+  for (const { kind, stream, config } of sources) {
+    const live = kind === 'stream' ? configs.get(stream) : undefined;
+    const error = live && findEarlyOpeningError(api, live, config);
+    if (error !== undefined) errors.set(stream, error);
+  }
   const limitsOf = (config: JsonObject = {}) => objectField(config, 'consumer_limits') ?? {};
   const needsConsumers = ({ kind, stream, config }: SourceConfiguration) =>
     needsAllConsumers ||

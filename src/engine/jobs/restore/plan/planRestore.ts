@@ -1,6 +1,5 @@
 import type { SourceStream } from '../../../backupSet/read/source';
 import { describeOwnNameChange } from '../../../catalog/queries/describeServerChange';
-import { mayKeepFilesOf } from '../../../catalog/queries/mayKeepFilesOf';
 import { assertFieldSpelling } from '../../../config/fields/overrides';
 import { originStreamNamesOf, sortOriginsFirst } from '../../../config/names/origins';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
@@ -51,6 +50,7 @@ import { scheduleMergePlans } from './merge/scheduleMergePlans';
 import { resolveNewNames } from './newNames';
 import { checkEarlierUpload, checkSkippedStream } from './partialStreams';
 import { listRepeatedRestores, planClosedSwaps, withoutClosedUploads } from './planClosedSwap';
+import { planStoredFiles, rejectLoadedStreams } from './planStoredFiles';
 import { prepareUpload, raiseToOriginLimits, type PreparedStream, type PreparedUpload } from './prepareUpload';
 import { probeReplacements } from './probeReplacements';
 import { raiseConsumerLimit } from './raiseConsumerLimit';
@@ -240,12 +240,10 @@ async function createPlan(
       listing,
       request,
     );
-    const hasFiles = (name: string) =>
-      request.repairs?.get(name)?.cautions?.some(({ kind }) => kind === 'copyStore') ??
-      mayKeepFilesOf(manifest, identifyDeployment(api));
+    const loading = await planStoredFiles(api, probed, found, { ...request, manifest });
     const mayHaveRemoteFollowers =
       account.domain !== undefined && (isOwnBackup || request.isRepair) && !request.followsDeletion;
-    const streams = (await planServerOwnedObjects(api, probed, request.plannedEarlier ?? [], found)).map((stream) => ({
+    const streams = (await planServerOwnedObjects(api, loading, request.plannedEarlier ?? [], found)).map((stream) => ({
       ...stream,
       warnings: [
         ...warnings,
@@ -253,13 +251,12 @@ async function createPlan(
         ...(mayHaveRemoteFollowers ? warnOfRemoteFollowers(api, stream, replaced.get(stream.name), request) : []),
         ...found.unchecked,
       ],
-      ...(!hasFiles(stream.name) && { hasNoStoredFiles: true as const }),
       ...(nextSteps.length > 0 && { nextSteps: [...nextSteps, ...(stream.nextSteps ?? [])] }),
     }));
     const configs = new Map(chosen.map((source) => [restoredNameOf(source), source.config]));
     for (const { config } of listing.streams) configs.set(config.name, config);
     const withConfig = (stream: PlannedStream) => ({ ...stream, knownConfig: configs.get(stream.name) });
-    return earlier.addTo({
+    const plan = earlier.addTo({
       context: request.settings.context,
       server: { ...known, ...(found.isUnlisted && { isUnlisted: true }) },
       source: request.source,
@@ -279,6 +276,7 @@ async function createPlan(
       ...(api.requiresExclusiveRestore && uploadsOf(streams).length > 0 ? { caution: standaloneRestoreWarning } : {}),
       ...(update === undefined ? {} : { configuration: update.configuration }),
     });
+    return rejectLoadedStreams(plan, listing);
   } finally {
     removeAbortListener();
     await releaseConnection(connection);

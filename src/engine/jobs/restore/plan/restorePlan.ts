@@ -112,7 +112,7 @@ export interface RestoreRequest {
   isRepair?: boolean;
   /** The findings of the repair plan for each stream, by its name. */
   repairs?:
-    | ReadonlyMap<string, Partial<Pick<StreamRepair, 'isRecreated' | 'holdsOnlyCopies' | 'keptBackups' | 'cautions'>>>
+    | ReadonlyMap<string, Partial<Pick<StreamRepair, 'isRecreated' | 'holdsOnlyCopies' | 'keptBackups'>>>
     | undefined;
   /** The losses that a repair has found. The run records those of its streams before its first change. Default: none. */
   unrecordedLosses?: LossRecords | undefined;
@@ -197,8 +197,8 @@ export interface PlannedStream extends WarningFields {
   skipWarning?: string;
   /** Present if a skipped stream has only a part of its backup. It has `differences` if an upload did not finish. */
   shortfall?: Pick<StreamRestoreResult, 'differences' | 'advice' | 'steps'>;
-  /** Present if the server cannot still have the stream's files: the backup is from another one, or the user deleted the stream. */
-  hasNoStoredFiles?: true;
+  /** Set if the server may have skipped the missing stream at startup. `loadStoredFiles` must then run before the upload. */
+  mayHaveFiles?: true;
   /** Exact numbers of the backup's messages that the request's filter keeps and drops. Absent without a filter. */
   filtered?: { kept: number; dropped: number };
   /**

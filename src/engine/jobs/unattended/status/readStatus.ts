@@ -27,7 +27,6 @@ import {
 } from '../../../util/streamSelection';
 import { countOf, joinNames } from '../../../util/text/format';
 import { isCommandLine } from '../../../util/userTerms';
-import { copyStoreAdvice } from '../../repairPlan/planRepair';
 import { readUsedFollowers } from '../../repairPlan/readUsedFollowers';
 import { suggestExpectedResets } from '../../repairPlan/suggestExpectedResets';
 import { assessStream } from './assessStream';
@@ -132,13 +131,6 @@ export async function assessLocation(
   for (const { directory } of catalog.input.sets.filter((set) => catalog.isFuture(set)))
     notes.push(`${directory} is ignored because its date is in the future. Check the clocks.`);
   notes.push(...describeUndecryptedBackups(catalog, streams));
-  if (
-    streams.some(
-      ({ name, hasOpenReset, mismatch }) =>
-        hasOpenReset && !mismatch && catalog.histories.get(name)?.missingSince !== undefined,
-    )
-  )
-    notes.push(copyStoreAdvice);
   notes.push(...suggestExpectedResets(names.filter((name) => hasOnlyCleanups(catalog, name))));
   const quietLosses = describeQuietLosses(catalog, (name) => isStreamSelected(name, request));
   notes.push(...quietLosses.map(({ text }) => text));

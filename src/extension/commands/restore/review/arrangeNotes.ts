@@ -104,7 +104,7 @@ function listNotes(review: RestoreReview, choice: RowChoice): RowNote[] {
   ];
   const advice = isUpload(action) ? [...(row.repair?.cautions ?? []), ...(row.offers ?? [])] : [];
   const warnings: PlanWarning[] = [
-    ...advice.map(({ kind, text }) => (kind === 'copyStore' ? { kind, text } : withFinalPeriod(text))),
+    ...advice.map(({ text }) => withFinalPeriod(text)),
     ...(planned && (isRestorable(planned) || planned.merge !== undefined)
       ? planned.warnings
       : (planned?.unfinished ?? review.target.unfinished.get(targetOf(row)) ?? [])),

@@ -1,0 +1,115 @@
+import { BackupError, toBackupError } from '../../errors';
+import type { StreamConfig, StreamInfo } from '../../model';
+import { isNameTaken, serverCodes } from '../../nats/api/apiRequest';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { isStoreFailure } from '../../nats/api/serverTexts';
+import { assertWritable } from '../../nats/connection/readOnly';
+import { inParallel } from '../../util/async/inParallel';
+import { createLoadingSubject, hasLoadingSubject, isEmptyLoad } from '../../util/loadingSubject';
+import type { OperationContext } from '../run/operationContext';
+import { textOfWarning } from '../run/planNotes';
+import { createLoadedStreamError } from '../server/loadedStreams';
+import { ServerLock } from '../server/serverLock';
+import { continueAfterOutage, withApi } from '../server/withApi';
+import { describeBackup, maxConcurrentLoads, withOverwriteWarning } from './plan/planStoredFiles';
+import { rejectPlannedStream, type PlannedStream, type RestorePlan, type RestoreRequest } from './plan/restorePlan';
+
+/** The fields that remove no message, and that an update cannot set or cannot apply to the stored messages. */
+const keptFields = ['max_consumers', 'allow_msg_counter', 'persist_mode', 'compression', 'duplicate_window'];
+
+/**
+ * Creates each stream whose files the server may still have, which loads them, and deletes it again if it is empty. This precedes
+ * all uploads, because a standalone server can create many streams concurrently, but none during a restore.
+ *
+ * @returns The plan, in which each stream that has files is rejected.
+ * @throws BackupError if the server stays unreachable, or is not the planned one; `cancelled`.
+ */
+export async function loadStoredFiles(
+  request: RestoreRequest,
+  plan: RestorePlan,
+  ctx: OperationContext,
+): Promise<RestorePlan> {
+  const pending = new Set(plan.streams.filter(({ action, mayHaveFiles }) => action === 'restore' && mayHaveFiles));
+  if (pending.size === 0) return plan;
+  assertWritable(request.settings);
+  const target = { ...request, server: plan.server };
+  const checked = new Map<PlannedStream, PlannedStream>();
+  const loadPending = (api: JetStreamApi) =>
+    inParallel([...pending], maxConcurrentLoads, async (planned) => {
+      // The upload reports the cancellation.
+      if (ctx.signal.aborted) return;
+      checked.set(planned, await loadStream(api, plan, planned, ctx));
+      pending.delete(planned);
+    });
+  await continueAfterOutage(target, ctx.emit, () =>
+    withApi(target, ctx.signal, (api) =>
+      new ServerLock(api, ctx).runExclusive(
+        'The restore',
+        () => undefined,
+        () => loadPending(api),
+      ),
+    ),
+  );
+  return { ...plan, streams: plan.streams.map((planned) => checked.get(planned) ?? planned) };
+}
+
+async function loadStream(
+  api: JetStreamApi,
+  plan: RestorePlan,
+  planned: PlannedStream,
+  { emit }: OperationContext,
+): Promise<PlannedStream> {
+  const { name, upload } = planned;
+  if (upload === undefined) return planned;
+  let loaded: StreamInfo | undefined;
+  try {
+    loaded = await createLoadingStream(api, upload.config);
+  } catch (thrown) {
+    const error = toBackupError(thrown);
+    if (isStoreFailure(error)) return { ...rejectPlannedStream(planned, unreadableFilesError(name)), exists: false };
+    if (error.serverCode === undefined && error.code !== 'permissionDenied') throw error;
+    const warned = withOverwriteWarning(planned, `the server did not create it: ${error.serverText ?? error.code}`);
+    emit({ kind: 'message', level: 'warning', text: textOfWarning(warned.warnings.at(-1) ?? '') });
+    return warned;
+  }
+  // The upload reports a name that another client has taken.
+  if (loaded === undefined || !hasLoadingSubject(loaded.config)) return planned;
+  if (!isEmptyLoad(loaded))
+    return rejectPlannedStream(planned, createLoadedStreamError(loaded, describeBackup(plan, planned, upload.config)));
+  await api.deleteStream(name);
+  return planned;
+}
+
+/** Returns the new stream, or the existing one of that name, which an interrupted restore may have left. */
+async function createLoadingStream(api: JetStreamApi, config: StreamConfig): Promise<StreamInfo | undefined> {
+  const { name, retention = 'limits', max_bytes: maxBytes = -1 } = config;
+  // The files get these settings, and the backup's limits may have been raised since.
+  const loading: StreamConfig = {
+    ...Object.fromEntries(Object.entries(config).filter(([field]) => keptFields.includes(field))),
+    name,
+    description: 'JetStream Backup has closed this stream. Update its configuration from a backup to open it.',
+    subjects: [createLoadingSubject(api.server.serverId)],
+    retention: retention === 'interest' && api.rules.canUpdateRetention ? 'limits' : retention,
+  };
+  const retryWithMaxBytes = (error: unknown) => {
+    const isRequired = toBackupError(error).serverCode === serverCodes.maxBytesRequired;
+    if (!isRequired || !api.rules.discardNewKeepsLoadedFiles) throw error;
+    return api.createStream({ ...loading, max_bytes: maxBytes, discard: 'new' });
+  };
+  try {
+    return await api.createStream(loading).catch(retryWithMaxBytes);
+  } catch (error) {
+    const { serverCode } = toBackupError(error);
+    // A server checks the account's limits before the name, and they count the existing stream.
+    const existing = serverCode === undefined ? undefined : await api.findStream(name);
+    if (existing === undefined && !isNameTaken(serverCode)) throw error;
+    return existing;
+  }
+}
+
+function unreadableFilesError(stream: string): BackupError {
+  const text =
+    `Stream ${stream} was not restored, because the server cannot open its folder, whose files may have newer messages than the backup. ` +
+    "The server's log has the cause. Correct it, or move that folder out of the data directory, and restore the stream again.";
+  return new BackupError('serverError', text);
+}

@@ -1,0 +1,58 @@
+import { BackupError } from '../../errors';
+import type { JsonObject, StreamConfig, StreamInfo } from '../../model';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { NextStep } from '../../nextStep';
+import { hasLoadingSubject } from '../../util/loadingSubject';
+import { countOf } from '../../util/text/format';
+
+/** The stream in the backup that has the settings of a loaded stream. */
+export interface LoadedStreamBackup {
+  /** Path or address of the backup. Default: the stream's latest good restore point. */
+  source?: string;
+  lastSeq?: bigint;
+  config?: JsonObject | undefined;
+}
+
+const restartAdvice =
+  'Restart the server first, which loads all its consumers. Back up any memory streams before that, because a restart empties them.';
+
+/** Creates the error for a stream whose skipped files a restore has loaded, with the steps that open it. */
+export function createLoadedStreamError({ config, state }: StreamInfo, backup: LoadedStreamBackup = {}): BackupError {
+  const { name } = config;
+  const { source, lastSeq = 0n, config: saved = {} } = backup;
+  const isMirror = saved['mirror'] !== undefined;
+  const problem =
+    `Stream ${name} has the ${countOf(state.messages, 'message')} up to sequence ${state.lastSeq} that the server had skipped at startup, ` +
+    'so no backup was uploaded. It rejects publishers until it has its settings and consumers back.';
+  const step = (existing: 'update' | 'merge' | 'replace', goal: string): NextStep => ({
+    kind: 'restore',
+    ...(source !== undefined && { source }),
+    streams: [name],
+    existing,
+    goal,
+  });
+  // No update can turn a stream into a mirror.
+  const steps = isMirror
+    ? [step('replace', `make ${name} a mirror again, and move those messages to a safety backup`)]
+    : [
+        step('update', `open ${name} with the settings of its backup`),
+        ...(state.lastSeq < lastSeq ? [step('merge', 'then add the messages that only the backup has')] : []),
+      ];
+  const text = saved['retention'] === 'interest' && !isMirror ? `${problem} ${restartAdvice}` : problem;
+  return new BackupError('streamNotEmpty', text, { steps });
+}
+
+/**
+ * Returns the error for giving a loaded stream interest retention before its server has restarted. A server loads consumers only
+ * at startup, and the stream would discard the messages of those that are newer than the backup.
+ */
+export function findEarlyOpeningError(
+  api: JetStreamApi,
+  live: StreamConfig,
+  wanted: JsonObject,
+): BackupError | undefined {
+  if (wanted['retention'] !== 'interest' || !api.isHandledLocally || !hasLoadingSubject(live, api.server.serverId))
+    return undefined;
+  const text = `Stream ${live.name} cannot get interest retention yet, because that could delete the messages of a consumer that the server has not loaded. ${restartAdvice}`;
+  return new BackupError('streamNotEmpty', text);
+}

@@ -1,0 +1,253 @@
+import assert from 'node:assert/strict';
+import { cpSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  findPrintedCommand,
+  listPrintedCommands,
+  useConfigurationTool,
+} from '../../../support/cli/useConfigurationTool';
+import { useCleanUp } from '../../../support/disk/cleanUp';
+import { eventually } from '../../../support/eventually';
+import { startNatsServer, type NatsServer, type NatsServerOptions } from '../../../support/servers/natsServer';
+import { startRelay } from '../../../support/servers/network/relay';
+import { streamFolderOf } from '../../../support/servers/streamFolderOf';
+import { natsServerVersions, newestV1Version } from '../../../support/servers/tools';
+import {
+  consume,
+  createConsumer,
+  createNumberedStream,
+  publishNumbered,
+  range,
+  requestApi,
+} from '../../../support/streams/consumerClients';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+describe('restoring a stream whose files the server may have skipped at startup', () => {
+  const cleanUp = useCleanUp();
+  const tool = useConfigurationTool();
+  let server: NatsServer;
+  let account: string | undefined;
+  const readInfo = (name = 'ORDERS') => withClient(server.url, (_, jsm) => jsm.streams.info(name));
+  const update = (changes: object) => withClient(server.url, (_, jsm) => jsm.streams.update('ORDERS', changes));
+  const run = async (exitCode: number, ...args: string[]) => {
+    const { out, log } = await tool.run(exitCode, ...args);
+    return out + log;
+  };
+
+  async function start(options: Partial<NatsServerOptions> & { account?: string } = {}): Promise<void> {
+    server = cleanUp(await startNatsServer({ version: newestV1Version, ...options }), (each) => each.stop());
+    ({ account } = options);
+    tool.select(server.url);
+  }
+
+  async function restart(whileStopped?: () => void): Promise<void> {
+    await server.end();
+    whileStopped?.();
+    server = cleanUp(await server.restart(), (each) => each.stop());
+  }
+
+  const damage = (file: string, stream = 'ORDERS') =>
+    writeFileSync(join(streamFolderOf(server.storeDirectory, stream, account), file), 'wrong');
+  const skip = (stream = 'ORDERS') => restart(() => damage('meta.sum', stream));
+
+  /** Backs up 20 messages of ORDERS, and publishes 30 more. The consumer `billing` acknowledges 5 before the backup, and 3 after it. */
+  async function backUpAndContinue(config: object = {}, changes: object = {}): Promise<void> {
+    await createNumberedStream(server.url, 'ORDERS', 0, config);
+    await createConsumer(server.url, 'ORDERS', 'billing');
+    await publishNumbered(server.url, 'ORDERS', 20);
+    await consume(server.url, 'ORDERS', 'billing', 5);
+    await run(0, 'backup');
+    await update(changes);
+    await publishNumbered(server.url, 'ORDERS', 30);
+    await consume(server.url, 'ORDERS', 'billing', 3);
+  }
+
+  for (const version of natsServerVersions)
+    for (const retention of ['limits', 'workqueue'])
+      it(`keeps the messages and positions of a ${retention} stream on nats-server ${version} @versions${
+        version === newestV1Version && retention === 'limits' ? ' @quick' : ''
+      }`, async () => {
+        await start({ version });
+        await backUpAndContinue({ retention });
+        await skip();
+
+        const output = await run(3, 'restore', '--yes');
+
+        assert.match(output, /ORDERS has the \d+ messages up to sequence 50 that the server had skipped/);
+        await assert.rejects(publishNumbered(server.url, 'ORDERS', 1));
+        await tool.runInShell(`${findPrintedCommand(output)} --yes`);
+        await publishNumbered(server.url, 'ORDERS', 1);
+        assert.deepEqual(await consume(server.url, 'ORDERS', 'billing', 43), range(9, 51));
+      });
+
+  it('exits with 3 in every command until the stream is open', async () => {
+    await start();
+    await backUpAndContinue();
+    await createNumberedStream(server.url, 'EVENTS', 1);
+    await skip();
+    const first = await run(3, 'repair', '--stream', 'ORDERS', '--yes');
+
+    for (const args of [
+      ['repair', '--yes'],
+      ['backup'],
+      ...['fail', 'skip', 'merge'].map((mode) => ['restore', '--stream', 'ORDERS', '--existing', mode, '--yes']),
+    ])
+      assert.match(await run(3, ...args), /the server had skipped[^]*--existing update/, args.join(' '));
+
+    await tool.runInShell(`${findPrintedCommand(first)} --yes`);
+    await run(0, 'repair', '--yes');
+    await run(0, 'backup');
+    assert.equal((await readInfo()).state.messages, 50);
+  });
+
+  it("counts and confirms the messages that the backup's limit would delete", async () => {
+    await start();
+    await backUpAndContinue({ max_msgs: 25 }, { max_msgs: 100 });
+    await skip();
+    const command = `${findPrintedCommand(await run(3, 'restore', '--yes'))} --yes`;
+
+    await assert.rejects(tool.runInShell(command), ({ stdout, stderr }: Record<'stdout' | 'stderr', string>) =>
+      /25 messages[^]*--confirm ORDERS/.test(stdout + stderr),
+    );
+    assert.equal((await readInfo()).state.messages, 50);
+    await tool.runInShell(`${command} --confirm ORDERS`);
+    assert.equal((await readInfo()).state.messages, 25);
+  });
+
+  it('opens an interest stream only after a restart has loaded its newer consumers', async () => {
+    await start();
+    await backUpAndContinue({ retention: 'interest' });
+    await createConsumer(server.url, 'ORDERS', 'audit');
+    await skip();
+    const output = await run(3, 'restore', '--yes');
+    assert.match(output, /Restart the server first/);
+    const command = `${findPrintedCommand(output)} --yes --confirm ORDERS`;
+
+    await assert.rejects(tool.runInShell(command), ({ stdout, stderr }: Record<'stdout' | 'stderr', string>) =>
+      (stdout + stderr).includes('cannot get interest retention yet'),
+    );
+    await restart();
+    await tool.runInShell(command);
+    for (const name of ['billing', 'audit'])
+      assert.deepEqual(await consume(server.url, 'ORDERS', name, 42), range(9, 50));
+  });
+
+  it('merges the backup into files that end before it', async () => {
+    await start();
+    await createNumberedStream(server.url, 'ORDERS', 10);
+    const folder = streamFolderOf(server.storeDirectory, 'ORDERS');
+    await restart(() => cpSync(folder, tool.folder('older'), { recursive: true }));
+    await publishNumbered(server.url, 'ORDERS', 10);
+    await run(0, 'backup');
+    await restart(() => {
+      rmSync(folder, { recursive: true });
+      cpSync(tool.folder('older'), folder, { recursive: true });
+      damage('meta.sum');
+    });
+
+    for (const line of new Set(listPrintedCommands(await run(3, 'restore', '--yes'))))
+      await tool.runInShell(`${line} --yes --confirm ORDERS`);
+
+    assert.equal((await readInfo()).state.messages, 20);
+  });
+
+  it('saves the messages of a mirror before it becomes a mirror again', async () => {
+    await start();
+    await createNumberedStream(server.url, 'ORDERS', 20);
+    await withClient(server.url, (nc) =>
+      requestApi(nc, 'STREAM.CREATE.COPY', { name: 'COPY', mirror: { name: 'ORDERS' } }),
+    );
+    await eventually(async () => assert.equal((await readInfo('COPY')).state.messages, 20));
+    await run(0, 'backup');
+    await skip('COPY');
+
+    const command = findPrintedCommand(await run(3, 'restore', '--stream', 'COPY', '--yes'));
+
+    assert.match(await tool.runInShell(`${command} --yes --confirm COPY`), /safety backup|backed up to/);
+    assert.equal((await readInfo('COPY')).config.mirror?.name, 'ORDERS');
+  });
+
+  it('keeps files above max_bytes if the account requires that limit', async () => {
+    const config =
+      'accounts { APP: { jetstream: { max_bytes_required: true }, users: [{ user: app, password: secret }] } }\nno_auth_user: app';
+    await start({ config, account: 'APP' });
+    await backUpAndContinue({ max_bytes: 1200 }, { max_bytes: 100_000 });
+    await skip();
+
+    await run(3, 'restore', '--yes');
+
+    assert.equal((await readInfo()).state.messages, 50);
+  });
+
+  it('uploads nothing if the server cannot open the files', async () => {
+    await start();
+    await backUpAndContinue();
+    // A server without encryption cannot load a stream that has a key file.
+    await restart(() => damage('meta.key'));
+
+    assert.match(await run(1, 'restore', '--yes'), /the server cannot open its folder/);
+
+    await restart(() => rmSync(join(streamFolderOf(server.storeDirectory, 'ORDERS'), 'meta.key')));
+    assert.equal((await readInfo()).state.messages, 50);
+  });
+
+  describe('on a rebuilt server at the same address', () => {
+    async function rebuild(options: Partial<NatsServerOptions> = {}): Promise<void> {
+      await start();
+      await backUpAndContinue();
+      await server.stop();
+      await start({ port: server.port, ...options });
+    }
+
+    it('restores it without a warning', async () => {
+      await rebuild();
+      assert.doesNotMatch(await run(0, 'restore', '--yes'), /data directory|skipped/);
+      assert.equal((await readInfo()).state.messages, 20);
+    });
+
+    it('restores it for a user who may not delete it, and states what that can cost', async () => {
+      const publish = [
+        '$JS.API.INFO',
+        '$JS.API.STREAM.INFO.ORDERS',
+        '$JS.API.STREAM.RESTORE.ORDERS',
+        '$JS.SNAPSHOT.RESTORE.ORDERS.>',
+        '$JS.API.CONSUMER.LIST.ORDERS',
+        '$JS.API.STREAM.CREATE.ORDERS',
+      ];
+      const user = `{ user: app, password: secret, permissions: { publish: ${JSON.stringify(publish)} } }`;
+      await rebuild({ config: `authorization { users: [${user}] }\nno_auth_user: app` });
+
+      assert.match(
+        await run(0, 'restore', '--yes'),
+        /If the server skipped .* at startup, the restore can delete its files/,
+      );
+
+      assert.equal((await readInfo()).state.messages, 20);
+    });
+
+    for (const command of ['restore', 'repair'])
+      it(`lets a repeated ${command} remove the empty stream that a killed one has left`, async () => {
+        await rebuild();
+        const hold = (bytes: Buffer) => {
+          if (!/STREAM\.DELETE\.ORDERS \S+ 0\r/.test(bytes.toString('latin1'))) return undefined;
+          killed.child.kill('SIGKILL');
+          return new Promise(() => undefined);
+        };
+        const relay = cleanUp(await startRelay({ target: new URL(server.url).host, hold }), (each) => each.cut());
+        await run(0, 'restore', '--yes');
+        tool.select(relay.url);
+        await run(0, 'backup');
+        await server.stop();
+        server = cleanUp(await startNatsServer({ version: newestV1Version, port: server.port }), (each) => each.stop());
+        const killed = tool.start(command, '--yes');
+        assert.equal((await killed.ended).code, null);
+        assert.equal((await readInfo()).state.messages, 0);
+
+        tool.select(server.url);
+        await run(0, command, '--yes');
+
+        const { config, state } = await readInfo();
+        assert.deepEqual([config.subjects, state.messages], [['ORDERS.*'], 20]);
+      });
+  });
+});
