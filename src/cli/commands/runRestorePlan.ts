@@ -32,7 +32,7 @@ import { RestoreScreen } from '../restoreScreen';
 /** The target and options of a restore, without its source. */
 export type TargetRequest = Omit<RestoreRequest, 'source' | 'streams'> & {
   safetyFolder: string;
-  otherLocations: string[];
+  otherLocations: readonly string[];
 };
 
 const existingStreamHint =

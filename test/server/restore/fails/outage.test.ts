@@ -205,10 +205,10 @@ for (const version of natsServerVersions.slice(-2))
       assert.deepEqual(await withClient(other.url, (_, jsm) => jsm.streams.names().next()), ['OTHER']);
     });
 
-    for (const [situation, exitCode, hasWorker, newer] of [
-      ['looks like an older backup', 0, false, 0],
-      ['has a consumer that is ahead', 3, true, 0],
-      ['has grown past the backup', 0, false, 600],
+    for (const [situation, hasWorker, newer] of [
+      ['looks like an older backup', false, 0],
+      ['has a consumer that is ahead', true, 0],
+      ['has grown past the backup', false, 600],
     ] as const)
       it(`counts the messages that a skipped part lacks if it ${situation}`, async () => {
         await lose(await link.startServer(), { hasWorker });
@@ -226,10 +226,10 @@ for (const version of natsServerVersions.slice(-2))
           return 512 - messages;
         });
 
-        const output = await tool.run(exitCode, ...restore, '--existing', 'skip');
+        const output = await tool.run(3, ...restore, '--existing', 'skip');
 
         assert.match(output.out, new RegExp(`BIG: The skipped stream lacks ${lacking} of the 512 messages`));
-        const { out } = await tool.run(exitCode, ...restore, '--existing', 'skip', '--json');
+        const { out } = await tool.run(3, ...restore, '--existing', 'skip', '--json');
         const { result } = JSON.parse(out) as { result: RestoreResult };
         assert.match(result.streams.find(({ name }) => name === 'BIG')?.advice?.[0]?.text ?? '', /lacks/);
         await followAdvice(output);

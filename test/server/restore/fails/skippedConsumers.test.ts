@@ -42,12 +42,20 @@ describe(`a stream with a memory consumer that a restore skips on nats-server ${
       const killed = tool.start(...restore(relay.url));
       assert.equal((await killed.ended).code, null);
 
-      const { out, log } = await tool.run(0, ...restore(url), '--existing', 'skip');
+      const { out, log } = await tool.run(3, ...restore(url), '--existing', 'skip');
 
       assert.match(out, /ORDERS: The skipped stream lacks these consumers .*: worker\./);
       for (const line of new Set(listPrintedCommands(out + log))) await tool.runInShell(`${line} --yes`);
       assert.deepEqual(await consume(url, 'ORDERS', 'worker', 1), [5]);
+      await tool.run(0, ...restore(url), '--existing', 'skip');
     });
+
+  it('gets only a warning if it has lost that consumer after a finished restore', async () => {
+    await deleteStream(url, 'ORDERS');
+    await tool.run(0, ...restore(url));
+    await deleteConsumer(url, 'ORDERS', 'worker');
+    assert.match((await tool.run(0, ...restore(url), '--existing', 'skip')).out, /lacks these consumers/);
+  });
 
   it('is not reported if it has that consumer, and lacks one of the archive', async () => {
     await deleteConsumer(url, 'ORDERS', 'audit');

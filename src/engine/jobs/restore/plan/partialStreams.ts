@@ -6,6 +6,7 @@ import type { StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { stepsFieldOf, type NextStep, type RestoreStep } from '../../../nextStep';
 import type { Difference } from '../../../results/runResults';
+import { hasLoadingSubject } from '../../../util/loadingSubject';
 import { countOf, groupDigits, joinFirstNames } from '../../../util/text/format';
 import { findClosedStreamError } from '../../journal/closedStreams';
 import { findMergeObstacle } from '../../repairPlan/findMergeObstacle';
@@ -15,8 +16,9 @@ import { isUnusedStream } from '../../server/emptyStreams';
 import { unavailableStreamError } from '../../server/findAssignedStream';
 import { readAvailability } from '../../server/streamAvailability';
 import type { OpenedBackup } from '../../source/openBackup';
-import { holdsOnlyArchiveData, startsWithArchiveData } from './archiveData';
+import { holdsOnlyArchiveData, parseTimeMs, startsWithArchiveData } from './archiveData';
 import { findNewerMessages } from './effects/messagesLost';
+import type { FinishedRestores } from './effects/finishedRestores';
 import { findBucket } from './merge/mergePlanning';
 import {
   findBackupPath,
@@ -27,19 +29,21 @@ import {
 } from './restorePlan';
 
 /**
- * Reports a skipped stream that ends before its backup, or lacks the consumers that follow an upload. A killed restore leaves
- * one, but so does the restore of an older backup, or the deletion of a consumer.
+ * Reports a skipped stream that ends before its backup, or lacks the consumers that follow an upload. Both are differences if a
+ * killed restore can have caused them. Otherwise, an older backup was restored or a consumer was deleted, which gets a warning.
  */
 export async function checkSkippedStream(
   api: JetStreamApi,
   planned: PlannedStream,
   live: StreamInfo,
-  { filter, backup }: Pick<RestoreRequest, 'filter'> & { backup: OpenedBackup },
+  { filter, backup, finished }: Pick<RestoreRequest, 'filter'> & { backup: OpenedBackup; finished: FinishedRestores },
 ): Promise<PlannedStream> {
   const { upload, renamedFrom } = planned;
   if (findUploadEnd(live.config) !== undefined) return await rejectClosedStream(api, planned, live);
-  const lacking = upload ? await countLackingMessages(api, live, upload) : 0;
-  if (upload === undefined) return planned;
+  if (upload === undefined || hasLoadingSubject(live.config)) return planned;
+  const lacking = await countLackingMessages(api, live, upload);
+  const mayBeLeftover = async () =>
+    !isOlderThanBackup(live, upload) && !(await finished.includes(live, backupTimeOf(upload)));
   const canRepeat = renamedFrom === undefined && filter === undefined;
   const source = findBackupPath({ source: backup.path, backups: [backup] }, upload);
   if (lacking === 0) {
@@ -49,7 +53,13 @@ export async function checkSkippedStream(
       `The skipped stream lacks these consumers of its backup, or they are still paused for their restore: ${joinFirstNames(names, 10)}. ` +
       'A restore may not have finished. Restore them, unless they were deleted on purpose.';
     const steps = canRepeat ? names.map((name) => createConsumerStep(planned.name, name, source)) : [];
-    return withSkipWarning(planned, text, steps, []);
+    const differences = names.map((name): Difference => ({
+      kind: 'missingConsumer',
+      what: `consumer ${name}`,
+      expected: 'present',
+      actual: 'missing or paused',
+    }));
+    return withSkipWarning(planned, text, steps, (await mayBeLeftover()) ? differences : []);
   }
   const isUnfinished = await isUnfinishedUpload(api, live, upload).catch(skipUnlessCanceled);
   if (isUnusedStream(live) && !isUnfinished) return planned;
@@ -68,7 +78,24 @@ export async function checkSkippedStream(
     expected: String(lastSeq),
     actual: String(live.state.lastSeq),
   };
-  return withSkipWarning(planned, text, steps, isUnfinished ? [difference] : []);
+  const isDifference = isUnfinished || (mayBePartial(live, upload) && (await mayBeLeftover()));
+  return withSkipWarning(planned, text, steps, isDifference ? [difference] : []);
+}
+
+/** Returns the time of a backup in milliseconds since 1970, or else that of its last message. */
+function backupTimeOf({ source, summary }: PlannedUpload): number {
+  return parseTimeMs(source.manifestEntry?.takenAt ?? summary.lastTime);
+}
+
+/** Returns whether a stream provably existed before its backup. A V1 upload keeps the creation time, so that proves nothing. */
+function isOlderThanBackup({ created }: StreamInfo, upload: PlannedUpload): boolean {
+  const isOriginal = created === upload.source.manifestEntry?.sample?.['created'];
+  return upload.summary.format === 'v2' && (isOriginal || Date.parse(created) < backupTimeOf(upload));
+}
+
+/** Only a V2 upload can leave a part. An emptied stream whose last message is newer than the backup shows no trace of one. */
+function mayBePartial({ state }: StreamInfo, upload: PlannedUpload): boolean {
+  return upload.summary.format === 'v2' && (state.messages > 0 || parseTimeMs(state.lastTime) <= backupTimeOf(upload));
 }
 
 function withSkipWarning(

@@ -37,6 +37,7 @@ import { EarlierOperations } from './effects/earlierOperations';
 import { ArchiveLookup } from './effects/archiveLookup';
 import { planDependents } from './effects/dependents';
 import { describeConversion, describeUploadLoss, mayDropByTtl } from './effects/describeUploadLoss';
+import { FinishedRestores } from './effects/finishedRestores';
 import { describeFilterEffects } from './effects/filterWarnings';
 import { planOriginResets } from './effects/planOriginResets';
 import { readFollowerEnds } from './effects/followerEnds';
@@ -215,13 +216,14 @@ async function createPlan(
     const checked = await planServerSpace(api, advised, request, listing.streams, ctx.signal);
     const streamsWithWarnings = await planDependents(api, checked, request, { staying, replaced });
     const run = [...(request.plannedEarlier ?? []), ...checked];
+    const finished = new FinishedRestores(request, identifyDeployment(api), manifest?.context);
     const lookup = new ArchiveLookup(backup, pool, ctx);
     const planned = await inParallel(streamsWithWarnings, maxConcurrentApiRequests, async (stream) => {
       const live = replaced.get(stream.name);
       if (server.unresponsiveStreams.has(stream.name))
         return planRestoreOverMissingStream(stream, request, found, server);
       const skipped = stream.action === 'skip' && kept.get(stream.name);
-      if (skipped) return await checkSkippedStream(api, stream, skipped, { ...request, backup });
+      if (skipped) return await checkSkippedStream(api, stream, skipped, { ...request, backup, finished });
       if (live === undefined)
         return repeated.includes(stream.name)
           ? await checkEarlierUpload(api, { ...stream, discardsUpload: true })

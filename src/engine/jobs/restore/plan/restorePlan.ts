@@ -98,6 +98,8 @@ export interface RestoreRequest {
    * and a restore records the limits that it relaxes.
    */
   safetyFolder?: string;
+  /** Absolute paths of the other backup locations whose catalogs record the restores of this context. Default: none. */
+  otherLocations?: readonly string[];
   /**
    * Whether the source is a current backup of the streams that it replaces. The plan then has no warning about their
    * deletion, because the caller reports the messages that its filter drops. Default: false.
@@ -195,7 +197,7 @@ export interface PlannedStream extends WarningFields {
   consumersInUse?: string[];
   /** Warning that a skipped stream lacks messages or consumers of its backup. */
   skipWarning?: string;
-  /** Present if a skipped stream has only a part of its backup. It has `differences` if an upload did not finish. */
+  /** Present if a skipped stream has only a part of its backup. It has `differences` if a restore may not have finished. */
   shortfall?: Pick<StreamRestoreResult, 'differences' | 'advice' | 'steps'>;
   /** Set if the server may have skipped the missing stream at startup. `loadStoredFiles` must then run before the upload. */
   mayHaveFiles?: true;
