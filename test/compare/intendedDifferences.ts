@@ -16,4 +16,11 @@ export function isIntended(release: string, title: string, fault: string, differ
   );
 }
 
-export const intendedDifferences: readonly IntendedDifference[] = [];
+export const intendedDifferences: readonly IntendedDifference[] = [
+  // An interest stream that cannot be closed exits with 3 if a message arrives during its upload.
+  {
+    releases: ['0.10.0'],
+    title: /, (restore|repair), (the documented role|that role|a leaf node|just enough).*, running publishers/,
+    fault: /^The command( after the kill)? fails at first$/,
+  },
+];

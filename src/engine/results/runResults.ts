@@ -192,6 +192,7 @@ export interface Difference {
    *
    * - `messages`, `lastSeq`: the number of messages, or the last sequence.
    * - `droppedMessages`: the number of messages, if the server is known to drop some from such an archive.
+   * - `earlyMessages`: the new messages that may be lost, because they arrived before the consumers or followers.
    * - `content`: another statistic, a message or an entry.
    * - `missingConsumer`: a consumer that only the backup has.
    * - `consumer`: a position, an additional consumer, or the number of consumers.
@@ -202,6 +203,7 @@ export interface Difference {
     | 'messages'
     | 'lastSeq'
     | 'droppedMessages'
+    | 'earlyMessages'
     | 'content'
     | 'missingConsumer'
     | 'consumer'

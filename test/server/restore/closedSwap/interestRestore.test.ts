@@ -115,7 +115,7 @@ describe(`a plain restore into an account with at most 8 streams on nats-server 
     assert.doesNotMatch((await restoreAndWatch(site)).output, /Stop the|could not stay closed/);
   });
 
-  it('warns afterward if the room for its fence was taken after the plan @quick', async () => {
+  it('succeeds without publishers if the room for its fence was taken after the plan @quick', async () => {
     const set = await loseStreams(site);
     const request = {
       ...restoreRequest(plainSettings(site.url()), set),
@@ -125,8 +125,7 @@ describe(`a plain restore into an account with at most 8 streams on nats-server 
     const plan = await planRestore(request, createContext());
     await withClient(site.url(), (_, jsm) => Promise.all([...'ABCDEFG'].map((name) => jsm.streams.add({ name }))));
     const [result] = (await restore(request, plan, createContext())).streams;
-    assert.equal(result?.outcome, 'restored');
-    assert.match(result.advice?.[0]?.text ?? '', /could not stay closed/);
+    assert.deepEqual([result?.outcome, result?.compared, result?.advice], ['restored', 'equal', undefined]);
   });
 
   it('closes interest streams together although plain uploads lie between them', async () => {

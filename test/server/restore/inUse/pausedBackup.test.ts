@@ -114,6 +114,9 @@ function itToleratesActivity(
   ] as const) {
     it(`is replaced after one pause while ${title}${matrixUnless(replicas === 1 || 'retention' in config)}`, async function () {
       if ('subject_delete_marker_ttl' in config && version.startsWith('2.9.')) this.skip();
+      // That server cannot close an interest stream, so its replace is rejected. See openUpload.test.ts.
+      if ('retention' in config && config.retention === RetentionPolicy.Interest && version.startsWith('2.9.'))
+        this.skip();
       const planned = await stream.plan(config);
       // The pause lasts until messages have expired.
       if ('max_age' in config) stream.whilePaused(() => delay(config.max_age / 1e6));

@@ -65,7 +65,7 @@ export async function planClosedSwaps(
     const fence = findListedFence(listing, name);
     if (action !== 'restore' && action !== 'replace' && action !== 'merge') return reportLeftFence(planned, fence);
     const isMissing = action === 'restore';
-    const isFollowed = planned.followerWaitSeconds ?? (isRepair && planned.isFollowed);
+    const isFollowed = planned.followerWaitSeconds ?? planned.awaitedFollowers ?? (isRepair && planned.isFollowed);
     const isSwap = !isMissing || hasFence(listing, name) || followsDeletion || isFollowed;
     const operation = isSwap ? 'swap' : isRepair ? 'repair' : 'restore';
     const facts: UploadConditions = { rules, clustered, operation };
@@ -111,7 +111,8 @@ export async function planClosedSwaps(
       ...(method.temporaryRetention ? [method.temporaryRetention, ...method.liftedLimits] : []).map(
         describeRelaxedLimit,
       ),
-      ...describeAwaitedFollowers(planned, method.isClosed),
+      // A plain restore has no record, so it needs its fence to stay closed.
+      ...describeAwaitedFollowers(planned, method.isClosed && !(isMissing && !isRepair && fenceObstacle)),
       ...warnOfDownServers(config),
       ...(obstacle === undefined ? [] : describeObstacle(upload, method, obstacle)),
     ];

@@ -4,11 +4,13 @@ import { readOriginLink } from '../../../nats/api/mirrorState';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import { neverAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
-import { joinNames } from '../../../util/text/format';
+import { countOf, joinNames } from '../../../util/text/format';
 import { reportWait, type OperationContext } from '../../run/operationContext';
+import { acceptsPublishes } from '../../safety/intakeWarnings';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import type { PlannedStream } from '../plan/restorePlan';
 import { diffValues } from '../upload/diffValues';
+import { countRemovedNewMessages, diffEarlyMessages } from '../upload/earlyMessages';
 import { withShortfall } from '../upload/withShortfall';
 
 /** A follower waits up to 30 seconds for a reply from its origin, and up to 2 minutes before its next attempt. */
@@ -54,6 +56,28 @@ export async function awaitFollowers(
     ),
     nextSteps: [
       `Stop the publishers of ${name} until these streams have reconnected, because they miss the messages that are acknowledged before that: ${joinNames([...remaining])}.`,
+    ],
+  });
+}
+
+/** Waits for the followers of a queue that could not be closed, and reports the messages that it has removed until then. Never throws. */
+export async function checkFollowersOfOpenQueue(
+  target: ServerTarget,
+  planned: PlannedStream,
+  result: StreamRestoreResult,
+  ctx: OperationContext,
+): Promise<StreamRestoreResult> {
+  const { name, upload, awaitedFollowers } = planned;
+  if (upload === undefined || awaitedFollowers === undefined || !acceptsPublishes(upload.config)) return result;
+  const followed = await awaitFollowers(target, planned, result, ctx);
+  const live = await withApi(target, neverAborted, (api) => api.streamInfo(name)).catch(() => undefined);
+  if (live === undefined) return followed;
+  const count = countRemovedNewMessages(upload.summary, live.state);
+  return withShortfall(followed, {
+    differences: diffEarlyMessages('its followers', count),
+    nextSteps: [
+      `These streams may lack up to ${countOf(count, 'message')} of ${name}, from sequence ${upload.summary.lastSeq + 1n} on, ` +
+        `because it could not stay closed until they had reconnected: ${joinNames(awaitedFollowers)}.`,
     ],
   });
 }

@@ -30,6 +30,7 @@ import { convertUpload } from '../upload/attempts/convertUpload';
 import { backUpAndDelete, discardSafetyBackup, type SavedOriginal } from './backUpAndDelete';
 import { continueSequences } from './continueSequences';
 import { createStabilityCheck } from './createStabilityCheck';
+import { findPublisherObstacle } from './findPublisherObstacle';
 import { ReplacementSpace } from './replacementSpace';
 import { buildMergeObservations, buildRestoreObservations, sampleOfUpload } from './restoreObservations';
 import { rollBackReplacement } from './rollBackReplacement';
@@ -59,7 +60,7 @@ interface ArchiveSource {
   acceptDamage?: (copy: string) => Promise<boolean>;
 }
 
-/** The stream exists and is unchanged, and its safety backup shows that it should not be replaced after all. */
+/** The stream exists and is unchanged, and a check shows that it should not be replaced after all. */
 export class DeclinedReplacementError extends BackupError {}
 
 /** Replaces a stream with its backup. */
@@ -124,6 +125,10 @@ async function swap(
     if (planned.needsPlacementProbe === true)
       await withApi(target, ctx.signal, (api) => probePlacement(api, planned, ctx.emit));
   };
+  const checkPublishers = async (planned: PlannedStream) => {
+    const obstacle = await findPublisherObstacle(target, planned, ctx);
+    if (obstacle !== undefined) throw new DeclinedReplacementError('notSupported', obstacle);
+  };
   let archive = reviewed;
   const planReplacement = async (saved: SavedOriginal) => {
     if (!saved.isPaused) await source.prepare?.();
@@ -132,6 +137,7 @@ async function swap(
     // A server can crash during the safety backup too.
     await awaitStableCluster(archive.planned, saved.isPaused);
     if (reviewed === undefined) await checkPlacement(archive.planned);
+    if (reviewed === undefined && !saved.isPaused) await checkPublishers(archive.planned);
     await space.checkSafetyBackup(archive.planned, saved.rollback);
     return buildReplacement(archive);
   };
@@ -143,6 +149,7 @@ async function swap(
       if (needsConfirmation(reviewed.planned) && !isConfirmed) throw notConfirmedError(stream, kind);
       await awaitStableCluster(reviewed.planned);
       await checkPlacement(reviewed.planned);
+      await checkPublishers(reviewed.planned);
     }
     await reserveConnections(stream);
     await space.checkEstimate(reviewed?.planned);

@@ -11,7 +11,6 @@ import { describeFence, guardsPlainRestore, type FoundFence } from '../../journa
 import { SwapGuard } from '../../safety/swapGuard';
 import { findAssignedStream } from '../../server/findAssignedStream';
 import { continueAfterOutage, withApi } from '../../server/withApi';
-import { findUploadMethod, withConditions } from '../plan/chooseUploadMethod';
 import { checkEarlierUpload } from '../plan/partialStreams';
 import { createFailedResult, type PlannedStream, type RestorePlan } from '../plan/restorePlan';
 import { awaitEndOfRestore } from '../upload/attempts/removeUpload';
@@ -20,9 +19,6 @@ import { buildReplacement, listFenceSteps, type ReplaceRequest } from './replace
 import { buildRestoreObservations } from './restoreObservations';
 import { findReasonToStayClosed } from './rollback';
 import { uploadClosed } from './uploadClosed';
-
-const openUploadWarning =
-  'It could not stay closed until its consumers were ready. If its publishers were running, it can lose the first messages that it has acknowledged.';
 
 /** Restores a missing stream with the second half of the closed swap. */
 export async function restoreMissingStream(
@@ -65,10 +61,6 @@ export async function restoreMissingStream(
   if (result.actual === undefined) return await endFailedRestore(guard, planned, result, ctx);
   server.evidence?.plainRestore?.restored.add(name);
   await recordStreamChanges(request, plan, observe(result));
-  // Without a fence and a record, the upload was open. The plan cannot predict every obstacle to the fence.
-  const open = upload && findUploadMethod(withConditions(upload, { hasClosingObstacle: true }));
-  if (guard.fence === undefined && !guard.hasRecord && open?.risks.published)
-    result = { ...result, advice: [...(result.advice ?? []), { text: openUploadWarning }] };
   const warnings = await guard.end();
   const nextSteps = [...(result.nextSteps ?? []), ...warnings.map(({ text }) => text)];
   result = { ...result, ...stepsFieldOf([result, ...listFenceSteps(planned, warnings)]) };

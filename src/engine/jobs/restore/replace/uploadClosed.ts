@@ -22,7 +22,7 @@ import { fillLastSequence } from '../upload/fillLastSequence';
 import { releaseHeldMessages } from '../upload/holdMessages';
 import { uploadStreams } from '../upload/uploadStreams';
 import { withShortfall } from '../upload/withShortfall';
-import { awaitFollowers } from './awaitFollowers';
+import { awaitFollowers, checkFollowersOfOpenQueue } from './awaitFollowers';
 import { deleteClosedUpload } from './deleteClosedUpload';
 
 /** Maximum number of uploads with one replica if the consumers keep changing. One upload with all replicas follows. */
@@ -112,7 +112,9 @@ async function uploadAndOpen(
   );
   const [result = createNotRestoredResult(planned)] = streams;
   const { actual, compared } = result;
-  if (closed === undefined || actual === undefined) return { result, hadSingleReplica };
+  if (actual === undefined) return { result, hadSingleReplica };
+  if (closed === undefined)
+    return { result: await checkFollowersOfOpenQueue(guard.target, planned, result, ctx), hadSingleReplica };
   try {
     if (canRollBack === true) assertKeepsMessages(result, config, request);
     const followed = await awaitFollowers(guard.target, planned, result, ctx);

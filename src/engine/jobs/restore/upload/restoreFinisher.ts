@@ -19,6 +19,7 @@ import { withChangedConsumers } from '../plan/effects/consumerRecreation';
 import { createFailedResult, type PlannedStream, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
 import { awaitCatchUp } from './awaitCatchUp';
 import { compareRestoredStream, type RestoreComparison, type RestoreSuccessReply } from './compareRestoredStream';
+import { withEarlyMessages } from './earlyMessages';
 import { fillLastSequence } from './fillLastSequence';
 import { awaitConsumerReplicas } from './holdMessages';
 import { recreateConsumers } from './recreateConsumers';
@@ -62,7 +63,7 @@ export class RestoreFinisher {
       upload.openConfig ? neverAborted : this.querySignal,
       this.retry,
     );
-    const result = await this.check(planned, advanced.upload, reply, temporary);
+    const result = withEarlyMessages(await this.check(planned, advanced.upload, reply, temporary), upload, reply);
     if (advanced.nextSteps.length > 0) result.nextSteps = [...(result.nextSteps ?? []), ...advanced.nextSteps];
     return upload.openConfig === undefined ? await fillLastSequence(this.api, planned, result, this.ctx.emit) : result;
   }
