@@ -23,6 +23,8 @@ export interface FenceState {
   closed?: ClosedStream | undefined;
   /** Absolute path of the safety backup, and the machine that wrote it. */
   safetyBackup?: { path: string; host: string };
+  /** The placement that keeps the stream in its cluster of a supercluster. */
+  home?: StreamConfig['placement'];
 }
 
 /** A fence as the server has it. */

@@ -20,6 +20,7 @@ import { retryWhileUnavailable, withApi } from '../server/withApi';
 import type { SafetyBackupRequest } from './createSafetyBackup';
 import { withoutStreamIdentity } from './deleteStreamIfUnchanged';
 import { Fence, findFenceOrDeleteLost } from './fence';
+import { withHomePlacement, type Placement } from './homePlacement';
 import { readVerifiedStream, restoreOriginalSubjects, toClosedStream } from './intakePause';
 import {
   findClosingObstacle,
@@ -42,6 +43,8 @@ export class SwapGuard {
   isFenceInherited = false;
   /** The highest sequence that an upload may have delivered. Followers and ordered consumers can read a closed stream. */
   readableLastSeq = 0n;
+  /** The placement that keeps the stream in its cluster. See `findHomePlacement`. */
+  home: Placement | undefined;
   private record: RecordedOperation | undefined;
   private isClosingDisabled = false;
 
@@ -92,15 +95,17 @@ export class SwapGuard {
         await Fence.awaitAbandoned(api, found, ctx);
         this.fence = await Fence.takeOver(target, found, ctx);
         this.isFenceInherited = this.fence.isRaised;
+        this.home ??= found.state.home;
       } else {
         const obstacle =
           (await findClosingObstacle(api, config)) ??
           (await findFenceObstacle(api, config, { isMissing: original === 'missing', listing: ctx.wave?.listing }));
-        if (obstacle === undefined) this.fence = await Fence.create(target, config, operation, ctx);
+        if (obstacle === undefined)
+          this.fence = await Fence.create(target, withHomePlacement(config, this.home), operation, ctx);
       }
       if (original === 'missing' && this.isFenceInherited) return;
       const closed = typeof original === 'string' ? undefined : original;
-      await this.fence?.record(api, { operation, phase: 'original', closed });
+      await this.fence?.record(api, { operation, phase: 'original', closed, home: this.home });
     });
   }
 

@@ -197,6 +197,8 @@ export interface ServerRules {
   systemApiHasDomains: boolean;
   /** Whether an interrupted restore leaves a partial stream with the data received so far (2.15+). */
   failedRestoreLeavesPartialStream: boolean;
+  /** Whether a placement counts `max_ha_assets` from the assignments, so that a deletion frees them immediately (2.15+). */
+  deletionFreesHaAssets: boolean;
   /** Whether restoring a V2 archive fails to rebuild the duplicate window (2.15 before 2.15.3). */
   v2RestoreForgetsMessageIds: boolean;
   /** User-facing description of the operations that a running snapshot blocks. */
@@ -305,6 +307,7 @@ function buildRules(version: string): ServerRules {
     supportsServerEvacuation: isVersionAtLeast(15),
     systemApiHasDomains: isVersionAtLeast(15),
     failedRestoreLeavesPartialStream: isVersionAtLeast(15),
+    deletionFreesHaAssets: isVersionAtLeast(15),
     v2RestoreForgetsMessageIds: isVersionAtLeast(15) && !isVersionAtLeast(15, 3),
     restoreWindow: isVersionAtLeast(12, 6) ? currentRestoreWindow : legacyRestoreWindow,
     snapshotRestrictions: describeSnapshotRestrictions(version),

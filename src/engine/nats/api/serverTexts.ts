@@ -75,6 +75,11 @@ export function isTooLargeToPlace({ serverText = '' }: ServerError): boolean {
   return /no suitable peers.*insufficient storage/.test(serverText);
 }
 
+/** Returns whether a cluster could not place a stream because a server has reached `max_ha_assets`, or is unknown to the meta leader. */
+export function isAtAssetLimit({ serverText = '' }: ServerError): boolean {
+  return /no suitable peers.*miscellaneous/.test(serverText);
+}
+
 /** Returns whether the tags of a cluster's servers are the only reason why it could not place a stream. */
 export function isExcludedByTags({ serverText = '' }: ServerError): boolean {
   return (

@@ -1,35 +1,61 @@
-import { BackupError, toBackupError } from '../../../errors';
-import type { StreamConfig } from '../../../model';
+import { BackupError, toBackupError, type PlainError } from '../../../errors';
+import type { StreamConfig, StreamInfo } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import { assertMayDelete } from '../../../nats/api/dryRun';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { isExcludedByTags } from '../../../nats/api/serverTexts';
+import { isAtAssetLimit, isExcludedByTags, isTooLargeToPlace } from '../../../nats/api/serverTexts';
 import type { Emit } from '../../../progress';
+import { retry } from '../../../util/async/retry';
 import { countOf } from '../../../util/text/format';
-import type { PlannedStream } from './restorePlan';
 import { deleteProbe } from './space/deleteProbe';
-import { buildProbeStream } from './space/spaceProbe';
+import { buildProbeStream, storageReportDelayMs } from './space/spaceProbe';
+
+/** Maximum number of requests until each server has reported its HA assets, which it does every 10 seconds. Before 2.15, a placement relies on that report. */
+const maxAssetAttempts = 10;
+/** Maximum number of requests while a cluster may still count the storage of a deleted stream. */
+const maxStorageAttempts = 3;
 
 /**
- * Checks that a cluster can place a planned stream, before the stream that it replaces is deleted. Servers have no dry
+ * Checks that a cluster can place a stream, before the stream that it replaces is deleted. Servers have no dry
  * run for placement, so this creates an empty stream with the same replicas and placement and then deletes it. Other
  * failures, such as a missing permission or the account's stream limit, are unrelated to placement and are ignored.
  *
  * @throws BackupError `serverError` with code 10005 if the cluster has too few suitable servers.
  */
-export async function probePlacement(api: JetStreamApi, { upload }: PlannedStream, emit: Emit): Promise<void> {
-  if (upload !== undefined)
-    await placeProbe(api, upload.config, ({ serverCode }) => serverCode === serverCodes.noPeers, emit);
+export async function probePlacement(api: JetStreamApi, config: StreamConfig, emit: Emit): Promise<void> {
+  await placeProbe(api, config, ({ serverCode }) => serverCode === serverCodes.noPeers, emit);
 }
 
 /**
- * Checks that the servers' tags still admit a stream. An existing stream does not prove that, because it stays on a
- * server whose tags have changed. Ignores the obstacles that deleting that stream may remove, such as `max_ha_assets`.
+ * Checks that the servers' tags and `max_ha_assets` still admit a stream. An existing stream does not prove that, because it stays
+ * on a server whose tags have changed, or that has become full. Ignores the obstacles that deleting that stream removes.
  *
+ * @returns The cluster that the servers have chosen, if they have accepted the probe.
  * @throws BackupError as {@link probePlacement}
  */
-export async function probeServerTags(api: JetStreamApi, config: StreamConfig, emit: Emit): Promise<void> {
-  await placeProbe(api, config, isExcludedByTags, emit);
+export async function probeServerRules(
+  api: JetStreamApi,
+  config: StreamConfig,
+  emit: Emit,
+): Promise<string | undefined> {
+  return await placeProbe(api, config, (error) => isExcludedByTags(error) || mayAwaitAssetReport(api, error), emit);
+}
+
+/**
+ * Returns a function that decides whether a rejected placement is requested again, because the cluster may still count a deleted
+ * stream. The requests must be {@link storageReportDelayMs} apart.
+ */
+export function createPlacementRetry(api: JetStreamApi): (error: Pick<PlainError, 'serverText'>) => boolean {
+  let attempts = 0;
+  return (error) => {
+    attempts += 1;
+    if (mayAwaitAssetReport(api, error)) return attempts < maxAssetAttempts;
+    return isTooLargeToPlace(error) && attempts < maxStorageAttempts;
+  };
+}
+
+function mayAwaitAssetReport({ rules }: JetStreamApi, error: Pick<PlainError, 'serverText'>): boolean {
+  return !rules.deletionFreesHaAssets && isAtAssetLimit(error);
 }
 
 async function placeProbe(
@@ -37,27 +63,33 @@ async function placeProbe(
   config: StreamConfig,
   isObstacle: (error: BackupError) => boolean,
   emit: Emit,
-): Promise<void> {
-  if (!api.clustered) return;
-  const { name, num_replicas: replicas = 1 } = config;
+): Promise<string | undefined> {
+  if (!api.clustered) return undefined;
   // Some accounts require `max_bytes`. Use a small value, because the existing stream still reserves its own.
   const probe = buildProbeStream(config, 1024);
   let wasRequested = false;
+  let created: StreamInfo | undefined;
   try {
     await assertMayDelete(api, probe.name);
     wasRequested = true;
-    await api.createStream(probe);
+    // A server's last report can still count an earlier probe or fence.
+    created = await retry(() => api.createStream(probe), {
+      delayMs: storageReportDelayMs,
+      shouldRetry: (error, attempts) => mayAwaitAssetReport(api, toBackupError(error)) && attempts < maxAssetAttempts,
+    });
   } catch (thrown) {
     const error = toBackupError(thrown);
-    if (isObstacle(error)) throw placementError(name, replicas, error);
-    if (!wasRequested || error.serverCode !== undefined || error.code === 'permissionDenied') return;
+    if (isObstacle(error)) throw placementError(config, error);
+    if (!wasRequested || error.serverCode !== undefined || error.code === 'permissionDenied') return undefined;
   }
   await deleteProbe(api, probe.name, emit);
+  return created?.cluster?.name;
 }
 
-function placementError(stream: string, replicas: number, cause: BackupError): BackupError {
-  const text =
-    `The cluster cannot place ${countOf(replicas, 'replica')} of stream ${stream}: ${cause.serverText} (${cause.serverCode}). ` +
-    `Restore it with fewer replicas or another placement, or start the missing servers.`;
+function placementError({ name, num_replicas: replicas = 1 }: StreamConfig, cause: BackupError): BackupError {
+  const advice = isAtAssetLimit(cause)
+    ? 'If its servers have reached max_ha_assets, raise that limit, or delete a replicated stream or consumer. Otherwise, start the missing servers.'
+    : 'Restore it with fewer replicas or another placement, or start the missing servers.';
+  const text = `The cluster cannot place ${countOf(replicas, 'replica')} of stream ${name}: ${cause.serverText} (${cause.serverCode}). ${advice}`;
   return new BackupError('serverError', text, { option: 'replicas', serverCode: serverCodes.noPeers, cause });
 }

@@ -82,10 +82,8 @@ export async function planReplacement(
   const consumers = await api.readConsumerListing(live.config.name);
   const lasting = withoutTemporaryReaders(consumers, live.config);
   const publisherWarnings = isInternal ? [] : await planIntakeWarnings(api, live.config);
-  const ownWarnings = [...describeClusterMove(api, live, upload.config), ...planned.warnings];
   const replacement: PlannedStream = {
     ...planned,
-    warnings: ownWarnings,
     action: 'replace',
     exists: true,
     consumersInUse: listConsumersInUse(lasting.consumers),
@@ -98,7 +96,7 @@ export async function planReplacement(
       hasNote(planned, 'owed') ||
       planned.merge.report.redelivered > 0 ||
       listed.some(({ config }) => originStreamNamesOf(config).includes(planned.name));
-    const warnings = ownWarnings.map((each) =>
+    const warnings = planned.warnings.map((each) =>
       !hasReaders && typeof each !== 'string' && each.kind === 'renumbered' ? toDetail(each.text) : each,
     );
     return { ...replacement, action: 'merge', warnings: [...warnings, ...publisherWarnings] };
@@ -115,7 +113,7 @@ export async function planReplacement(
     return {
       ...replacement,
       ...empty,
-      warnings: [...empty.warnings, ...publisherWarnings, ...ownWarnings],
+      warnings: [...empty.warnings, ...publisherWarnings, ...planned.warnings],
     };
   }
   const newerMessages = await findNewerMessages(api, live, upload);
@@ -143,7 +141,7 @@ export async function planReplacement(
       ...consumerChanges.warnings,
       ...sequenceWarnings,
       ...publisherWarnings,
-      ...ownWarnings,
+      ...planned.warnings,
     ],
   };
 }
@@ -154,16 +152,6 @@ function canKeepIdentity({ rules, clustered }: JetStreamApi, planned: UploadedSt
   const isOwnBackup = planned.renamedFrom === undefined && source.manifestEntry?.sample?.['created'] === live.created;
   const isContinued = planned.nextSequence !== undefined && config.mirror === undefined && !planned.needsNewIdentity;
   return rules.identifiesSourcesByCreationTime && !clustered && isOwnBackup && isContinued && hasEquivalentV1(planned);
-}
-
-/** Warns that a supercluster creates a stream in the client's cluster, unless its placement or a lack of room prevents that. */
-function describeClusterMove(api: JetStreamApi, { cluster }: StreamInfo, { placement }: StreamConfig): string[] {
-  const connected = api.isHandledLocally ? api.server.clusterName : undefined;
-  if (!connected || !cluster?.name || cluster.name === connected || placement?.cluster) return [];
-  const condition = placement?.tags?.length ? ' if its tags match there' : '';
-  return [
-    `The stream moves from cluster ${cluster.name} to ${connected}${condition}. To prevent that, connect to a server of ${cluster.name}.`,
-  ];
 }
 
 function describeUnknownEnd(): PlanNote {

@@ -69,8 +69,9 @@ async function awaitStableReplicas(
   // The plan may have counted on a server that is now offline, and 2.9 places no stream on such a server.
   const replicas = last.kind === 'available' ? (last.info.cluster?.replicas ?? []) : [];
   const onlineCount = 1 + replicas.filter(({ offline }) => !offline).length;
-  if (onlineCount <= replicas.length && onlineCount < (planned.upload?.config.num_replicas ?? 1))
-    await probePlacement(api, planned, ctx.emit);
+  const { config } = planned.upload ?? {};
+  if (config && onlineCount <= replicas.length && onlineCount < (config.num_replicas ?? 1))
+    await probePlacement(api, config, ctx.emit);
 }
 
 function listSilentServers(info: StreamInfo): string[] {

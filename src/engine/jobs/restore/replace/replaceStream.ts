@@ -8,6 +8,7 @@ import { optionName } from '../../../util/userTerms';
 import type { Replacement } from '../../journal/operationRecord';
 import type { OperationContext } from '../../run/operationContext';
 import { recordStreamChanges, type SafetyBackupRequest } from '../../safety/createSafetyBackup';
+import { withHomePlacement } from '../../safety/homePlacement';
 import { SafeDeletion } from '../../safety/safeDeletion';
 import type { KnownServer } from '../../server/knownServer';
 import { isOutage } from '../../server/outages';
@@ -121,9 +122,10 @@ async function swap(
   const deletion = new SafeDeletion(target, stream, kind, ctx, successor);
   const awaitStableCluster = createStabilityCheck(target, ctx);
   const space = new ReplacementSpace(target, stream, ctx);
-  const checkPlacement = async (planned: PlannedStream) => {
-    if (planned.needsPlacementProbe === true)
-      await withApi(target, ctx.signal, (api) => probePlacement(api, planned, ctx.emit));
+  const checkPlacement = async ({ needsPlacementProbe, upload }: PlannedStream) => {
+    if (!needsPlacementProbe || upload === undefined) return;
+    const config = withHomePlacement(upload.config, space.home);
+    await withApi(target, ctx.signal, (api) => probePlacement(api, config, ctx.emit));
   };
   const checkPublishers = async (planned: PlannedStream) => {
     const obstacle = await findPublisherObstacle(target, planned, ctx);
@@ -152,7 +154,9 @@ async function swap(
       await checkPublishers(reviewed.planned);
     }
     await reserveConnections(stream);
-    await space.checkEstimate(reviewed?.planned);
+    await space.checkEstimate(reviewed?.planned, successor.config);
+    deletion.guard.home = space.home;
+    if (reviewed !== undefined && space.home !== undefined) await checkPlacement(reviewed.planned);
     if (reviewed?.planned.unanswered) await deletion.deleteWithoutBackup(reviewed.planned, buildReplacement(reviewed));
     else if (reviewed?.planned.emptyOriginal)
       await deletion.deleteEmptyStream(

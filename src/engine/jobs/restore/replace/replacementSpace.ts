@@ -1,10 +1,11 @@
 import type { StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { OperationContext } from '../../run/operationContext';
+import { findHomePlacement, withHomePlacement, type Placement } from '../../safety/homePlacement';
 import { awaitStreamLeader } from '../../server/streamAvailability';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import { listUploadVariants, minPeakBytesOf, reservedBytesOf } from '../checks/listUploadVariants';
-import { probeServerTags } from '../plan/probePlacement';
+import { probeServerRules } from '../plan/probePlacement';
 import type { PlannedStream } from '../plan/restorePlan';
 import {
   describeUncheckedSpace,
@@ -29,6 +30,8 @@ interface SpaceNeed {
  * deleted. The plans of both have checked the account. Each method throws `serverError` if one does not fit.
  */
 export class ReplacementSpace {
+  /** The placement that keeps the stream in its cluster, if it needs one. {@link checkEstimate} sets it. */
+  home: Placement | undefined;
   /** Largest need that requires no further test, by {@link probeKeyOf}. */
   private readonly checkedBytes = new Map<string, number>();
 
@@ -43,12 +46,12 @@ export class ReplacementSpace {
    * {@link checkSafetyBackup} normally sends no request while publishers are waiting.
    *
    * @param planned The replacement. Undefined if it is a part of the safety backup.
+   * @param successor The configuration of the replacement. Default: that of the existing stream.
    */
-  async checkEstimate(planned?: PlannedStream): Promise<void> {
+  async checkEstimate(planned: PlannedStream | undefined, successor: StreamConfig | undefined): Promise<void> {
     if (planned?.unanswered === true) return;
     await this.withLiveStream(async (api, live) => {
-      if (planned?.needsPlacementProbe !== true)
-        await probeServerTags(api, planned?.upload?.config ?? live.config, this.ctx.emit);
+      await this.checkServers(api, live, successor ?? live.config);
       const probe = new SpaceProbe(api, this.ctx.emit);
       const needs = listNeeds(planned, false);
       const variants =
@@ -60,7 +63,7 @@ export class ReplacementSpace {
         const bytes = minPeakBytesOf(variants);
         needs.push({ config, bytes, isRollback: true });
         const generous = Math.max(bytes, 2 * state.bytes + blockAllowanceBytes);
-        const result = await testAfterDeletion(api, probe, live, config, generous);
+        const result = await this.test(api, probe, live, config, generous);
         if (result.kind === 'fits') this.checkedBytes.set(probeKeyOf(config), generous);
       }
       await this.assertFit(api, probe, live, needs);
@@ -86,11 +89,22 @@ export class ReplacementSpace {
     });
   }
 
+  private async checkServers(api: JetStreamApi, live: StreamInfo, config: StreamConfig): Promise<void> {
+    const connected = api.isHandledLocally ? api.server.clusterName : undefined;
+    this.home = findHomePlacement(live, config, (await probeServerRules(api, config, this.ctx.emit)) ?? connected);
+    if (this.home !== undefined) await probeServerRules(api, withHomePlacement(config, this.home), this.ctx.emit);
+  }
+
+  private test(api: JetStreamApi, probe: SpaceProbe, live: StreamInfo, config: StreamConfig, bytes: number) {
+    const placed = { ...live, config: withHomePlacement(live.config, this.home) };
+    return testAfterDeletion(api, probe, placed, withHomePlacement(config, this.home), bytes);
+  }
+
   private async assertFit(api: JetStreamApi, probe: SpaceProbe, live: StreamInfo, needs: SpaceNeed[]): Promise<void> {
     for (const need of needs) {
       if (this.isChecked(need)) continue;
       const { config, bytes, isRollback } = need;
-      const result = await testAfterDeletion(api, probe, live, config, bytes);
+      const result = await this.test(api, probe, live, config, bytes);
       if (result.kind === 'full') {
         const error = serverFullError(config, bytes);
         throw isRollback ? noRollbackSpaceError(this.stream, error) : error;

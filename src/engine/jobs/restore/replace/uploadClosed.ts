@@ -4,6 +4,7 @@ import type { StreamConfig } from '../../../model';
 import { isAccountLimit } from '../../../nats/api/apiRequest';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import type { OperationContext } from '../../run/operationContext';
+import { removeHomePlacement, withHomePlacement } from '../../safety/homePlacement';
 import type { SwapGuard } from '../../safety/swapGuard';
 import { ServerMismatchError } from '../../server/knownServer';
 import { isOutage } from '../../server/outages';
@@ -90,13 +91,16 @@ async function uploadAndOpen(
   const { upload } = planned;
   if (upload === undefined || planned.action === 'refused')
     return { result: createNotRestoredResult(planned), hadSingleReplica: false };
-  const { config } = upload;
+  const config = withHomePlacement(upload.config, guard.home);
   // The guard tests the obstacles again, because the plan may be minutes old.
-  const wanted = withConditions(upload, {
-    operation: 'swap',
-    hasClosingObstacle: false,
-    hasScaleUpObstacle: !canBeSingle,
-  });
+  const wanted = withConditions(
+    { ...upload, config },
+    {
+      operation: 'swap',
+      hasClosingObstacle: false,
+      hasScaleUpObstacle: !canBeSingle,
+    },
+  );
   const closed = await guard.close(config, upload.summary.lastSeq, findSingleReplicaNeeds(wanted, planned), ctx.signal);
   const hadSingleReplica = (closed ?? config).num_replicas !== config.num_replicas;
   const sent = closed
@@ -110,9 +114,11 @@ async function uploadAndOpen(
     { ...plan, server: guard.target.server, streams: [{ ...planned, action: 'restore', upload: sent }] },
     ctx,
   );
-  const [result = createNotRestoredResult(planned)] = streams;
-  const { actual, compared } = result;
-  if (actual === undefined) return { result, hadSingleReplica };
+  const [uploaded = createNotRestoredResult(planned)] = streams;
+  const { actual, compared } = uploaded;
+  if (actual === undefined) return { result: uploaded, hadSingleReplica };
+  const advice = config === upload.config ? [] : await removeHomePlacement(guard.target, config);
+  const result = advice.length === 0 ? uploaded : { ...uploaded, advice: [...(uploaded.advice ?? []), ...advice] };
   if (closed === undefined)
     return { result: await checkFollowersOfOpenQueue(guard.target, planned, result, ctx), hadSingleReplica };
   try {

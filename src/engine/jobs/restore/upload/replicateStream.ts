@@ -4,13 +4,13 @@ import { BackupError, messageOf, toBackupError } from '../../../errors';
 import type { ConsumerSnapshot, StreamConfig } from '../../../model';
 import { type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { numberOf } from '../../../nats/api/replies';
-import { isTooLargeToPlace } from '../../../nats/api/serverTexts';
 import { neverAborted } from '../../../util/async/abort';
 import { poll, retry } from '../../../util/async/retry';
 import { withFinalPeriod } from '../../../util/text/format';
 import { isMetaLeaderMissing } from '../../server/findAssignedStream';
 import { describeScaleUpRisk, isRiskyScaleUp } from '../../server/interestAdvice';
 import { retryRequest } from '../../server/retryRequest';
+import { createPlacementRetry } from '../plan/probePlacement';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { storageReportDelayMs } from '../plan/space/spaceProbe';
 import { diffValues } from './diffValues';
@@ -36,7 +36,7 @@ const consumerMigrationTimeoutMs = 2000;
  * (`waitOnConsumerAssignments`), and catch up only afterward.
  */
 const queueMigrationTimeoutMs = 20_000;
-/** Maximum number of updates while a cluster elects its meta leader, or still counts the storage of the deleted stream. */
+/** Maximum number of updates while a cluster elects its meta leader. */
 const maxUpdateAttempts = 3;
 
 /** Returns the time within which {@link replicateStream} usually ends: the server's timers, and a catch-up at 5 MB per second. */
@@ -52,11 +52,12 @@ export function estimateReplicationSeconds({ config, summary }: PlannedUpload): 
  */
 export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, replicas: number): Promise<Shortfall> {
   const { name } = upload.config;
+  const shouldRetryPlacement = createPlacementRetry(api);
   try {
     await retry(() => scaleUp(api, name, replicas), {
       delayMs: storageReportDelayMs,
       shouldRetry: (error, attempts) =>
-        attempts < maxUpdateAttempts && (isMetaLeaderMissing(error) || isTooLargeToPlace(toBackupError(error))),
+        (attempts < maxUpdateAttempts && isMetaLeaderMissing(error)) || shouldRetryPlacement(toBackupError(error)),
     });
   } catch (error) {
     const { code, serverCode, message } = toBackupError(error);

@@ -2,7 +2,7 @@ import { adaptConsumer } from '../../../config/fields/consumerSettings';
 import { BackupError, toPlainError } from '../../../errors';
 import type { StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { isStalledRestore, isTooLargeToPlace } from '../../../nats/api/serverTexts';
+import { isStalledRestore } from '../../../nats/api/serverTexts';
 import { stepsFieldOf } from '../../../nextStep';
 import type { Emit } from '../../../progress';
 import type { StreamRestoreResult } from '../../../results/runResults';
@@ -36,6 +36,7 @@ import { buildAddedConsumers } from '../plan/addOmittedConsumers';
 import { startsWithArchiveData } from '../plan/archiveData';
 import { findUploadMethod } from '../plan/chooseUploadMethod';
 import type { UploadedStream } from '../plan/copyUpload';
+import { createPlacementRetry } from '../plan/probePlacement';
 import {
   archivePathOf,
   createFailedResult,
@@ -75,8 +76,6 @@ const queryGraceMs = 1500;
 /** Grace period after cancellation for removing a leftover, and for setting limits back. */
 const cleanupGraceMs = 10_000;
 const cleanupAbortReplyTimeoutMs = 3000;
-/** Maximum number of restore requests while a cluster may still count the storage of the deleted stream. */
-const maxPlacementAttempts = 3;
 
 /** The shared resources that one stream needs for its upload. Both are still held during the cleanup after a failure. */
 interface UploadPermits {
@@ -308,10 +307,10 @@ export class StreamRestorer {
 
   /** Uploads an archive, and repeats the request while a cluster may still count the stream that was deleted for it. */
   private async uploadOncePlaced(...upload: Parameters<StreamRestorer['uploadArchive']>): Promise<RestoreTaskResult> {
-    let attemptsLeft = this.request.followsDeletion === true ? maxPlacementAttempts : 1;
+    const shouldRetry = createPlacementRetry(this.api);
     return await poll(() => this.uploadArchive(...upload), {
       delayMs: storageReportDelayMs,
-      isDone: ({ error }) => error === undefined || !isTooLargeToPlace(error) || (attemptsLeft -= 1) === 0,
+      isDone: ({ error }) => error === undefined || !this.request.followsDeletion || !shouldRetry(error),
     });
   }
 
