@@ -7,6 +7,7 @@ import { runtime } from '../../support/engine/engineRun';
 import { useTool } from '../../support/engine/useTool';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
+import { startFaultyProxy } from '../../support/storage/faultyProxy';
 import { useS3Server } from '../../support/storage/s3Server';
 import { createSampleStreams, deleteStream, readStream } from '../../support/streams/sampleStreams';
 
@@ -83,6 +84,21 @@ describe('the command-line tool with an encrypted location in a bucket', () => {
     const { summary } = await runWithJson(1, ...apply, '--config', '{"max_msgs": 1}', '--confirm', 'ORDERS');
     assert.match(summary, /safety backup would be unencrypted/);
     assert.ok(!existsSync(folder('safety')));
+  });
+
+  it('refuses an unencrypted safety backup if the bucket cannot be read', async () => {
+    await run(0, 'export', 'config', '--stream', 'ORDERS');
+    await backUp();
+    const proxy = await startFaultyProxy(s3.endpoint);
+    try {
+      Object.assign(env, s3.envWith({ endpoint: proxy.endpoint }));
+      proxy.inject(() => 'denied');
+      const apply = ['apply', 'config', ...where, '--safety-directory', 'safety', '--update-streams', '--yes'];
+      const { summary } = await runWithJson(1, ...apply, '--config', '{"max_msgs": 1}', '--confirm', 'ORDERS');
+      assert.match(summary, /safety backup would be unencrypted\. Could not check whether the backups in s3:/);
+    } finally {
+      await proxy.stop();
+    }
   });
 
   it('reports an unreadable copy that may hold streams without a later backup', async () => {
