@@ -5,7 +5,7 @@ import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
 import { integerField, objectField, stringField } from '../../../config/verdict/server/normalForm';
 import { findReplicaCountProblem } from '../../../config/verdict/streams/streamRules';
 import { BackupError } from '../../../errors';
-import type { ArchiveSummary, ConsumerSnapshot, StreamConfig } from '../../../model';
+import type { ConsumerSnapshot, StreamConfig } from '../../../model';
 import type { ServerRules } from '../../../nats/api/serverRules';
 import type { RestoreStep } from '../../../nextStep';
 import { countOf, formatDuration } from '../../../util/text/format';
@@ -59,7 +59,6 @@ export async function checkAgainstServer(
     ...configWarnings,
     ...checkPlacement(config, server),
     ...describeDeliveriesToStreams(config, consumers, server),
-    ...checkMessageIds(config, summary, server),
     ...describeOmittedBlock(summary),
     ...buildReappearingMessageWarnings(config, summary, server.rules),
     ...buildStateMismatchWarnings(summary, state, predictLimitRemovals(limitedArchive)),
@@ -100,27 +99,6 @@ function checkConsumerStarts({ config, summary }: StreamToRestore, rules: Server
     `it has interest retention and the opt_start_seq of consumer ${late.name} is after its last message. Restore it ` +
     'to 2.15.3 or later. Alternatively, restore it with retention "limits", delete that consumer, and change the retention back.';
   throw new BackupError('notSupported', text);
-}
-
-/** The server's default for `duplicate_window`, in nanoseconds. */
-const defaultDuplicateWindowNs = 120_000_000_000;
-
-/** Returns a warning if the server will forget message IDs that are still inside the stream's duplicate window. */
-function checkMessageIds(
-  config: StreamConfig,
-  { lastMessageIdTime }: ArchiveSummary,
-  { rules, now }: Pick<TargetServer, 'rules' | 'now'>,
-): string[] {
-  // Clients cannot publish to a mirror.
-  if (!rules.v2RestoreForgetsMessageIds || lastMessageIdTime === undefined || config.mirror !== undefined) return [];
-  const duplicateWindowNs = Number(config['duplicate_window'] ?? 0) || defaultDuplicateWindowNs;
-  const windowEnd = lastMessageIdTime + duplicateWindowNs / 1e6;
-  if (windowEnd <= now.getTime()) return [];
-  return [
-    `A publisher's retry may be stored twice: the backup has message IDs (Nats-Msg-Id) inside the duplicate window of ` +
-      `${formatDuration(duplicateWindowNs)}, and nats-server ${rules.version} does not restore them. Do not resend these ` +
-      `messages, or restore to nats-server 2.15.3 or later.`,
-  ];
 }
 
 /**

@@ -48,6 +48,7 @@ import { findArchiveChanges } from './findArchiveChanges';
 import { planRestoreOverMissingStream } from './lostStreams';
 import { prepareMergedUpload } from './merge/planMerges';
 import { scheduleMergePlans } from './merge/scheduleMergePlans';
+import { warnOfForgottenMessageIds } from './messageIds';
 import { resolveNewNames } from './newNames';
 import { checkEarlierUpload, checkSkippedStream } from './partialStreams';
 import { listRepeatedRestores, planClosedSwaps, withoutClosedUploads } from './planClosedSwap';
@@ -250,6 +251,7 @@ async function createPlan(
       warnings: [
         ...warnings,
         ...stream.warnings,
+        ...warnOfForgottenMessageIds(stream),
         ...(mayHaveRemoteFollowers ? warnOfRemoteFollowers(api, stream, replaced.get(stream.name), request) : []),
         ...found.unchecked,
       ],

@@ -10,6 +10,7 @@ import { mayIgnoreTtls } from '../../checks/limitRemovals';
 import { reservedBytesOf, type UploadVariant } from '../../checks/listUploadVariants';
 import { hasEquivalentV1, raiseEndDuringUpload, withCopy, type UploadedStream } from '../../plan/copyUpload';
 import { describeConversion, mayDropByTtl } from '../../plan/effects/describeUploadLoss';
+import { describeForgottenMessageIds, isConvertedForMessageIds } from '../../plan/messageIds';
 import { listDurableConsumers, type PlannedStream } from '../../plan/restorePlan';
 import { SpaceProbe } from '../../plan/space/spaceProbe';
 import type { RewrittenArchive } from '../../rewrite/rewriteArchive';
@@ -46,7 +47,7 @@ export class UploadAttempts {
   ) {}
 
   /**
-   * Prefers V1 if V2 would lose messages, or if a failure would be costly. Otherwise, a missing stream on a standalone server starts
+   * Prefers V1 if V2 would lose messages or their IDs, or if a failure would be costly. Otherwise, a missing stream on a standalone server starts
    * as V2, which needs no copy, and which keeps the files of a stream that the server skipped at its start.
    *
    * @param isDiskSlow Whether another upload of the run has stalled.
@@ -61,7 +62,9 @@ export class UploadAttempts {
     // Only the upload shows whether a cluster has room on top of `max_bytes`, and an open leftover may block the next attempt.
     const canTryInCluster = upload.openConfig !== undefined || reservedBytesOf(upload.config) === 0;
     const isAtRisk =
-      this.followsDeletion || (api.clustered && canTryInCluster && listDurableConsumers(upload).length > 0);
+      this.followsDeletion ||
+      isConvertedForMessageIds(planned) ||
+      (api.clustered && canTryInCluster && listDurableConsumers(upload).length > 0);
     // A copy would get the temporary retention that this user cannot set back.
     if (!isAtRisk || upload.conditions?.isUpdateDenied || !hasEquivalentV1(planned)) return planned;
     return (await this.convertIfFitting(v1Variants.slice(0, 1))) ?? planned;
@@ -125,6 +128,7 @@ export class UploadAttempts {
     const mayRepeat = wasRepeated && restored.expected.consumers > 0;
     return [
       ...(changes.length > 0 ? [[cause, ...changes].join(' ')] : []),
+      ...(isConvertedForMessageIds(this.planned) ? describeForgottenMessageIds(restored.upload) : []),
       ...(mayRepeat
         ? ['It was uploaded again, so clients that were reading it may have received some messages twice.']
         : []),
