@@ -86,6 +86,15 @@ for (const version of [newestV1Version, newestVersion])
           await site.assertNoAlarm();
         });
 
+      for (const retention of [RetentionPolicy.Workqueue, RetentionPolicy.Interest])
+        it(`get each new message once after the restore of an origin with ${retention} retention ${tag}`, async () => {
+          await site.create({ retention });
+          await lose();
+          await site.run(0, 'restore');
+          await site.publish(later);
+          await site.assertCopied([...saved, ...lost, ...later]);
+        });
+
       for (const count of [5, 60])
         it(`get all ${count} messages of a recreated origin after a merge ${tag}`, async () => {
           await site.create();
@@ -164,11 +173,42 @@ describe(`a restored origin whose followers are ahead on nats-server ${newestVer
     assert.equal(await readLastSeq(), 20);
   });
 
+  it('is rejected without a temporary folder if they are restored from a later backup', async () => {
+    await site.create();
+    await site.backUp(...site.followers);
+    for (const name of await site.listStreams()) await deleteStream(site.url(), name);
+    site.tool.env['TMPDIR'] = site.tool.folder('missing');
+    const { out, log } = await site.run(1, 'restore');
+    assert.match(out + log, /TMPDIR[^]*after sequence 50[^]*--next-sequence to backup/);
+    assert.deepEqual(await site.listStreams(), []);
+  });
+
   it('needs no temporary folder if they are not ahead', async () => {
     await site.create();
     await site.backUp('ORDERS');
     await deleteStream(site.url(), 'ORDERS');
     site.tool.env['TMPDIR'] = site.tool.folder('missing');
     await site.run(0, 'restore');
+  });
+});
+
+describe(`an origin with a drained sourcing work queue on nats-server ${newestV1Version}`, () => {
+  const site = useFollowersAhead(newestV1Version, 1);
+
+  it('keeps the sequences of a backup that it has not passed when it is replaced', async () => {
+    await site.create();
+    await site.addDrainedQueue();
+    await site.backUp('ORDERS');
+    await site.run(0, 'restore', ...selection, '--existing', 'replace');
+    assert.equal((await site.readInfo()).state.last_seq, 50);
+  });
+
+  it('continues after that queue when it is replaced after a rewind', async () => {
+    await site.create();
+    await site.addDrainedQueue();
+    for (const name of ['ORDERS', ...site.followers]) await deleteStream(site.url(), name);
+    await site.run(0, 'restore', '--next-sequence', 'backup');
+    await site.run(0, 'restore', '--existing', 'replace');
+    assert.equal((await site.readInfo()).state.last_seq, 50);
   });
 });

@@ -76,16 +76,18 @@ function isLocal(link: JsonObject): boolean {
   return link['external'] === undefined;
 }
 
-/**
- * Estimates the position of a sourcing stream that does not show it, such as a drained work queue before 2.15. It assumes that
- * all messages of that stream were copied after the backup, which is an upper bound unless the source has a filter or the origin had gaps.
- *
- * @returns 0 if the position is in the existing origin, whose own end covers it.
- */
-function estimatePosition({ state }: StreamInfo, origin: StreamInfo | undefined, backupEnd: bigint): bigint {
-  return origin !== undefined && Date.parse(state.lastTime) >= Date.parse(origin.created)
-    ? 0n
-    : backupEnd + state.lastSeq;
+/** Estimates the position of a sourcing stream that does not show it, such as a drained work queue before 2.15. */
+function estimatePosition({ config, state }: StreamInfo, origin: StreamInfo | undefined, backupEnd: bigint): bigint {
+  // All of its messages may be newer than the backup. This is an upper bound, unless the source has a filter or the origin had gaps.
+  if (origin === undefined || isCreatedAfter(origin, state.lastTime)) return backupEnd + state.lastSeq;
+  // The end of the existing origin covers the position, except after a rewind. The number of copied messages can reveal that.
+  return config.sources?.length === 1 && !config.subjects?.length ? state.lastSeq : 0n;
+}
+
+/** Returns whether a stream began after a time. A restored stream can have messages from before its creation. */
+function isCreatedAfter({ created, state }: StreamInfo, time: string): boolean {
+  const starts = state.messages > 0 ? [created, state.firstTime] : [created];
+  return starts.every((start) => Date.parse(start) > Date.parse(time));
 }
 
 /** Returns whether a follower has copied the existing origin up to its position, instead of an earlier stream of that name. */
@@ -96,6 +98,6 @@ function hasCopiedUpTo(
   origin: StreamInfo,
 ): boolean {
   const hasStartedOver = config.mirror === undefined && rules.identifiesSourcesByCreationTime;
-  const isOlder = state.messages > 0 && Date.parse(state.firstTime) < Date.parse(origin.created);
+  const isOlder = state.messages > 0 && isCreatedAfter(origin, state.firstTime);
   return position <= origin.state.lastSeq && (hasStartedOver || !isOlder);
 }
