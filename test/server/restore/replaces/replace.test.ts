@@ -95,7 +95,7 @@ const defineReplaceTests = (server: () => NatsServer) => {
     assert.equal(result.compared, 'equal');
     assert.equal(result.replaced?.now, 'replaced');
     assert.deepEqual(stepsOf(result), ['backUp', 'delete', 'restore']);
-    assert.deepEqual(await readOrdersStream(), backedUp);
+    assert.deepEqual(await readOrdersStream(), { ...backedUp, lastSeq: streamBeforeReplace.lastSeq });
 
     const undone = await replace(result.replaced?.savedIn ?? '');
     assert.equal(undone.result.outcome, 'restored');
@@ -125,7 +125,8 @@ const defineReplaceTests = (server: () => NatsServer) => {
   it('is rolled back if the backup cannot be restored @quick', async () => {
     const { source } = await backUpThenPublish();
     const before = await readOrdersStream();
-    const { result } = await replace(source, {}, () => rmSync(source, { recursive: true }));
+    // Otherwise, the plan has its own copy of the archive.
+    const { result } = await replace(source, { nextSequence: 'backup' }, () => rmSync(source, { recursive: true }));
     assert.equal(result.outcome, 'failed');
     assert.deepEqual(stepsOf(result), ['backUp', 'delete', 'restore: fileAccess', 'putBack']);
     assert.equal(result.replaced?.now, 'putBack');
