@@ -2,6 +2,8 @@ import { saveConfigurations, undoFolderOf } from '../../backupSet/configuration/
 import { stepsFieldOf, type NextStep } from '../../nextStep';
 import type { StreamRestoreResult } from '../../results/runResults';
 import type { RestorePlan } from './plan/restorePlan';
+import { diffValues } from './upload/diffValues';
+import { withShortfall } from './upload/withShortfall';
 
 /** Repeats a plan's advice in the results of the streams that it has restored, and saves the settings that they did not get. */
 export async function addPlannedAdvice(
@@ -19,11 +21,18 @@ export async function addPlannedAdvice(
   // Without the files, the advice still lists the values.
   const source = configs.length === 0 ? undefined : await save().catch(() => undefined);
   return results.map((result) => {
-    const { name, advice: planned, displaced } = advised.get(result.restoredAs) ?? {};
+    const { name, advice: planned, displaced, fullReplicas, upload } = advised.get(result.restoredAs) ?? {};
     if (name === undefined || planned === undefined) return result;
     const steps: NextStep[] =
       source && displaced ? [{ kind: 'applyConfiguration', source, streams: [name], goal: displaced.goal }] : [];
     const advice = planned.map((each) => ({ ...each, ...stepsFieldOf([each, { steps }]) }));
-    return { ...result, advice: [...(result.advice ?? []), ...advice], ...stepsFieldOf([result, ...advice]) };
+    const differences = fullReplicas
+      ? diffValues('configuration', 'num_replicas', fullReplicas, upload?.config.num_replicas ?? 1)
+      : [];
+    return {
+      ...withShortfall(result, { differences, nextSteps: [] }),
+      advice: [...(result.advice ?? []), ...advice],
+      ...stepsFieldOf([result, ...advice]),
+    };
   });
 }

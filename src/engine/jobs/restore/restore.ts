@@ -18,6 +18,7 @@ import { assertRestoreStaysEncrypted } from './assertRestoreStaysEncrypted';
 import { continueAfterRestoredFollowers } from './continueAfterRestoredFollowers';
 import { loadStoredFiles } from './loadStoredFiles';
 import { mergeKeptBackups } from './mergeKeptBackups';
+import { omitDownReplicas } from './omitDownReplicas';
 import { closeRepeatedReplaces } from './plan/effects/earlierOperations';
 import { listRepairStages } from './plan/repairOrder';
 import {
@@ -69,7 +70,7 @@ export async function restore(
     // Hold the read locks throughout, because a backup may be the only copy of a stream that this run deletes.
     const run = async () => {
       const continued = await continueAfterRestoredFollowers(await withCurrentCopies({ ...plan, server }, ctx), ctx);
-      const current = await loadStoredFiles(request, continued, ctx);
+      const current = await omitDownReplicas(request, await loadStoredFiles(request, continued, ctx), ctx);
       return await withRecordedRun({ ...request, repairStarted, disk }, current, (recorded) =>
         executePlan(recorded, current, ctx),
       );

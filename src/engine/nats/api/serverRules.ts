@@ -130,6 +130,8 @@ export interface ServerRules {
    * An interest stream that was empty also applies its new messages before it has the consumers.
    */
   crashUndoesScaleUp: boolean;
+  /** Whether a cluster avoids a crashed server for a new stream before it reports that server offline (`IsFollowerCaughtUp`, seen from 2.14.11). */
+  placementAvoidsSilentServers: boolean;
   /**
    * Whether a cluster keeps the creation time of a stream that is declared again (2.12.15 and 2.14.5, nats-server#8449).
    * Older servers report the time of the declaration after their next restart.
@@ -280,6 +282,7 @@ function buildRules(version: string): ServerRules {
     limitsRetentionProtectsReplicas: isVersionAtLeast(12),
     coordinatesReplicaChanges: isVersionAtLeast(15),
     backlogsShowShortLeader: isVersionAtLeast(14),
+    placementAvoidsSilentServers: isVersionAtLeast(14, 11),
     crashUndoesScaleUp: isVersionAtLeast(12) && !isVersionAtLeast(15),
     declarationKeepsCreationTime: isServerPatchAtLeast(version, [12, 15], [14, 5]),
     supportsClosedUpload: isVersionAtLeast(10),

@@ -2,49 +2,68 @@
  * A server that was down during the restore of an interest stream replays the stream's log before it has the consumers, and drops
  * the messages that seem to have no interest. Its replica still counts as current.
  */
+import { BackupError } from '../../../errors';
 import type { ReplicaInfo, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { isUnresponsiveReplica, surveyServers } from '../../../nats/cluster/replicaHealth';
+import { isKnownToBeDown, isUnresponsiveReplica, surveyServers } from '../../../nats/cluster/replicaHealth';
 import { poll } from '../../../util/async/retry';
 import { joinNames } from '../../../util/text/format';
+import { describeStreamPlacement } from './checkPlacement';
 
 /** Time in which a new replica on a running server contacts its leader. It allows for two late heartbeats. */
 const firstContactTimeoutMs = 3000;
 
-const checkAdvice =
-  'Once it is back, assess the account with a system context before it leads the stream or a consumer: see "Heal a short replica" in the manual.';
-
-/** Returns a function that gives a plan's warnings for a stream. Only the existing streams can reveal a server's name. */
-export function createDownServerWarner(existing: readonly StreamInfo[]): (config: StreamConfig) => string[] {
-  const names = new Set(surveyServers(existing, seemsDown).down.keys());
-  return (config) => {
-    if (names.size === 0 || !isReplicatedInterest(config)) return [];
-    const risk = `If it gets a replica of ${config.name}, that replica can lack new messages.`;
-    return [`${describeServers([...names])} ${risk} ${checkAdvice}`];
-  };
+/** The servers of a replicated interest stream, as far as a plan can determine them. */
+interface ServerForecast {
+  /** The servers that the existing streams reveal to be down. */
+  down: string[];
+  /** Whether enough suitable servers are known to be running. A cluster prefers those. */
+  hasEnoughServers: boolean;
 }
 
-/** Returns the advice for a restored interest stream that has a replica on a server that is down. Never throws. */
-export async function checkInterestReplicas(api: JetStreamApi, config: StreamConfig): Promise<string[]> {
-  if (!isReplicatedInterest(config)) return [];
+/** Returns undefined for a stream that a down server cannot harm. Sends no request. */
+export function forecastServers(
+  { server, isHandledLocally }: JetStreamApi,
+  config: StreamConfig,
+  existing: readonly StreamInfo[],
+): ServerForecast | undefined {
+  if (!isReplicatedInterest(config)) return undefined;
+  const placement = describeStreamPlacement(config);
+  const suitable = existing.filter((each) => placement === '' || describeStreamPlacement(each.config) === placement);
+  const { running, down } = surveyServers(suitable, seemsDown);
+  // A server can advertise several URLs.
+  const advertised = placement === '' && isHandledLocally && down.size === 0 ? (server.advertisedUrls ?? 0) : 0;
+  return { down: [...down.keys()], hasEnoughServers: Math.max(running.size, advertised) >= (config.num_replicas ?? 1) };
+}
+
+/** Returns the error for a recreation while a server of its stream is down. It must get its configuration, so it cannot leave a replica out. */
+export function checkRecreationServers(config: StreamConfig, existing: readonly StreamInfo[]): BackupError | undefined {
+  const down =
+    existing.find((each) => each.config.name === config.name)?.cluster?.replicas.filter(isKnownToBeDown) ?? [];
+  if (down.length === 0 || !isReplicatedInterest(config)) return undefined;
+  const servers = describeDownServers(down.map(({ name }) => name));
+  const text = `Stream ${config.name} cannot be recreated now, because a replica that is down during the upload can lose messages. ${servers} Start the server, or remove it from the cluster.`;
+  return new BackupError('notSupported', text);
+}
+
+/** Returns the replicas of a new stream whose servers are down, or none if it cannot be read. Never throws. */
+export async function findDownReplicas(api: JetStreamApi, stream: string): Promise<ReplicaInfo[]> {
   const deadline = performance.now() + firstContactTimeoutMs;
-  const read = async () => (await api.streamInfo(config.name)).cluster?.replicas.filter(seemsDown) ?? [];
-  const down = await poll(read, {
+  const read = async () => (await api.streamInfo(stream)).cluster?.replicas.filter(seemsDown) ?? [];
+  return await poll(read, {
     delayMs: 250,
     isDone: (replicas) => replicas.every(({ offline }) => offline) || performance.now() > deadline,
   }).catch(() => []);
-  const risk = `Its replica of ${config.name} can lack new messages, which the consumers then skip.`;
-  return down.length === 0 ? [] : [`${describeServers(down.map(({ name }) => name))} ${risk} ${checkAdvice}`];
 }
 
-function isReplicatedInterest({ retention, num_replicas: replicas = 1 }: StreamConfig): boolean {
+export function isReplicatedInterest({ retention, num_replicas: replicas = 1 }: StreamConfig): boolean {
   return retention === 'interest' && replicas > 1;
+}
+
+export function describeDownServers(names: readonly string[]): string {
+  return `${names.length === 1 ? 'Server' : 'Each of the servers'} ${joinNames(names)} is offline or not responding.`;
 }
 
 function seemsDown(replica: ReplicaInfo): boolean {
   return replica.offline || isUnresponsiveReplica(replica);
-}
-
-function describeServers(names: readonly string[]): string {
-  return `${names.length === 1 ? 'Server' : 'Each of the servers'} ${joinNames(names)} is offline or not responding.`;
 }

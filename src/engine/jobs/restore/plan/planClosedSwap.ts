@@ -26,7 +26,7 @@ import {
 } from '../../safety/swapObstacles';
 import { probeSubjectSwap } from '../../safety/intakeWarnings';
 import { hasResettablePolicy } from '../../server/consumerPositioning';
-import { createDownServerWarner } from '../checks/downServers';
+import { checkRecreationServers, describeDownServers, forecastServers } from '../checks/downServers';
 import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
 import { minPeakBytesOf } from '../checks/listUploadVariants';
 import { checkRequiredMaxBytes } from './checkRequiredMaxBytes';
@@ -47,6 +47,8 @@ import {
   type UploadMethod,
 } from './restorePlan';
 
+const fewerReplicasWarning = 'If the cluster has no other server for it, the stream is restored with fewer replicas.';
+
 /** Gathers the facts for {@link chooseUploadMethod}, stores them, and warns about each step of the method that is impossible. */
 export async function planClosedSwaps(
   api: JetStreamApi,
@@ -56,7 +58,6 @@ export async function planClosedSwaps(
 ): Promise<PlannedStream[]> {
   const uploads = uploadsOf([...plannedEarlier, ...streams]);
   const configs = uploads.map(({ config }) => config);
-  const warnOfDownServers = createDownServerWarner(listing.streams);
   const { rules, clustered } = api;
   return await inParallel(streams, maxConcurrentApiRequests, async (planned) => {
     const { name, action, upload } = planned;
@@ -64,6 +65,9 @@ export async function planClosedSwaps(
     const { config } = upload;
     const fence = findListedFence(listing, name);
     if (action !== 'restore' && action !== 'replace' && action !== 'merge') return reportLeftFence(planned, fence);
+    const downServerError = isRecreation && checkRecreationServers(config, listing.streams);
+    if (downServerError) return rejectPlannedStream(planned, downServerError);
+    const { down = [], hasEnoughServers = true } = forecastServers(api, config, listing.streams) ?? {};
     const isMissing = action === 'restore';
     const isFollowed = planned.followerWaitSeconds ?? planned.awaitedFollowers ?? (isRepair && planned.isFollowed);
     const isSwap = !isMissing || hasFence(listing, name) || followsDeletion || isFollowed;
@@ -113,11 +117,17 @@ export async function planClosedSwaps(
       ),
       // A plain restore has no record, so it needs its fence to stay closed.
       ...describeAwaitedFollowers(planned, method.isClosed && !(isMissing && !isRepair && fenceObstacle)),
-      ...warnOfDownServers(config),
+      ...(hasEnoughServers || down.length === 0 ? [] : [`${describeDownServers(down)} ${fewerReplicasWarning}`]),
       ...(obstacle === undefined ? [] : describeObstacle(upload, method, obstacle)),
     ];
     const guard = method.isGuarded && { ...(isMissing && { isClosed: true as const }), ...(isRepair && { isRepair }) };
-    const result = { ...planned, upload: decided, warnings, ...guard };
+    const result = {
+      ...planned,
+      upload: decided,
+      warnings,
+      ...guard,
+      ...(!hasEnoughServers && { mayLackServer: true as const }),
+    };
     return method.risks.copied === 'all' && holdObstacle ? warnOfSkippedCopies(result, holdObstacle) : result;
   });
 }

@@ -181,6 +181,10 @@ export interface PlannedStream extends WarningFields {
    * Set if it is unknown whether the cluster can place the stream. `probePlacement` must then run before the deletion.
    */
   needsPlacementProbe?: true;
+  /** Set if the cluster may put this interest stream on a server that is down. See `omitDownReplicas`. */
+  mayLackServer?: true;
+  /** The replicas that the stream should have, if its upload has fewer for that reason. */
+  fullReplicas?: number;
   /** Set if the existing stream has several replicas. Its deletion must then wait for a stable cluster. */
   isReplicated?: true;
   /** The existing stream, and the effect of replacing it. Present if `action` is `replace` and the stream responds. */

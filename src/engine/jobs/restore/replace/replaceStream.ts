@@ -311,7 +311,7 @@ export function notConfirmedError(stream: string, kind: ArchiveSource['kind'] = 
  * Returns the details needed to plan the restore of this stream again. A plan can combine streams from several sources.
  */
 export function buildReplacement({ plan, planned }: { plan: RestorePlan; planned: PlannedStream }): Replacement {
-  const { name, renamedFrom = name, upload, nextSequence, merge, replaces } = planned;
+  const { name, renamedFrom = name, upload, nextSequence, merge, replaces, fullReplicas } = planned;
   if (upload === undefined) return { source: plan.source, stream: renamedFrom, overrides: {} };
   const clearedFields = Object.fromEntries(Object.keys(upload.source.config).map((field) => [field, null]));
   const { filter = merge?.options.filter, rename, consumers } = upload.rewritten?.changes ?? {};
@@ -323,7 +323,9 @@ export function buildReplacement({ plan, planned }: { plan: RestorePlan; planned
   return {
     source: findBackupPath(plan, upload),
     stream: renamedFrom,
-    overrides: merge?.options.overrides ?? { config: { ...clearedFields, ...upload.config } },
+    overrides: merge?.options.overrides ?? {
+      config: { ...clearedFields, ...upload.config, ...(fullReplicas && { num_replicas: fullReplicas }) },
+    },
     inactive: planned.outputs === 'inactive',
     ...(merge?.options.repairs?.get(name)?.isRecreated && { isRecreated: true }),
     ...(consumers && { consumers }),

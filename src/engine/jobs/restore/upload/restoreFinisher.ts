@@ -1,5 +1,5 @@
 import { toBackupError, type PlainError } from '../../../errors';
-import type { StreamInfo, StreamState } from '../../../model';
+import type { StreamConfig, StreamInfo, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { stepsFieldOf, type Advice } from '../../../nextStep';
 import type { Compared, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
@@ -12,13 +12,14 @@ import { protectRestoredStream, protectScaledStream } from '../../server/crashPr
 import type { retryRequest } from '../../server/retryRequest';
 import { statisticsOfState } from '../../sets/verify/archiveStatistics';
 import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
-import { checkInterestReplicas } from '../checks/downServers';
+import { describeDownServers, findDownReplicas, isReplicatedInterest } from '../checks/downServers';
 import { predictLimitRemovals } from '../checks/limitRemovals';
 import { findUploadMethod } from '../plan/chooseUploadMethod';
 import { withChangedConsumers } from '../plan/effects/consumerRecreation';
 import { createFailedResult, type PlannedStream, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
 import { awaitCatchUp } from './awaitCatchUp';
 import { compareRestoredStream, type RestoreComparison, type RestoreSuccessReply } from './compareRestoredStream';
+import { diffValues } from './diffValues';
 import { withEarlyMessages } from './earlyMessages';
 import { fillLastSequence } from './fillLastSequence';
 import { awaitConsumerReplicas } from './holdMessages';
@@ -137,9 +138,19 @@ export class RestoreFinisher {
         !findUploadMethod(upload)?.isDeclaredAgain ||
         (await withRetries(`Reading stream ${name}`, () => protectScaledStream(this.api, name)));
       const downServers = await checkInterestReplicas(this.api, upload.openConfig ?? upload.config);
-      const nextSteps = [...(unreset.nextSteps ?? []), ...found.nextSteps, ...lagging.nextSteps, ...downServers];
+      const nextSteps = [
+        ...(unreset.nextSteps ?? []),
+        ...found.nextSteps,
+        ...lagging.nextSteps,
+        ...downServers.nextSteps,
+      ];
       const { actual, explained, lost, notComparedBecause } = found;
-      const differences = [...unreset.differences, ...found.differences, ...lagging.differences];
+      const differences = [
+        ...unreset.differences,
+        ...found.differences,
+        ...lagging.differences,
+        ...downServers.differences,
+      ];
       const compared: Compared = differences.length === 0 ? 'equal' : 'differs';
       const result = {
         ...withChangedConsumers(
@@ -256,6 +267,20 @@ export class RestoreFinisher {
     const text = `Stream ${stream} was restored, but not compared with the backup. ${reason}`;
     this.ctx.emit({ kind: 'message', level: 'warning', text });
   }
+}
+
+/** Reports the replicas of an interest stream that `omitDownReplicas` could not leave out. Never throws. */
+async function checkInterestReplicas(api: JetStreamApi, config: StreamConfig): Promise<Shortfall> {
+  const { name, num_replicas: replicas = 1 } = config;
+  const down = isReplicatedInterest(config) ? await findDownReplicas(api, name) : [];
+  if (down.length === 0) return noShortfall;
+  return {
+    differences: diffValues('configuration', 'running replicas', replicas, replicas - down.length),
+    nextSteps: [
+      `${describeDownServers(down.map((each) => each.name))} Its replica of ${name} can lack new messages, which the consumers then skip. ` +
+        'Once it is back, assess the account with a system context before it leads the stream or a consumer: see "Heal a short replica" in the manual.',
+    ],
+  };
 }
 
 /** Adds the notes that need an action to a result's next steps. */
