@@ -60,7 +60,8 @@ for (const version of intermediateServerVersions) {
       const original = await readStream(site.server.url, 'ORDERS');
       const flags = ['--stream', 'ORDERS', '--existing', 'replace', '--confirm', 'ORDERS', '--yes'];
       const { streams } = await site.runForResult<RestoreResult>(0, 'restore', ...flags);
-      assert.deepEqual(await readAccount(), backedUp);
+      const continued = { ...backedUp['ORDERS'], lastSeq: original.lastSeq };
+      assert.deepEqual(await readAccount(), { ...backedUp, ORDERS: continued });
       const url = await restoreElsewhere(streams[0]?.replaced?.savedIn ?? '');
       assert.deepEqual(await readStream(url, 'ORDERS'), original);
     }

@@ -152,7 +152,8 @@ eachCluster('backup and restore', (cluster, version) => {
     const { result } = await finishRun((ctx) => restore({ ...request, ...replaceOptions }, plan, ctx));
     const [replaced] = result.streams;
     assert.deepEqual([replaced?.replaced?.now, replaced?.compared], ['replaced', 'equal'], replaced?.error?.message);
-    await eventually(async () => assert.deepEqual(await readStream(cluster().url, 'SPREAD'), saved));
+    const continued = { ...saved, lastSeq: saved.lastSeq + 1 };
+    await eventually(async () => assert.deepEqual(await readStream(cluster().url, 'SPREAD'), continued));
 
     const overrides = { config: { subjects: ['beside.*'] } };
     const { result: again } = await runRestore(restoreRequest(settings(), set, { renameTo: 'BESIDE', overrides }));

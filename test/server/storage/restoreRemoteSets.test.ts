@@ -49,7 +49,7 @@ describe('restoring and browsing a set in object storage', () => {
         await publishOrder();
         await discardRestorePlan((await plan(set)).plan);
         assert.equal((await runReplace(await plan(set))).replaced?.now, 'replaced');
-        assert.deepEqual(await readStream(url(), 'ORDERS'), original);
+        assert.deepEqual(await readStream(url(), 'ORDERS'), { ...original, lastSeq: original.lastSeq + 1 });
         assert.deepEqual([downloadedStreams(), listScratchFolders()], [['ORDERS'], []]);
         assert.ok(!proxy().requests.some(({ key }) => key.includes('EVENTS')));
         assert.equal((await readDecryptions(dirname(set))).length, keys.length);
