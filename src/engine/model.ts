@@ -224,8 +224,8 @@ export interface ArchiveSummary {
   /** First sequence, or 0 if the stream never held a message. A server may report 1 in that case. */
   firstSeq: bigint;
   lastSeq: bigint;
-  /** Present if the message at `lastSeq` belongs to an atomic batch, and does not commit it. */
-  openBatch?: BatchPlace;
+  /** The last stored message, if it belongs to an atomic batch and does not commit it. A stale V1 index puts `lastSeq` after it. */
+  openBatch?: BatchPlace & { seq: bigint };
   /** Times of the oldest and newest records (RFC 3339). Present only for a V1 archive with at least one record. */
   firstTime?: string;
   lastTime?: string;

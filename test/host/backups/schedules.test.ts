@@ -14,7 +14,8 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { eventually } from '../../support/eventually';
 import { startCluster } from '../../support/servers/cluster';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
-import { natsServerVersions } from '../../support/servers/tools';
+import { natsServerVersions, newestV1Version } from '../../support/servers/tools';
+import { createBigStream } from '../../support/streams/bigStream';
 import { createSplitQueue, startShortLeaderRelay } from '../../support/streams/imitateShortLeader';
 import { withClient } from '../../support/streams/sampleStreams';
 import { createContextsTree } from '../../support/vscode/trees/contextsTree';
@@ -84,6 +85,18 @@ describe('backup schedules', () => {
     await prompts.notification(/^The backup of stream JOBS may lack messages/, 'Step Down Leader of JOBS…');
     await prompts.waitFor('dialog', /^Step down the leader of JOBS/);
   });
+
+  for (const memoryStreams of [undefined, false])
+    it(`${memoryStreams === false ? 'omit' : 'save'} the messages of a memory stream before 2.15 if "memoryStreams" is ${memoryStreams}`, async () => {
+      const { url } = cleanUp(await startNatsServer({ version: newestV1Version }), (each) => each.stop());
+      await createBigStream(url, { name: 'CACHE', megabytes: 0.1, isInMemory: true });
+      writeContext(context, { url });
+      await commands.executeCommand('jetstream.refresh', {});
+      await schedule({ memoryStreams });
+      await eventually(() => assert.equal(countSets(), 1));
+      const set = readdirSync(temp(context)).find((name) => /^\d[^.]*$/.test(name)) ?? '';
+      assert.equal(existsSync(temp(context, set, 'data', 'CACHE', 'backup.json')), memoryStreams !== false);
+    });
 
   it('warn about a failed backup in a new window until a backup succeeds', async () => {
     // The backup of an account without streams fails.

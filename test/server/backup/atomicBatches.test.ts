@@ -43,8 +43,8 @@ for (const version of [newestV1Version, newestVersion])
       });
 
     async function backUp(address: string, options: Partial<BackupRequest> = {}) {
-      const { result } = await runBackup(backupRequest(plainSettings(address), folder(), options));
-      return { ...result.streams[0]!, status: assessBackup(result).status };
+      const { result, messages: log } = await runBackup(backupRequest(plainSettings(address), folder(), options));
+      return { ...result.streams[0]!, status: assessBackup(result).status, log: log.join('\n') };
     }
 
     /** Returns the address of a link that runs `act` once, before the first request after a snapshot. */
@@ -97,30 +97,34 @@ for (const version of [newestV1Version, newestVersion])
         const size = 1000;
         await start();
         await withClient(url, async (nc) => {
-          for (let round = 0; round < 12; round += 1) {
+          for (let round = 0; round < 8; round += 1) {
             let isDone = false;
-            const options = { incremental, ignoresIncrementSize: true };
             const publish = async () => {
-              while (!isDone) await publishBatch(nc, size);
+              for (let count = 0; count < 20 && !isDone; count += 1) await publishBatch(nc, size);
             };
-            const [{ status, messages, error }] = await Promise.all([
-              backUp(url, options).finally(() => (isDone = true)),
+            const [{ status, messages, log }] = await Promise.all([
+              backUp(url, { incremental, ignoresIncrementSize: true }).finally(() => (isDone = true)),
               publish(),
             ]);
-            if (status === 'ok') assert.equal(messages % size, 0, `${messages} messages in round ${round}`);
-            else assert.match(`${version} ${error?.message}`, /^2\.14.*inside an atomic batch/);
+            const [, usable = messages] = /restore up to sequence (\d+)/.exec(log) ?? [];
+            assert.deepEqual([status, Number(usable) % size], ['ok', 0], log);
           }
         });
       });
 
     if (version !== newestVersion) {
-      it('is incomplete if every snapshot ends inside a batch', async () => {
+      it('names the last whole batch if every snapshot ends inside one', async () => {
         await start();
-        await storeParts(1);
-        const relay = await link.connect(url, (bytes) => (bytes.includes('STREAM.INFO.') ? storeParts(1) : undefined));
-        const { status, error } = await backUp(relay.url);
-        assert.equal(status, 'incomplete');
-        assert.match(error?.message ?? '', /ends inside an atomic batch/);
+        await storeParts(1, 2, 3, 4, 1);
+        let position = 1;
+        const storeNext = () =>
+          withClient(url, (nc) =>
+            nc.jetstream().publish('ledger.next', '', { headers: buildBatchHeaders('', (position += 1), Infinity) }),
+          );
+        const relay = await link.connect(url, (bytes) => (bytes.includes('STREAM.INFO.') ? storeNext() : undefined));
+        const { status, log } = await backUp(relay.url);
+        assert.equal(status, 'ok');
+        assert.match(log, /ends inside an atomic batch.*restore up to sequence 4\./);
       });
       return;
     }

@@ -1,4 +1,4 @@
-import type { BatchPlace } from '../../model';
+import type { ArchiveSummary } from '../../model';
 import { readOpenBatch } from '../../util/atomicBatch';
 
 /** Keeps the headers of the newest record, because a V1 archive does not declare its last sequence in advance. */
@@ -16,8 +16,9 @@ export class OpenBatchTracker {
     this.buffer.set(bytes.subarray(start, end));
   }
 
-  /** Returns the atomic batch that the message at the archive's last sequence leaves open. */
-  find(lastSeq: bigint): BatchPlace | undefined {
-    return Number(lastSeq) === this.seq ? readOpenBatch(this.buffer.subarray(0, this.size)) : undefined;
+  /** Returns the atomic batch that the message at the last sequence of the blocks leaves open. */
+  find(lastSeq: bigint): ArchiveSummary['openBatch'] {
+    const place = Number(lastSeq) === this.seq ? readOpenBatch(this.buffer.subarray(0, this.size)) : undefined;
+    return place && { ...place, seq: lastSeq };
   }
 }

@@ -117,7 +117,7 @@ export class StreamContents {
     const truncated = index && findTruncatedBlocks(this.blocks, index, this.tally.live);
     const counts =
       truncated === undefined ? this.countMessages(config) : { ...this.rebuildFromBlocks(config), truncated };
-    const openBatch = batches?.find(counts.lastSeq);
+    const openBatch = batches?.find(this.restoredLastSeq);
     const contents = {
       ...counts,
       ...(openBatch && { openBatch }),

@@ -137,7 +137,7 @@ export class NatsArchiveReader {
       bytes: this.bytes,
       firstSeq: this.firstSeq ?? (lastSeq === 0n ? 0n : lastSeq + 1n),
       lastSeq,
-      ...(this.openBatch && { openBatch: this.openBatch }),
+      ...(this.openBatch && { openBatch: { ...this.openBatch, seq: lastSeq } }),
       exact: true,
       hasTombstones: false,
       ...(this.spread === undefined ? {} : { spread: this.spread.summarize() }),

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { archiveFileNameOf } from '../../../backupSet/layout/layout';
 import type { Encryption } from '../../../encryption/fileKeys';
 import type { PlainError } from '../../../errors';
-import type { BatchPlace, ConnectionSettings, StreamConfig, StreamInfo, StreamState } from '../../../model';
+import type { ConnectionSettings, StreamConfig, StreamInfo, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { describeMessageRisk, maxMessageBytesOf, safeMessageBytes } from '../../../nats/api/leafNodeLimits';
 import { numberOf, toStreamState } from '../../../nats/api/replies';
@@ -69,7 +69,8 @@ export async function completeSnapshot(
 ): Promise<SnapshotRewriteResult> {
   const subjectsAtRisk = countSubjectsAtRisk(snapshot, after, context.api.rules);
   const { config, summary } = snapshot;
-  if (subjectsAtRisk === 0 && findOpenBatch(snapshot) === undefined) return {};
+  if (summary.format === 'v1') warnOfCutBatch(context, snapshot, after);
+  if (subjectsAtRisk === 0 && !mayCompleteBatch(snapshot)) return {};
   // A message of the batch may have been overwritten too.
   const shouldCatchUp =
     subjectsAtRisk > 0 || config['allow_rollup_hdrs'] === true || hasOverwritingSubjectLimit(config);
@@ -79,7 +80,7 @@ export async function completeSnapshot(
     blockingError === undefined ? await runTailTask(context, info, snapshot, shouldCatchUp) : { error: blockingError };
   if (result.error === undefined) return result;
   if (subjectsAtRisk === 0 || wereExpiredOrConsumed(snapshot, after)) {
-    if (!mayHaveCutBatch(snapshot, after)) return {};
+    if (!mayCompleteBatch(snapshot) || !mayHaveCutBatch(snapshot, after)) return {};
     const text = `The backup of stream ${config.name} ends inside an atomic batch, whose remaining messages could not be added.`;
     return { error: { ...result.error, message: `${text} ${result.error.message}` } };
   }
@@ -116,9 +117,7 @@ export async function removeReadersFromSnapshot(
 export function mayNeedRewrite(context: TailContext, snapshot: Snapshot): boolean {
   const { readerCount } = toSnapshotToRewrite(context, snapshot);
   return (
-    readerCount > 0 ||
-    findOpenBatch(snapshot) !== undefined ||
-    countSubjectsAtRisk(snapshot, undefined, context.api.rules) > 0
+    readerCount > 0 || mayCompleteBatch(snapshot) || countSubjectsAtRisk(snapshot, undefined, context.api.rules) > 0
   );
 }
 
@@ -174,8 +173,21 @@ async function findLeafNodePayloadError(
 
 type TakenSnapshot = Pick<BackupTaskResult, 'config' | 'state' | 'summary'>;
 
-function findOpenBatch({ config, summary }: TakenSnapshot): BatchPlace | undefined {
-  return config['allow_atomic'] === true ? summary.openBatch : undefined;
+function mayCompleteBatch({ config, summary }: TakenSnapshot): boolean {
+  return config['allow_atomic'] === true && summary.format === 'v2' && summary.openBatch !== undefined;
+}
+
+/**
+ * Reports the cut batch of a V1 archive, which cannot be extended. The backup counts as complete, because it has every earlier
+ * batch, and a stream that fills a block during each snapshot would otherwise never have a good one.
+ */
+function warnOfCutBatch({ log }: TailContext, snapshot: Snapshot, after: StreamState | undefined): void {
+  const { config, summary } = snapshot;
+  if (summary.openBatch === undefined || !mayHaveCutBatch(snapshot, after)) return;
+  const text =
+    `The backup of stream ${config.name} ends inside an atomic batch, which only nats-server 2.15 or later can complete. ` +
+    `To omit that batch, restore up to sequence ${summary.openBatch.seq - BigInt(summary.openBatch.position)}.`;
+  log('warning', text, { affectsResult: true });
 }
 
 /**
@@ -184,8 +196,8 @@ function findOpenBatch({ config, summary }: TakenSnapshot): BatchPlace | undefin
  *
  * @param after The stream's state after the snapshot, if known.
  */
-export function mayHaveCutBatch(snapshot: TakenSnapshot, after: StreamState | undefined): boolean {
-  return findOpenBatch(snapshot) !== undefined && (after === undefined || after.lastSeq > snapshot.summary.lastSeq);
+export function mayHaveCutBatch({ summary: { openBatch } }: TakenSnapshot, after: StreamState | undefined): boolean {
+  return openBatch !== undefined && (after === undefined || after.lastSeq > openBatch.seq);
 }
 
 /**

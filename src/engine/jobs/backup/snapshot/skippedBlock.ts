@@ -9,6 +9,9 @@ import { mayHaveCutBatch, type Snapshot } from './completeSnapshot';
 
 const maxAttempts = 4;
 
+/** Duration above which a snapshot is not repeated for a cut batch. The stream would fill its last block again, and that cuts one too. */
+const maxRetakenSeconds = 10;
+
 const removalPollIntervalMs = 25;
 
 const advice =
@@ -40,7 +43,7 @@ export async function retakeUntilNoBlockIsSkipped(
       return undefined;
     });
     if (snapshot && !mayHaveSkippedBlock(snapshot)) {
-      if (attempts === maxAttempts || !(await hasCutBatchOfV1(snapshot, context.api))) return snapshot;
+      if (attempts === maxAttempts || !(await shouldRetakeForBatch(snapshot, context.api))) return snapshot;
       context.log('info', `Retrying the backup of stream ${name}, because its snapshot ended inside an atomic batch.`);
       await context.discard();
       continue;
@@ -65,8 +68,9 @@ export function findSkippedBlockError(snapshot: Snapshot): PlainError | undefine
 }
 
 /** Only a V2 archive can be extended by the rest of a batch. */
-async function hasCutBatchOfV1(snapshot: Snapshot, api: JetStreamApi): Promise<boolean> {
-  if (snapshot.summary.format !== 'v1' || snapshot.summary.openBatch === undefined) return false;
+async function shouldRetakeForBatch(snapshot: Snapshot, api: JetStreamApi): Promise<boolean> {
+  const { summary, seconds } = snapshot;
+  if (summary.format !== 'v1' || summary.openBatch === undefined || seconds > maxRetakenSeconds) return false;
   const live = await api.findStream(snapshot.config.name).catch(() => undefined);
   return mayHaveCutBatch(snapshot, live?.state);
 }
