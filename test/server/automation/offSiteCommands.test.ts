@@ -1,19 +1,20 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import type { BackupResult } from '../../../src/engine';
+import { backup, type BackupResult } from '../../../src/engine';
 import { generateKey } from '../../../src/engine/jobs/safety/keys';
-import { runtime } from '../../support/engine/engineRun';
+import { backupRequest, finishRun, plainSettings, runtime } from '../../support/engine/engineRun';
 import { useTool } from '../../support/engine/useTool';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
-import { startFaultyProxy } from '../../support/storage/faultyProxy';
+import { useFaultyProxy } from '../../support/storage/faultyProxy';
 import { useS3Server } from '../../support/storage/s3Server';
 import { createSampleStreams, deleteStream, readStream } from '../../support/streams/sampleStreams';
 
 describe('the command-line tool with an encrypted location in a bucket', () => {
   const { folder, env, run, runWithJson } = useTool();
   const s3 = useS3Server();
+  const proxy = useFaultyProxy(s3);
   let server: NatsServer;
   let where: string[];
   let recipient: string;
@@ -77,8 +78,8 @@ describe('the command-line tool with an encrypted location in a bucket', () => {
 
   it('refuses a backup without keys, and an unencrypted safety backup in a local folder', async () => {
     await backUp();
-    const backup = await runWithJson(1, 'backup', ...where, '--stream', 'ORDERS');
-    assert.match(backup.summary, /Stream ORDERS has an encrypted backup in s3:/);
+    const refused = await runWithJson(1, 'backup', ...where, '--stream', 'ORDERS');
+    assert.match(refused.summary, /Stream ORDERS has an encrypted backup in s3:/);
     await run(0, 'export', 'config', '--stream', 'ORDERS');
     const apply = ['apply', 'config', ...where, '--safety-directory', 'safety', '--update-streams', '--yes'];
     const { summary } = await runWithJson(1, ...apply, '--config', '{"max_msgs": 1}', '--confirm', 'ORDERS');
@@ -89,16 +90,22 @@ describe('the command-line tool with an encrypted location in a bucket', () => {
   it('refuses an unencrypted safety backup if the bucket cannot be read', async () => {
     await run(0, 'export', 'config', '--stream', 'ORDERS');
     await backUp();
-    const proxy = await startFaultyProxy(s3.endpoint);
-    try {
-      Object.assign(env, s3.envWith({ endpoint: proxy.endpoint }));
-      proxy.inject(() => 'denied');
-      const apply = ['apply', 'config', ...where, '--safety-directory', 'safety', '--update-streams', '--yes'];
-      const { summary } = await runWithJson(1, ...apply, '--config', '{"max_msgs": 1}', '--confirm', 'ORDERS');
-      assert.match(summary, /safety backup would be unencrypted\. Could not check whether the backups in s3:/);
-    } finally {
-      await proxy.stop();
-    }
+    Object.assign(env, s3.envWith({ endpoint: proxy().endpoint }));
+    proxy().inject(() => 'denied');
+    const apply = ['apply', 'config', ...where, '--safety-directory', 'safety', '--update-streams', '--yes'];
+    const { summary } = await runWithJson(1, ...apply, '--config', '{"max_msgs": 1}', '--confirm', 'ORDERS');
+    assert.match(summary, /safety backup would be unencrypted\. Could not check whether the backups in s3:/);
+  });
+
+  it('does not keep a backup to another location waiting for a silent bucket', async () => {
+    const bucket = await s3.newLocation();
+    s3.useSettings({ endpoint: proxy().endpoint });
+    proxy().inject(() => 'stall');
+    const plaintextPolicy = { listLocations: () => [bucket], isAllowed: () => false, advise: () => '' };
+    const request = backupRequest(plainSettings(server.url), folder('local'));
+    const { result, messages } = await finishRun((ctx) => backup(request, { ...ctx, plaintextPolicy }));
+    assert.ok(result.directory);
+    assert.match(messages.join('\n'), /Could not check whether .* are encrypted\. The location does not respond\./);
   });
 
   it('reports an unreadable copy that may hold streams without a later backup', async () => {
