@@ -5,6 +5,7 @@ import { drainBacklog } from '../../../support/application/checkAftermath';
 import { describeServers, useSwapSite } from '../../../support/application/useSwapSite';
 import { numbered } from '../../../support/engine/useMergeSite';
 import { eventually } from '../../../support/eventually';
+import { buildDeniedUserConfig } from '../../../support/servers/limitedAccounts';
 import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { moveLeader } from '../../../support/streams/moveLeader';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
@@ -100,7 +101,11 @@ for (const [version, replicas] of [
   });
 
 describe(`the lifted limit of a filtered interest mirror on nats-server ${newestV1Version}`, () => {
-  const { site, ...mirror } = useFilteredMirror(newestV1Version, 1);
+  const { site, ...mirror } = useFilteredMirror(
+    newestV1Version,
+    1,
+    buildDeniedUserConfig('no_create', '$JS.API.CONSUMER.CREATE.>'),
+  );
 
   it('is set back only once the backlog fits, even with a confirmation', async () => {
     await mirror.loseMirror({ max_msgs: 22 });
@@ -113,6 +118,14 @@ describe(`the lifted limit of a filtered interest mirror on nats-server ${newest
     await mirror.assertDelivers();
     await site.run(0, 'restore', '--resolve', 'finish');
     await mirror.assertConfiguration({ max_msgs: 22 });
+  });
+
+  it('stays lifted if the user may not create the consumer of the sweep', async () => {
+    await mirror.loseMirror({ max_msgs: 100 });
+    const url = site.url().replace('//', '//no_create:secret@');
+    const { out } = await site.tool.run(3, ...restore, '--server', url, ...site.location(), '--yes');
+    assert.match(out, /Grant the permissions for CONSUMER\.CREATE/);
+    await mirror.assertConfiguration({ max_msgs: -1 }, 1);
   });
 
   it('is set back only once max_consumers has room for the sweep', async () => {

@@ -286,17 +286,9 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
       ).ended;
       assert.equal(code, 3, out);
       assert.match(out, /Raise max_consumers of ORDERS/);
-      const finish = ['restore', '--resolve', 'finish', ...site.location(), '--yes', '--confirm', 'ORDERS'];
-      for (const [user, advice] of [
-        ['admin', /Raise max_consumers of ORDERS/],
-        ['no_create', /Grant the permissions for CONSUMER\.CREATE/],
-      ] as const) {
-        const stopped = await site.tool.start(...finish, '--server', site.url().replace('//', `//${user}:secret@`))
-          .ended;
-        assert.notEqual(stopped.code, 0, stopped.out);
-        assert.match(stopped.out + stopped.log, advice);
-        assert.equal((await site.readInfo()).config.retention, RetentionPolicy.Limits);
-      }
+      const stopped = await site.run(1, 'restore', '--resolve', 'finish');
+      assert.match(stopped.out + stopped.log, /Raise max_consumers of ORDERS/);
+      assert.equal((await site.readInfo()).config.retention, RetentionPolicy.Limits);
       await withClient(site.url(), (_, jsm) => jsm.consumers.delete('ORDERS', 'new'));
       await site.run(0, 'restore', '--resolve', 'finish');
       await assertKeepBacklog('named');
