@@ -131,7 +131,7 @@ describe(`a sourcing stream that the user may not update on nats-server ${newest
 
   it('is given the start to set in the plan of a restore', async () => {
     await site.create(RetentionPolicy.Limits);
-    const { out } = await site.run(0, ...(await site.prepare('restore')), '--dry-run');
+    const { out } = await site.run(0, ...(await site.prepare('restore')));
     assert.match(out, /ORDERS_ARCHIVE will copy all of ORDERS again.*set opt_start_seq 31 on source ORDERS/s);
   });
 
