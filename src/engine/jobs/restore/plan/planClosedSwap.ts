@@ -170,12 +170,9 @@ function reportLeftFence(planned: PlannedStream, fence: FoundFence | undefined):
 }
 
 function describeAwaitedFollowers({ name, awaitedFollowers }: PlannedStream, isClosed: boolean): string[] {
-  if (awaitedFollowers === undefined) return [];
-  const followers = joinNames(awaitedFollowers);
+  if (awaitedFollowers === undefined || !isClosed) return [];
   return [
-    isClosed
-      ? `${name} stays closed until these streams have reconnected to it, which usually takes 10 to 30 seconds: ${followers}. If one of them lags, stop the consumers of ${name} first.`
-      : `Stop the publishers and consumers of ${name} until these streams have reconnected, because it keeps no message for them: ${followers}.`,
+    `${name} stays closed until these streams have reconnected to it, which usually takes 10 to 30 seconds: ${joinNames(awaitedFollowers)}. If one of them lags, stop the consumers of ${name} first.`,
   ];
 }
 

@@ -6,7 +6,6 @@ import { neverAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
 import { countOf, joinNames } from '../../../util/text/format';
 import { reportWait, type OperationContext } from '../../run/operationContext';
-import { acceptsPublishes } from '../../safety/intakeWarnings';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import type { PlannedStream } from '../plan/restorePlan';
 import { diffValues } from '../upload/diffValues';
@@ -19,7 +18,7 @@ const usualSeconds = 30;
 const pollIntervalMs = 250;
 
 /**
- * Waits until the followers for which a closed queue keeps no message have connected to it. Its workers would otherwise finish
+ * Waits until the followers for which a queue keeps no message have connected to it. Its workers would otherwise finish
  * the new messages first. Cancellation ends the wait. Never throws.
  *
  * @returns The result, with a difference for each follower that has not connected.
@@ -68,7 +67,7 @@ export async function checkFollowersOfOpenQueue(
   ctx: OperationContext,
 ): Promise<StreamRestoreResult> {
   const { name, upload, awaitedFollowers } = planned;
-  if (upload === undefined || awaitedFollowers === undefined || !acceptsPublishes(upload.config)) return result;
+  if (upload === undefined || awaitedFollowers === undefined) return result;
   const followed = await awaitFollowers(target, planned, result, ctx);
   const live = await withApi(target, neverAborted, (api) => api.streamInfo(name)).catch(() => undefined);
   if (live === undefined) return followed;
