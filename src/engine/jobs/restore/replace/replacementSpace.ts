@@ -90,7 +90,7 @@ export class ReplacementSpace {
   }
 
   private async checkServers(api: JetStreamApi, live: StreamInfo, config: StreamConfig): Promise<void> {
-    const connected = api.isHandledLocally ? api.server.clusterName : undefined;
+    const connected = api.clustered && api.isHandledLocally ? api.server.clusterName : undefined;
     this.home = findHomePlacement(live, config, (await probeServerRules(api, config, this.ctx.emit)) ?? connected);
     if (this.home !== undefined) await probeServerRules(api, withHomePlacement(config, this.home), this.ctx.emit);
   }
