@@ -67,9 +67,9 @@ describe('the tool under an arbitrary user ID without HOME', () => {
       copy: [set, 'plain', '--full'],
       drill: ['--server-binary', serverBinary],
       restore: ['--stream=ORDERS', '--existing=replace', '--confirm=ORDERS', '--yes'],
-      backup: [],
+      backup: ['--recipient', testKey.recipient],
       prune: ['--keep-last=1', '--yes'],
-      salvage: ['store.tar'],
+      salvage: ['store.tar', '--recipient', testKey.recipient],
     };
     for (const [command, args] of Object.entries(argumentsOf)) {
       const flags: readonly string[] = commandTable[command as CommandName].flags;
