@@ -65,6 +65,7 @@ export { findEntityNameProblem } from './config/names/entityName';
 export { originStreamNamesOf, relatedStreamName, selectNextBatch } from './config/names/origins';
 export { describeApplyMark } from './config/fields/applyMark';
 export { hasPlaceholderSubject } from './config/names/pausedSubject';
+export { hasLoadingSubject } from './util/loadingSubject';
 export { isProbeName, withoutProbes } from './config/names/probeName';
 export { isServerOwnedConsumer, isUsersDurableConsumer } from './config/names/serverOwned';
 export { formatConfiguration } from './config/text/canonicalJson';

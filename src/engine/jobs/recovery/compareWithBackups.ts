@@ -9,7 +9,6 @@ import { orDenial } from '../../nats/api/orDenial';
 import { stepsFieldOf, type Advice } from '../../nextStep';
 import type { RepairResult } from '../../results/repairResults';
 import { inParallel } from '../../util/async/inParallel';
-import { hasLoadingSubject } from '../../util/loadingSubject';
 import { isStreamSelected } from '../../util/streamSelection';
 import { findOperationWarnings } from '../journal/operationWarnings';
 import type { RepairOptions } from '../repairPlan/decideRepair';
@@ -17,7 +16,7 @@ import { planRepairWithLosses } from '../repairPlan/planRepair';
 import type { OperationContext } from '../run/operationContext';
 import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import { readLiveAccount } from '../server/knownServer';
-import { createLoadedStreamError } from '../server/loadedStreams';
+import { listLoadedStreams } from '../server/loadedStreams';
 import { addMessageTimes } from '../server/readMessageTimes';
 import { awaitStreamLeader, electionTimeoutMs } from '../server/streamAvailability';
 import { withApi } from '../server/withApi';
@@ -55,7 +54,9 @@ export async function compareWithBackups(request: ComparisonRequest, ctx: Operat
     const backups = await request.readBackups();
     const { catalog, doubts = [] } = backups;
     const live = await addMessageTimes(api, catalog, listed, ctx.signal);
-    const obstacles = new Map([...(request.obstacles ?? []), ...adviseOnLoadedStreams(catalog, live, request)]);
+    const obstacles = new Map(request.obstacles);
+    for (const [name, error] of listLoadedStreams(live, catalog))
+      if (isStreamSelected(name, request)) obstacles.set(name, { text: error.message, ...stepsFieldOf([error]) });
     // The safety backup of an unfinished operation can have newer messages than any restore point.
     const operations = [...(await findOperationWarnings(safetyFolder, settings.context))].filter(([name]) =>
       isStreamSelected(name, request),
@@ -88,16 +89,6 @@ export async function compareWithBackups(request: ComparisonRequest, ctx: Operat
       unfinished: [...operations.flatMap(([, advice]) => advice), ...obstacles.values()],
       ...(absences.length > 0 && { absences }),
     };
-  });
-}
-
-/** Returns the steps that open each selected stream whose files a restore has loaded, by its name. */
-function adviseOnLoadedStreams(catalog: Catalog, live: LiveAccount, request: RepairOptions): [string, Advice][] {
-  return [...live.streams].flatMap(([name, info]): [string, Advice][] => {
-    if (info === undefined || !hasLoadingSubject(info.config) || !isStreamSelected(name, request)) return [];
-    const config = catalog.histories.get(name)?.latest?.sample.config;
-    const error = createLoadedStreamError(info, { config });
-    return [[name, { text: error.message, ...stepsFieldOf([error]) }]];
   });
 }
 

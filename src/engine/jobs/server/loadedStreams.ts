@@ -1,3 +1,5 @@
+import type { Catalog } from '../../catalog/catalog';
+import type { LiveAccount } from '../../catalog/liveState';
 import { BackupError } from '../../errors';
 import type { JsonObject, StreamConfig, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
@@ -40,6 +42,14 @@ export function createLoadedStreamError({ config, state }: StreamInfo, backup: L
       ];
   const text = saved['retention'] === 'interest' && !isMirror ? `${problem} ${restartAdvice}` : problem;
   return new BackupError('streamNotEmpty', text, { steps });
+}
+
+/** Returns the error of {@link createLoadedStreamError} for each loaded stream, by its name. */
+export function listLoadedStreams({ streams }: LiveAccount, catalog: Catalog | undefined): [string, BackupError][] {
+  return [...streams].flatMap(([name, info]): [string, BackupError][] => {
+    if (info === undefined || !hasLoadingSubject(info.config)) return [];
+    return [[name, createLoadedStreamError(info, { config: catalog?.histories.get(name)?.latest?.sample.config })]];
+  });
 }
 
 /**

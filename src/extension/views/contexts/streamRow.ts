@@ -1,5 +1,6 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import {
+  hasLoadingSubject,
   hasPlaceholderSubject,
   isProbeName,
   latestBackupOf,
@@ -172,7 +173,8 @@ export class StreamRow extends Row {
   }
 
   private get closedMark(): RowMark | undefined {
-    const isClosed = this.info === undefined ? this.isFenced : hasPlaceholderSubject(this.info.config);
+    const config = this.info?.config;
+    const isClosed = config === undefined ? this.isFenced : hasPlaceholderSubject(config) || hasLoadingSubject(config);
     return isClosed ? closedMark : undefined;
   }
 

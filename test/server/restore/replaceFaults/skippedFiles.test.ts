@@ -80,7 +80,7 @@ describe('restoring a stream whose files the server may have skipped at startup'
         assert.deepEqual(await consume(server.url, 'ORDERS', 'billing', 43), range(9, 51));
       });
 
-  it('exits with 3 in every command until the stream is open', async () => {
+  it('is reported by every command until it is open', async () => {
     await start();
     await backUpAndContinue();
     await createNumberedStream(server.url, 'EVENTS', 1);
@@ -93,6 +93,7 @@ describe('restoring a stream whose files the server may have skipped at startup'
       ...['fail', 'skip', 'merge'].map((mode) => ['restore', '--stream', 'ORDERS', '--existing', mode, '--yes']),
     ])
       assert.match(await run(3, ...args), /the server had skipped[^]*--existing update/, args.join(' '));
+    assert.match(await run(8, 'assess'), /the server had skipped[^]*--existing update/);
 
     await tool.runInShell(`${findPrintedCommand(first)} --yes`);
     await run(0, 'repair', '--yes');

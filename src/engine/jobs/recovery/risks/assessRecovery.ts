@@ -22,6 +22,7 @@ import { planRepair } from '../../repairPlan/planRepair';
 import type { OperationContext } from '../../run/operationContext';
 import { assignedStreamsOf } from '../../server/findAssignedStream';
 import { identifyDeployment } from '../../server/knownServer';
+import { listLoadedStreams } from '../../server/loadedStreams';
 import { ServerWatch } from '../../server/serverWatch';
 import { assessStreams } from './assessStreams';
 import { awaitElections, awaitMetaLeader } from './awaitElections';
@@ -223,7 +224,7 @@ async function buildReport(
   };
   const backups = catalog === undefined ? new Map<string, never>() : await judgeLiveAccount(catalog, live);
   const withRepair = createRepairLookup(catalog === undefined ? [] : await planRepair(catalog, live));
-  const closed = listing === undefined ? new Map<string, never>() : listClosedStreams(listing);
+  const closed = new Map([...(listing ? listClosedStreams(listing) : []), ...listLoadedStreams(live, catalog)]);
   const backupOnlyStreams = live.isComplete
     ? findBackupOnlyStreams(live.streams, backups)
         .filter(({ name }) => !closed.has(name))
