@@ -16,8 +16,8 @@ export interface Cluster {
   readonly servers: readonly NatsServer[];
   /** URL of the first server. */
   readonly url: string;
-  /** Starts a further server with an empty disk, and appends it to `servers`. */
-  addServer(server: string): Promise<NatsServer>;
+  /** Starts a further server with an empty disk, and appends it to `servers`. It has the cluster's version by default. */
+  addServer(server: string, version?: string): Promise<NatsServer>;
   /** Stops all servers regardless of their state. Safe to call twice. */
   stop(): Promise<void>;
 }
@@ -58,8 +58,8 @@ export interface ClusterOptions {
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const name = options.name ?? `test-${crypto.randomUUID()}`;
   const { servers, routes } = await startServers(name, options);
-  const addServer = async (server: string) => {
-    const added = await startMember({ cluster: name, server, port: pickStablePort(), routes }, options);
+  const addServer = async (server: string, version = options.version) => {
+    const added = await startMember({ cluster: name, server, port: pickStablePort(), routes }, { ...options, version });
     servers.push(added);
     return added;
   };

@@ -201,6 +201,8 @@ export interface ServerRules {
   failedRestoreLeavesPartialStream: boolean;
   /** Whether a placement counts `max_ha_assets` from the assignments, so that a deletion frees them immediately (2.15+). */
   deletionFreesHaAssets: boolean;
+  /** Whether a stream's server has the meta leader assign its restored consumers (2.15+). An older meta leader ignores that request. */
+  requestsConsumerAssignments: boolean;
   /** Whether restoring a V2 archive fails to rebuild the duplicate window (2.15 before 2.15.3). */
   v2RestoreForgetsMessageIds: boolean;
   /** User-facing description of the operations that a running snapshot blocks. */
@@ -311,6 +313,7 @@ function buildRules(version: string): ServerRules {
     systemApiHasDomains: isVersionAtLeast(15),
     failedRestoreLeavesPartialStream: isVersionAtLeast(15),
     deletionFreesHaAssets: isVersionAtLeast(15),
+    requestsConsumerAssignments: isVersionAtLeast(15),
     v2RestoreForgetsMessageIds: isVersionAtLeast(15) && !isVersionAtLeast(15, 3),
     restoreWindow: isVersionAtLeast(12, 6) ? currentRestoreWindow : legacyRestoreWindow,
     snapshotRestrictions: describeSnapshotRestrictions(version),

@@ -19,6 +19,7 @@ import { withChangedConsumers } from '../plan/effects/consumerRecreation';
 import { createFailedResult, type PlannedStream, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
 import { awaitCatchUp } from './awaitCatchUp';
 import { compareRestoredStream, type RestoreComparison, type RestoreSuccessReply } from './compareRestoredStream';
+import { declareUnassignedConsumers } from './declareUnassignedConsumers';
 import { diffValues } from './diffValues';
 import { withEarlyMessages } from './earlyMessages';
 import { fillLastSequence } from './fillLastSequence';
@@ -100,14 +101,15 @@ export class RestoreFinisher {
         // The run closes the connection if the server stays away.
         planned.exists ? undefined : Infinity,
       );
-    const recreating = withRetries(`Creating the consumers of stream ${name}`, () =>
-      recreateConsumers(
+    const recreating = withRetries(`Creating the consumers of stream ${name}`, async () => [
+      ...(await declareUnassignedConsumers(this.api, upload, reply.config)),
+      ...(await recreateConsumers(
         this.api,
         upload.config,
         upload.source.missingConsumers,
         findUploadMethod(upload)?.ephemeralReplicas,
-      ),
-    );
+      )),
+    ]);
     // The consumers may need a relaxed `max_consumers`, and the limits are set back even if creating them fails.
     const notes = await recreating.catch(() => []);
     const unreset = withAdvice(
