@@ -331,8 +331,6 @@ export interface StreamRestoreResult {
    * two minutes.
    */
   mayBeLostInCrash?: true;
-  /** No longer set. */
-  mayLoseNewMessagesInCrash?: true;
   /** The effect of a merge. Also present for a skipped stream that had nothing to merge. */
   merged?: MergeReport;
   /** Statistics of the restored stream. Absent unless the stream was read back. */

@@ -6,7 +6,7 @@ import { createMessageFilter, keepsEntireRange } from '../archive/messages/messa
 import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
 import { createUnsavedConsumers, pinPosition, redefineConsumers } from '../archive/merge/redefineConsumers';
 import { OmittedEntryCounter } from '../archive/messages/omittedEntryCounter';
-import { withWholeBatches } from '../archive/messages/withWholeBatches';
+import { endBeforeBatch, withWholeBatches } from '../archive/messages/withWholeBatches';
 import { subjectCountOf, zeroTime, type LastMessage, type StreamContent } from '../archive/write/streamContent';
 import { readCompressionFormat } from '../disk/compressionFormat';
 import { requestKeys } from '../encryption/keyRequests';
@@ -35,9 +35,12 @@ export async function transferRewrite(
   const original = await openOriginal(task, emit, signal, workerFile);
   const { summary } = original;
   const { format = summary.format, rename, consumers: configs = [], continues, isNewStream } = task.changes;
-  const { filter, batchStart } = await withWholeBatches(task.changes.filter ?? {}, original.index.sections, (range) =>
-    original.readMessages(countPasses(format), range),
-  );
+  const { filter, batchStart } =
+    task.changes.omitsOpenBatch && summary.openBatch
+      ? endBeforeBatch(task.changes.filter, summary.openBatch.seq - BigInt(summary.openBatch.position - 1))
+      : await withWholeBatches(task.changes.filter ?? {}, original.index.sections, (range) =>
+          original.readMessages(countPasses(format), range),
+        );
   const isKept = createMessageFilter(filter);
   const renamer = rename && new BucketRenamer(rename.from, rename.to);
   const counter = filter.until && task.bucketKind && new OmittedEntryCounter(task.bucketKind, filter);
@@ -79,7 +82,7 @@ export async function transferRewrite(
     created: isNewStream ? zeroTime : (continues ?? task.changes.created ?? summary.created),
     messages: readChangedMessages,
     reusableBlocks: needsAllMessages ? [] : original.reusableBlocks.filter((block) => keepsEntireRange(filter, block)),
-    subjectCount: task.changes.filter === undefined ? subjectCountOf(task.state) : undefined,
+    subjectCount: (task.changes.filter ?? batchStart) === undefined ? subjectCountOf(task.state) : undefined,
     last,
     consumers: consumers.map((each) => ({
       ...(isNewStream && { created: new Date().toISOString() }),

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { headers, type MsgHdrs, type NatsConnection } from 'nats';
+import { discardRestorePlan, planRestore } from '../../../src/engine';
 import { assessBackup } from '../../../src/engine/jobs/backup/assessBackup';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
-import { useTempDir } from '../../support/disk/tempDir';
-import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
+import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../support/engine/engineRun';
+import { useTool } from '../../support/engine/useTool';
 import { useFlakyLink } from '../../support/servers/network/useFlakyLink';
-import { newestV1Version, newestVersion } from '../../support/servers/tools';
-import { withClient } from '../../support/streams/sampleStreams';
+import { natsServerPath, newestV1Version, newestVersion } from '../../support/servers/tools';
+import { deleteStream, readStream, withClient } from '../../support/streams/sampleStreams';
 
 function buildBatchHeaders(id: string, position: number, size: number): MsgHdrs {
   const place = headers();
@@ -25,7 +26,7 @@ async function publishBatch(nc: NatsConnection, size: number): Promise<void> {
 
 for (const version of [newestV1Version, newestVersion])
   describe(`a backup of atomic batches on nats-server ${version} @versions`, () => {
-    const folder = useTempDir();
+    const { folder, run } = useTool();
     const link = useFlakyLink(version);
     let url: string;
 
@@ -44,7 +45,22 @@ for (const version of [newestV1Version, newestVersion])
 
     async function backUp(address: string, options: Partial<BackupRequest> = {}) {
       const { result, messages: log } = await runBackup(backupRequest(plainSettings(address), folder(), options));
-      return { ...result.streams[0]!, status: assessBackup(result).status, log: log.join('\n') };
+      return {
+        ...result.streams[0]!,
+        directory: result.directory!,
+        status: assessBackup(result).status,
+        log: log.join('\n'),
+      };
+    }
+
+    async function countRestorable(source: string): Promise<number | undefined> {
+      const request = restoreRequest(plainSettings(url), source, {
+        renameTo: 'COPY',
+        overrides: { config: { subjects: ['copy'] } },
+      });
+      const { result: plan } = await finishRun((ctx) => planRestore(request, ctx));
+      await discardRestorePlan(plan);
+      return plan.streams[0]?.expected.messages;
     }
 
     /** Returns the address of a link that runs `act` once, before the first request after a snapshot. */
@@ -102,18 +118,18 @@ for (const version of [newestV1Version, newestVersion])
             const publish = async () => {
               for (let count = 0; count < 20 && !isDone; count += 1) await publishBatch(nc, size);
             };
-            const [{ status, messages, log }] = await Promise.all([
+            const [{ status, messages, log, directory }] = await Promise.all([
               backUp(url, { incremental, ignoresIncrementSize: true }).finally(() => (isDone = true)),
               publish(),
             ]);
-            const [, usable = messages] = /restore up to sequence (\d+)/.exec(log) ?? [];
+            const usable = version === newestVersion ? messages : await countRestorable(directory);
             assert.deepEqual([status, Number(usable) % size], ['ok', 0], log);
           }
         });
       });
 
     if (version !== newestVersion) {
-      it('names the last whole batch if every snapshot ends inside one', async () => {
+      it('restores up to the last whole batch if every snapshot ends inside one', async () => {
         await start();
         await storeParts(1, 2, 3, 4, 1);
         let position = 1;
@@ -122,9 +138,18 @@ for (const version of [newestV1Version, newestVersion])
             nc.jetstream().publish('ledger.next', '', { headers: buildBatchHeaders('', (position += 1), Infinity) }),
           );
         const relay = await link.connect(url, (bytes) => (bytes.includes('STREAM.INFO.') ? storeNext() : undefined));
-        const { status, log } = await backUp(relay.url);
+        const { status, directory } = await backUp(relay.url);
         assert.equal(status, 'ok');
-        assert.match(log, /ends inside an atomic batch.*restore up to sequence 4\./);
+        const tool = ['--no-context', '--server', url, '--yes'];
+        const assertRestored = async (...args: string[]) => {
+          const { out } = await run(0, 'restore', directory, ...tool, ...args);
+          assert.match(out, /the whole batch is left out, from sequence 5 on/);
+          assert.equal((await readStream(url, 'LEDGER')).messages.length, 4);
+        };
+        await assertRestored('--existing', 'replace', '--confirm', 'LEDGER');
+        await deleteStream(url, 'LEDGER');
+        await assertRestored();
+        await run(0, 'drill', directory, '--server-binary', natsServerPath(version));
       });
       return;
     }

@@ -33,7 +33,11 @@ export async function withWholeBatches(
     read(before),
     ({ seq, headers }) => seq >= before.firstSeq && seq <= before.lastSeq && readBatchPlace(headers)?.id === place.id,
   );
-  return first ? { filter: { ...filter, until: { seq: first.seq - 1n } }, batchStart: first.seq } : { filter };
+  return first ? endBeforeBatch(filter, first.seq) : { filter };
+}
+
+export function endBeforeBatch(filter: MessageFilter | undefined, batchStart: bigint): AppliedFilter {
+  return { filter: { ...filter, until: { seq: batchStart - 1n } }, batchStart };
 }
 
 async function findMessage(messages: MessageBatches, isMatch: MessageTest): Promise<MessageRecord | undefined> {

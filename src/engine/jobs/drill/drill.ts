@@ -188,6 +188,7 @@ export async function planIsolatedRestore(
     ...buildRequest(backup, server, run),
     source: backup.opened,
     overrides: { ...drillOverrides, config },
+    isDrill: true,
   };
   return isolatePlan(await planRestore(request, withoutMessages(run)));
 }

@@ -39,7 +39,7 @@ export function isolatePlan(plan: RestorePlan): RestorePlan {
     if (upload === undefined) return planned;
     const isolated = { ...keepConsumers(upload), config: isolateConfig(upload.config, fitsMemory) };
     // Deleting a consumer could remove messages from an interest stream.
-    return { ...planned, staleConsumers: [], namesConsumers: undefined, upload: isolated };
+    return { ...planned, staleConsumers: [], upload: isolated };
   };
   return { ...plan, streams: plan.streams.map(isolate) };
 }

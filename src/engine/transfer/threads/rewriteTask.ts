@@ -15,6 +15,8 @@ export interface ArchiveChanges {
   /** Format of the new archive. Default: the format of the original. */
   format?: ArchiveFormat;
   filter?: MessageFilter;
+  /** Whether to drop the last messages if they are only a part of an atomic batch. Default: false. */
+  omitsOpenBatch?: boolean;
   /** A later last sequence for the stream. The time of the last message stays. Default: the original's. */
   lastSeq?: bigint;
   /** Moves the messages of a bucket to the subjects of another. `filter` applies to the original subjects. */
@@ -70,7 +72,7 @@ export interface RewriteTaskResult {
   dropped: number;
   /** Lowest sequence that the filter dropped. Absent if it dropped nothing. */
   firstDroppedSeq?: bigint;
-  /** First sequence of the atomic batch that the filter's point falls into, and that it has dropped entirely. */
+  /** First sequence of the atomic batch that was dropped entirely, because the copy would have ended inside it. */
   batchStart?: bigint;
   /** Present if a bucket was cut at a point in time. */
   omittedEntries?: OmittedEntries;

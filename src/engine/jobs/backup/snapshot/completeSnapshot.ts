@@ -69,7 +69,6 @@ export async function completeSnapshot(
 ): Promise<SnapshotRewriteResult> {
   const subjectsAtRisk = countSubjectsAtRisk(snapshot, after, context.api.rules);
   const { config, summary } = snapshot;
-  if (summary.format === 'v1') warnOfCutBatch(context, snapshot, after);
   if (subjectsAtRisk === 0 && !mayCompleteBatch(snapshot)) return {};
   // A message of the batch may have been overwritten too.
   const shouldCatchUp =
@@ -173,21 +172,9 @@ async function findLeafNodePayloadError(
 
 type TakenSnapshot = Pick<BackupTaskResult, 'config' | 'state' | 'summary'>;
 
+/** A V1 archive cannot be extended, so its restore ends before a cut batch. */
 function mayCompleteBatch({ config, summary }: TakenSnapshot): boolean {
   return config['allow_atomic'] === true && summary.format === 'v2' && summary.openBatch !== undefined;
-}
-
-/**
- * Reports the cut batch of a V1 archive, which cannot be extended. The backup counts as complete, because it has every earlier
- * batch, and a stream that fills a block during each snapshot would otherwise never have a good one.
- */
-function warnOfCutBatch({ log }: TailContext, snapshot: Snapshot, after: StreamState | undefined): void {
-  const { config, summary } = snapshot;
-  if (summary.openBatch === undefined || !mayHaveCutBatch(snapshot, after)) return;
-  const text =
-    `The backup of stream ${config.name} ends inside an atomic batch, which only nats-server 2.15 or later can complete. ` +
-    `To omit that batch, restore up to sequence ${summary.openBatch.seq - BigInt(summary.openBatch.position)}.`;
-  log('warning', text, { affectsResult: true });
 }
 
 /**

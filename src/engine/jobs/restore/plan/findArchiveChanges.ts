@@ -39,6 +39,10 @@ export function findArchiveChanges(
     deletedCreated,
     consumers: requested,
     isRecreation,
+    hasCurrentSource,
+    followsDeletion,
+    isTrial,
+    isDrill,
   }: RestoreRequest,
   { rules, server }: Pick<JetStreamApi, 'rules' | 'server'>,
   source: SourceStream,
@@ -67,7 +71,10 @@ export function findArchiveChanges(
   const losesPosition = summary?.consumers.some(
     (each) => summary.messages > 0 && losesZeroOnReplica(each, sent, rules),
   );
-  const hasOtherChanges = filter !== undefined || rename !== undefined || !isReadable || isRedefined || losesPosition;
+  // A snapshot before 2.15 can end inside a batch. The backup of a paused stream returns as it is.
+  const omitsOpenBatch = filter?.until === undefined && !hasCurrentSource && !followsDeletion && !isTrial && !isDrill;
+  const dropsMessages = filter !== undefined || (omitsOpenBatch && summary?.openBatch !== undefined);
+  const hasOtherChanges = dropsMessages || rename !== undefined || !isReadable || isRedefined || losesPosition;
   const isNeeded = isContinued || hasOtherChanges;
   if (!isNeeded && !(summary && mayLoseFailedJobs(sent, summary))) return undefined;
   const consumers = requested ?? declared?.consumers;
@@ -76,6 +83,7 @@ export function findArchiveChanges(
     isOptional: !isNeeded && !isRecreation,
     isOnlyContinued: isContinued && !hasOtherChanges,
     ...(filter && { filter }),
+    ...(omitsOpenBatch && { omitsOpenBatch }),
     ...(rename && { rename }),
     ...(continues && { continues }),
     ...(consumers && { consumers }),

@@ -141,6 +141,8 @@ export interface RestoreRequest {
   isDeletedOriginal?: boolean;
   /** Whether the plan only tests a safety backup and never runs, so that it needs no permission to restore. Default: false. */
   isTrial?: boolean;
+  /** Whether a drill restores every message to a server that reaches no origin. Default: false. */
+  isDrill?: boolean;
   /** Whether the server validates configurations before they are sent. Default: true. */
   askServer?: boolean;
   /** Number of streams that are restored concurrently. At least 1. */
@@ -240,7 +242,7 @@ export interface PlannedStream extends WarningFields {
   /** Present if a follower may still be subscribed to a user's consumer of the stream. See `withFollowerWaits`. */
   followerWaitSeconds?: Record<'disconnect' | 'reconnect', number>;
   /** Set if the upload reads its origins through named consumers, which can be ahead of it. */
-  namesConsumers?: true | undefined;
+  namesConsumers?: true;
   /** Sourcing consumers of the backup that no stream will use again. They are deleted after the restore. */
   staleConsumers?: string[];
   /** Whether the stream's limits remove messages of the backup as soon as they are restored. */

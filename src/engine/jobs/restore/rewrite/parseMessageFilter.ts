@@ -50,10 +50,10 @@ export function describeMessageFilter({ until, subjects }: MessageFilter): strin
   ].join(' ');
 }
 
-/** Says that a filter ends before an atomic batch, if it does. */
+/** Says that a restore ends before an atomic batch, if it does. */
 export function describeSplitBatch(batchStart: bigint | string | undefined): string[] {
   if (batchStart === undefined) return [];
   return [
-    `The chosen point is inside an atomic batch, so the whole batch is left out, from sequence ${batchStart} on.`,
+    `The restore would end inside an atomic batch, so the whole batch is left out, from sequence ${batchStart} on.`,
   ];
 }

@@ -12,7 +12,7 @@ const maxListedConsumers = 20;
 export function describeFilterEffects(upload: PlannedUpload): string[] {
   const { config, summary, rewritten } = upload;
   const filter = rewritten?.changes.filter;
-  if (rewritten === undefined || filter === undefined) return [];
+  if (rewritten === undefined || filter === undefined) return describeSplitBatch(rewritten?.batchStart);
   const limit =
     filter.until === undefined
       ? []

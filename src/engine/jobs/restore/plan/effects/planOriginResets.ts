@@ -14,11 +14,11 @@ import { rejectPlannedStream, type PlannedStream, type PlannedUpload, type Resto
 export async function planOriginResets(
   api: JetStreamApi,
   planned: PlannedStream,
-  { hasCurrentSource, followsDeletion, isTrial }: RestoreRequest,
+  { hasCurrentSource, followsDeletion, isTrial, isDrill }: RestoreRequest,
 ): Promise<PlannedStream> {
   const { name, action, upload, renamedFrom } = planned;
   // A current backup has everything that the consumer has delivered.
-  if (hasCurrentSource || isTrial) return planned;
+  if (hasCurrentSource || isTrial || isDrill) return planned;
   if (upload === undefined || (action !== 'restore' && action !== 'replace')) return planned;
   const consumers = listNamedLinks(upload).map((link) => new OriginConsumer(api.connection, link));
   if (consumers.length === 0) return planned;
