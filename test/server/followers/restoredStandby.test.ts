@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { RetentionPolicy, type ConsumerConfig, type StreamConfig } from 'nats';
+import { RetentionPolicy, type ConsumerConfig } from 'nats';
 import { backUpStream, readPayloads } from '../../support/engine/replaceRun';
 import { useTool } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
@@ -63,7 +63,7 @@ for (const version of [newestV1Version, newestVersion])
         const feed = { durable_name: 'feed', deliver_subject: 'fed', ack_policy: 'flow_control' };
         await jsm.consumers.add('ORDERS', feed as Partial<ConsumerConfig>);
       });
-      await withClient(site.leaf.url, (_, jsm) => jsm.streams.add({ name: 'STANDBY', ...config } as StreamConfig));
+      await withClient(site.leaf.url, (_, jsm) => jsm.streams.add({ name: 'STANDBY', ...config }));
       await publishAndCopy('saved');
       if (drains) await withClient(site.leaf.url, (_, jsm) => jsm.streams.purge('STANDBY'));
       source = await backUpStream(site.leaf.url, 'STANDBY', folder('sets'));

@@ -1,3 +1,6 @@
+import type { JsonObject } from '../../../model';
+import { effectiveFiltersOf } from '../../fields/consumerSettings';
+
 /** Returns whether the server accepts a subject: no empty tokens, no whitespace, and `>` only as the last token. */
 export function isValidSubject(subject: string): boolean {
   const tokens = subject.split('.');
@@ -29,4 +32,9 @@ export function isSubjectSubset(a: string, b: string): boolean {
 export function findUncoveredSubjects(subjects: readonly string[], covering: readonly string[]): string[] {
   const literal = new Set(covering);
   return subjects.filter((each) => !literal.has(each) && !covering.some((other) => isSubjectSubset(each, other)));
+}
+
+/** Returns whether a consumer is new, or its new filters match a subject that the live ones do not. */
+export function gainsSubjects({ live, wanted }: { live?: JsonObject | undefined; wanted: JsonObject }): boolean {
+  return live === undefined || findUncoveredSubjects(effectiveFiltersOf(wanted), effectiveFiltersOf(live)).length > 0;
 }

@@ -3,7 +3,7 @@ import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
 import { filtersOverlap } from '../../../config/names/subjects';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { integerField, objectField, stringField } from '../../../config/verdict/server/normalForm';
-import { findUncoveredSubjects } from '../../../config/verdict/server/subjectChecks';
+import { gainsSubjects } from '../../../config/verdict/server/subjectChecks';
 import { predictStoredStream, withStreamDefaults } from '../../../config/verdict/streams/storedStream';
 import { isCancelled, messageOf, skipUnlessCanceled } from '../../../errors';
 import type { JsonObject, StreamConfig, StreamInfo } from '../../../model';
@@ -97,7 +97,9 @@ async function annotateInterestLosses(
       item.change.kind === 'stream' && differsFromLive(item) ? [[item.change.stream, item.wanted as StreamConfig]] : [],
     ),
   );
-  const gainers = await groupYielding(items, (item) => (gainsInterest(item) ? item.change.stream : ''));
+  const gainers = await groupYielding(items, (item) =>
+    item.change.kind === 'consumer' && gainsSubjects(item) ? item.change.stream : '',
+  );
   const interestCache = new Map<string, Promise<StreamInterest>>();
   const all: PlannedConfiguration[] = [];
   for (const item of items) {
@@ -120,11 +122,6 @@ async function annotateInterestLosses(
     all.push(deletes === undefined ? item : { ...item, change: { ...item.change, deletes: { ...deletes, exact } } });
   }
   return all;
-}
-
-function gainsInterest({ change, live, wanted }: PlannedConfiguration): boolean {
-  if (change.kind !== 'consumer') return false;
-  return live === undefined || findUncoveredSubjects(effectiveFiltersOf(wanted), effectiveFiltersOf(live)).length > 0;
 }
 
 /**

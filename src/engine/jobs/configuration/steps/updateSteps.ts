@@ -6,14 +6,14 @@ import {
   withoutApplyMark,
   type TemporaryField,
 } from '../../../config/fields/applyMark';
-import { effectiveFiltersOf, hasWrongReplicas } from '../../../config/fields/consumerSettings';
+import { hasWrongReplicas } from '../../../config/fields/consumerSettings';
 import { isSameValue } from '../../../config/fields/differences';
 import { sourceIdOf } from '../../../config/fields/sourceId';
 import { effectiveSubjects, intersectFilters } from '../../../config/names/subjects';
 import { toUserConfiguration } from '../../../config/text/canonicalJson';
 import { subjectConfigOf } from '../../../config/verdict/server/accountStreams';
 import { toNormalForm } from '../../../config/verdict/server/normalForm';
-import { findUncoveredSubjects } from '../../../config/verdict/server/subjectChecks';
+import { findUncoveredSubjects, gainsSubjects } from '../../../config/verdict/server/subjectChecks';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../model';
 import { serverRules } from '../../../nats/api/serverRules';
 import { awaitNewConsumers, dependsOnEarlierChange, isRequiredWait, replicasOf } from './step';
@@ -236,10 +236,6 @@ function mayEvict(config: StreamConfig): boolean {
   const isLimited = (field: string) => Number(config[field] ?? 0) > 0;
   if (config['discard'] !== 'new') return ['max_msgs', 'max_bytes', 'max_msgs_per_subject'].some(isLimited);
   return isLimited('max_msgs_per_subject') && config['discard_new_per_subject'] !== true;
-}
-
-function gainsSubjects({ live, wanted }: StreamChange['consumers'][number]): boolean {
-  return live === undefined || findUncoveredSubjects(effectiveFiltersOf(wanted), effectiveFiltersOf(live)).length > 0;
 }
 
 function losesSubjects({ live, wanted }: StreamChange['consumers'][number]): boolean {
