@@ -86,6 +86,8 @@ export interface ShortLeader {
   consumerLeader: string;
   /** Number of messages that the consumer has not received or not acknowledged. */
   awaited: number;
+  /** The other consumers that await more than `messages`, and can move to `consumerLeader`. */
+  otherConsumers?: string[];
 }
 
 /** Outcome for one account in a backup of several accounts. */

@@ -27,7 +27,12 @@ import { useTool } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
 import { eachCluster } from '../../support/servers/cluster';
 import type { Relay } from '../../support/servers/network/relay';
-import { createNumberedStream, publishNumbered } from '../../support/streams/consumerClients';
+import {
+  createConsumer,
+  createNumberedStream,
+  publishNumbered,
+  readConsumer,
+} from '../../support/streams/consumerClients';
 import { backlogs, createSplitQueue, startShortLeaderRelay } from '../../support/streams/imitateShortLeader';
 import { withClient } from '../../support/streams/sampleStreams';
 import { writeContextFiles } from '../../support/vscode/contextFiles';
@@ -94,6 +99,34 @@ eachCluster('an interest stream whose consumer awaits more messages than its lea
 
     await moveLeader(name, consumerLeader);
     assert.equal((await remove(relay.url, name))?.outcome, 'removed');
+  });
+
+  it('is deleted after the advised moves if two narrowed consumers have different leaders @full', async () => {
+    const { url } = cluster();
+    const name = 'NARROWED';
+    const { leader, consumerLeader } = await createSplitQueue(url, name);
+    await createConsumer(url, name, 'second');
+    const move = (target: { consumer?: string; preferred?: string }) =>
+      stepDown({ settings: plainSettings(url), stream: name, ...target }, createContext().signal);
+    await eventually(async () => {
+      if ((await readConsumer(url, name, 'second')).cluster?.leader !== leader)
+        assert.equal((await move({ consumer: 'second', preferred: leader })).to, leader);
+    });
+    await withClient(url, async (nc, jsm) => {
+      for (const consumer of ['worker', 'second']) {
+        const messages = await (
+          await nc.jetstream().consumers.get(name, consumer)
+        ).fetch({ max_messages: backlogs.real });
+        for await (const message of messages) assert.ok(message.seq > 0);
+      }
+      for (const consumer of ['worker', 'second'])
+        await jsm.consumers.update(name, consumer, { filter_subject: `${name}.odd` });
+    });
+
+    const steps = (await remove(url, name))?.error?.steps?.filter((step) => step.kind === 'stepDown') ?? [];
+    assert.equal(steps[0]?.preferred, consumerLeader);
+    for (const step of steps) await move(step);
+    assert.equal((await remove(url, name))?.outcome, 'removed');
   });
 
   it('is backed up with a warning instead of a repair, and keeps its earlier backup until the sign has ended', async () => {

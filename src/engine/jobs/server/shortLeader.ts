@@ -15,7 +15,7 @@ import { countOf, groupDigits, joinFirstNames } from '../../util/text/format';
 
 /** Time for a consumer's server to apply the removals that the stream's leader has already applied. */
 const settleDelayMs = 500;
-const maxNamedStreams = 20;
+const maxNames = 20;
 
 /**
  * Returns the sign of a short leader, if the same consumer shows it twice. It is a doubt, and not a proof. Sends requests
@@ -37,10 +37,22 @@ export async function findShortLeader(
   await delay(settleDelayMs);
   const later = await api.streamInfo(name);
   if (mayHaveExpiredByTtl(listed, later)) return undefined;
-  const second = await readSigns(api, later, await api.listConsumers(name));
+  const current = await api.listConsumers(name);
+  const second = await readSigns(api, later, current);
   const shown = new Set(first.map(({ consumer }) => consumer));
   // The server of the largest backlog has enough messages for the other consumers too.
-  return second.filter(({ consumer }) => shown.has(consumer)).sort((a, b) => b.awaited - a.awaited)[0];
+  const [sign] = second.filter(({ consumer }) => shown.has(consumer)).sort((a, b) => b.awaited - a.awaited);
+  if (sign === undefined) return undefined;
+  // If the counts are outdated, each of these would show the sign after the move, even one on the present leader.
+  const otherConsumers = current
+    .filter((each) => countAwaited(each) > sign.messages)
+    .filter(({ cluster }) => cluster?.replicas.some((replica) => replica.name === sign.consumerLeader))
+    .map((each) => each.name);
+  return { ...sign, ...(otherConsumers.length > 0 && { otherConsumers }) };
+}
+
+function countAwaited({ position: { pending = 0, ackPending } }: ConsumerInfo): number {
+  return pending + ackPending;
 }
 
 /**
@@ -55,8 +67,9 @@ async function readSigns(
   const leader = before.cluster?.leader;
   if (!leader) return [];
   const { messages, lastSeq } = before.state;
-  const suspects = consumers.flatMap(({ name: consumer, cluster, position: { pending = 0, ackPending } }) => {
-    const awaited = pending + ackPending;
+  const suspects = consumers.flatMap((each) => {
+    const { name: consumer, cluster } = each;
+    const awaited = countAwaited(each);
     const consumerLeader = cluster?.leader;
     return consumerLeader && consumerLeader !== leader && awaited > messages
       ? { leader, messages, consumer, consumerLeader, awaited }
@@ -83,9 +96,9 @@ function mayHaveExpiredByTtl({ config, state: earlier }: StreamInfo, { state: la
 
 /** Returns the error that stops a deletion, because its safety backup would read a short leader. */
 export function shortLeaderError(stream: string, sign: ShortLeader): BackupError {
-  const hint = `Move the stream's leader to ${sign.consumerLeader}, then try again.`;
+  const hint = `${describeMoves(sign)}, then try again.`;
   const text = `A safety backup of stream ${stream} would lack messages that another server seems to have: ${describeEvidence(sign)}. ${hint}`;
-  return new BackupError('shortLeader', text, { hint, steps: [createMoveStep(stream, sign)] });
+  return new BackupError('shortLeader', text, { hint, steps: listMoveSteps(stream, sign) });
 }
 
 /** Returns one warning for the backed-up streams whose leaders should make the same move. */
@@ -96,15 +109,15 @@ export function adviseOnShortLeaders(streams: readonly StreamBackupResult[]): Ad
     const { leader, consumerLeader } = sign;
     const names = joinFirstNames(
       group.map(({ name }) => name),
-      maxNamedStreams,
+      maxNames,
     );
     const text =
       group.length === 1
-        ? `The backup of stream ${names} may lack messages: ${describeEvidence(sign)}. Move the stream's leader to ${consumerLeader}, and back it up again.`
+        ? `The backup of stream ${names} may lack messages: ${describeEvidence(sign)}. ${describeMoves(sign)}, and back it up again.`
         : `The backups of ${names} may lack messages: their leader ${leader} has fewer than their consumers on ${consumerLeader} await. Move their leaders to ${consumerLeader}, and back them up again.`;
     return {
       text: `${text} Then check ${leader} for short replicas: see "Heal a short replica" in the manual.`,
-      steps: group.map((each) => createMoveStep(each.name, each)),
+      steps: group.flatMap((each) => listMoveSteps(each.name, each)),
     };
   });
 }
@@ -113,6 +126,13 @@ function describeEvidence({ leader, messages, consumer, consumerLeader, awaited 
   return `its leader ${leader} has ${countOf(messages, 'message')}, but consumer ${consumer} on ${consumerLeader} awaits ${groupDigits(awaited)}`;
 }
 
-function createMoveStep(stream: string, { consumerLeader: preferred }: ShortLeader): NextStep {
-  return { kind: 'stepDown', stream, preferred, goal: `make ${preferred} the leader` };
+function describeMoves({ consumerLeader, otherConsumers = [] }: ShortLeader): string {
+  if (otherConsumers.length === 0) return `Move the stream's leader to ${consumerLeader}`;
+  const names = `${otherConsumers.length === 1 ? 'consumer' : 'consumers'} ${joinFirstNames(otherConsumers, maxNames)}`;
+  return `Move the leaders of the stream and of its ${names} to ${consumerLeader}`;
+}
+
+function listMoveSteps(stream: string, { consumerLeader: preferred, otherConsumers = [] }: ShortLeader): NextStep[] {
+  const step = { kind: 'stepDown', stream, preferred, goal: `make ${preferred} the leader` } as const;
+  return [step, ...otherConsumers.map((consumer) => ({ ...step, consumer }))];
 }
