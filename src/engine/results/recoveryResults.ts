@@ -391,7 +391,6 @@ export type RecoveryCommand =
         source: string;
         streams: string[];
         existing?: 'replace' | 'replace-empty' | 'merge';
-        nextSequence?: string;
       };
     }
   | {
@@ -400,7 +399,6 @@ export type RecoveryCommand =
         streams: string[];
         renameTo: string;
         existing?: 'replace';
-        nextSequence?: string;
         config?: JsonObject;
       };
     }
