@@ -6,7 +6,8 @@ import { buildDeniedUserConfig } from '../../../support/servers/limitedAccounts'
 import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
-const withoutUpdates = buildDeniedUserConfig('restore', '$JS.API.STREAM.UPDATE.*');
+/** A user who may not delete a fence cannot restore a missing stream closed. */
+const withoutDeletion = buildDeniedUserConfig('restore', '$JS.API.STREAM.DELETE.*');
 const interest = [{ retention: RetentionPolicy.Interest }, { deliver_policy: DeliverPolicy.All }] as const;
 
 describe('the swap of an interest stream that nats-server 2.9.10 cannot close', () => {
@@ -39,7 +40,7 @@ for (const [version, replicas] of [
   [newestVersion, 3],
 ] as const)
   describe(`the open restore of a missing interest stream on ${describeServers(version, replicas)} @versions`, () => {
-    const site = useSwapSite(version, replicas, withoutUpdates);
+    const site = useSwapSite(version, replicas, withoutDeletion);
     const restore = (exitCode: number) =>
       site.tool.run(
         exitCode,
