@@ -33,7 +33,7 @@ describe('the plain restore of a followed work queue on nats-server 2.12.15', ()
   it('exits with 3 if the queue cannot be closed and a worker finishes new messages', async () => {
     await site.startApplication('only retries');
     const { out } = await restoreWithoutUpdates(3);
-    assert.match(out, /These streams may lack up to \d+ messages of ORDERS, from sequence 31.*: ORDERS_ARCHIVE/);
+    assert.match(out, /These streams may lack up to [\d,]+ messages of ORDERS, from sequence 31.*: ORDERS_ARCHIVE/);
   });
 
   it('succeeds if the queue cannot be closed and no message arrives', async () => {

@@ -68,12 +68,15 @@ for (const [version, replicas] of [
     it('exits with 3 if messages arrive before the consumers', async () => {
       let isPublishing = true;
       const publishing = withClient(site.url(), async (nc) => {
-        const js = nc.jetstream({ timeout: 500 });
-        while (isPublishing) await js.publish('ORDERS.live', 'live').catch(() => undefined);
+        // A request that gets no reply during an election could outlast the whole upload.
+        while (isPublishing) {
+          nc.publish('ORDERS.live', 'live');
+          await nc.flush();
+        }
       });
       const { out } = await restore(3).finally(() => (isPublishing = false));
       await publishing;
-      assert.match(out, /Stream ORDERS may have lost up to \d+ acknowledged messages?, from sequence 31/);
+      assert.match(out, /Stream ORDERS may have lost up to [\d,]+ acknowledged messages?, from sequence 31/);
     });
 
     it('succeeds if no message arrives', async () => {

@@ -1,10 +1,12 @@
 /** Reports the messages that a stream has accepted before it could keep them, because it could not be uploaded closed. */
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { Difference, StreamRestoreResult } from '../../../results/runResults';
 import { countOf } from '../../../util/text/format';
 import { findUploadMethod } from '../plan/chooseUploadMethod';
 import type { PlannedUpload } from '../plan/restorePlan';
 import type { RestoreSuccessReply } from './compareRestoredStream';
 import { diffValues } from './diffValues';
+import { awaitConsumerReplicas } from './holdMessages';
 
 interface StreamEnd {
   lastSeq: bigint | string;
@@ -12,17 +14,21 @@ interface StreamEnd {
 }
 
 /** Adds a difference if an open interest stream has accepted messages before its consumers existed. */
-export function withEarlyMessages(
+export async function withEarlyMessages(
+  api: JetStreamApi,
   result: StreamRestoreResult,
   upload: PlannedUpload,
   { state }: RestoreSuccessReply,
-): StreamRestoreResult {
+): Promise<StreamRestoreResult> {
   if (result.actual === undefined || !findUploadMethod(upload)?.risks.published) return result;
-  const { config, summary, source, conditions } = upload;
+  const { config, summary, source } = upload;
   // A standalone server replies once it has loaded the consumers of the archive.
-  const end = conditions?.clustered || source.missingConsumers.length > 0 ? result.actual : state;
+  const end = api.clustered || source.missingConsumers.length > 0 ? result.actual : state;
   // Another replica can lack a message that the leader has.
-  const count = (config.num_replicas ?? 1) > 1 ? countNewMessages(summary, end) : countRemovedNewMessages(summary, end);
+  const count =
+    (config.num_replicas ?? 1) > 1
+      ? countNewMessages(summary, (await readReplicatedEnd(api, upload)) ?? end)
+      : countRemovedNewMessages(summary, end);
   if (count === 0) return result;
   // The comparison has failed if the consumers do not explain the missing messages. This is its cause.
   return {
@@ -35,6 +41,12 @@ export function withEarlyMessages(
         'because it could not stay closed until its consumers were ready. Publish those that its consumers do not receive again.',
     ],
   };
+}
+
+/** Reads a stream once every replica has its consumers, which can be after the comparison. Returns undefined if that fails. */
+async function readReplicatedEnd(api: JetStreamApi, upload: PlannedUpload): Promise<StreamEnd | undefined> {
+  await awaitConsumerReplicas(api, upload);
+  return (await api.streamInfo(upload.config.name).catch(() => undefined))?.state;
 }
 
 export function diffEarlyMessages(readers: string, count: number): Difference[] {

@@ -65,7 +65,8 @@ export class RestoreFinisher {
       upload.openConfig ? neverAborted : this.querySignal,
       this.retry,
     );
-    const result = withEarlyMessages(await this.check(planned, advanced.upload, reply, temporary), upload, reply);
+    const checked = await this.check(planned, advanced.upload, reply, temporary);
+    const result = await withEarlyMessages(this.api, checked, upload, reply);
     if (advanced.nextSteps.length > 0) result.nextSteps = [...(result.nextSteps ?? []), ...advanced.nextSteps];
     return upload.openConfig === undefined ? await fillLastSequence(this.api, planned, result, this.ctx.emit) : result;
   }
