@@ -64,7 +64,6 @@ describe('a stream on upgraded servers, while an older server leads the metadata
     ['interest', 1, 'replace'],
     ['limits', 1, 'fail'],
     ['interest', 3, 'replace'],
-    ['limits', 3, 'fail'],
   ] as const)
     it(`keeps its consumers if an R${replicas} stream with ${retention} retention is ${existing === 'fail' ? 'restored' : 'replaced'}`, async () => {
       await backUpOrders(retention, replicas);

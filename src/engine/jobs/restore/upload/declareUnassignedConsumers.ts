@@ -10,15 +10,10 @@ import { serverRules } from '../../../nats/api/serverRules';
 import { withoutBackupConsumers } from '../../../nats/connection/readOnly';
 import type { Advice } from '../../../nextStep';
 import { inParallel } from '../../../util/async/inParallel';
-import { poll } from '../../../util/async/retry';
 import { joinFirstNames } from '../../../util/text/format';
 import { isOutage } from '../../server/outages';
 import { findUploadMethod } from '../plan/chooseUploadMethod';
 import type { PlannedUpload } from '../plan/restorePlan';
-import { groupPollIntervalMs } from './readGroups';
-
-/** Time in which a newer meta leader assigns the consumers of a replicated stream, whose positions a declaration would not replicate. */
-const replicatedAssignmentTimeoutMs = 3000;
 
 /**
  * Declares the restored consumers that the cluster has not assigned. From 2.15 on, the stream's server requests their assignment
@@ -36,6 +31,8 @@ export async function declareUnassignedConsumers(
   const { name: stream, num_replicas: replicas = 1 } = upload.config;
   const archived = withoutBackupConsumers(upload.summary.consumers);
   if (!api.clustered || api.rules.requestsConsumerAssignments || archived.length === 0) return [];
+  // A declaration would not give the other replicas a consumer's position. A closed upload starts with one replica.
+  if (replicas > 1) return [];
   const { metadata } = restored ?? (await api.streamInfo(stream)).config;
   const version = textOf(objectOf(metadata)['_nats.ver']);
   if (version === '' || !serverRules(version).requestsConsumerAssignments) return [];
@@ -44,11 +41,7 @@ export async function declareUnassignedConsumers(
     const assigned = new Set(isBackupError(names) ? [] : names);
     return archived.filter(({ name }) => !assigned.has(name));
   };
-  const deadline = performance.now() + (replicas > 1 ? replicatedAssignmentTimeoutMs : 0);
-  const unassigned = await poll(listUnassigned, {
-    delayMs: groupPollIntervalMs,
-    isDone: ({ length }) => length === 0 || performance.now() >= deadline,
-  });
+  const unassigned = await listUnassigned();
   const errors = await inParallel(unassigned, maxConcurrentApiRequests, (consumer) => declare(api, upload, consumer));
   const cause = errors.find((each) => each !== undefined);
   // A newer meta leader may have assigned a consumer just before its declaration.
