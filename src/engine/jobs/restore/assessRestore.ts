@@ -142,7 +142,10 @@ export function assessRestore(
     restored.length === 0
       ? `No stream was restored into ${context}`
       : `Restored ${countOf(restored.length, 'stream')} (${countOf(messages, 'message')}) into ${context} in ${seconds.toFixed(1)} s`;
-  const totals = `${[restoredText, ...otherCounts].join('; ')}.`;
+  const isOnlyUpdate = streams.length > 0 && withOutcome('updated').length === streams.length;
+  const totals = isOnlyUpdate
+    ? `Updated the configuration of ${countOf(streams.length, 'stream')} in ${context}.`
+    : `${[restoredText, ...otherCounts].join('; ')}.`;
   const conclude = (status: RunStatus, conclusion: string) => ({
     ...createAssessment(status, `${conclusion} ${totals}`, findings),
     conclusion,

@@ -75,7 +75,9 @@ describe('restoring a stream whose files the server may have skipped at startup'
 
         assert.match(output, /ORDERS has the \d+ messages up to sequence 50 that the server had skipped/);
         await assert.rejects(publishNumbered(server.url, 'ORDERS', 1));
-        await tool.runInShell(`${findPrintedCommand(output)} --yes`);
+        const opened = await tool.runInShell(`${findPrintedCommand(output)} --yes`);
+        assert.match(opened, /It keeps its position[^]*Updated the configuration of 1 stream/);
+        assert.doesNotMatch(opened, /--consumer billing/);
         await publishNumbered(server.url, 'ORDERS', 1);
         assert.deepEqual(await consume(server.url, 'ORDERS', 'billing', 43), range(9, 51));
       });

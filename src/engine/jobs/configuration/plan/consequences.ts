@@ -15,6 +15,7 @@ import { findUncoveredSubjects } from '../../../config/verdict/server/subjectChe
 import { withStreamDefaults } from '../../../config/verdict/streams/storedStream';
 import type { JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import { serverRules } from '../../../nats/api/serverRules';
+import { hasLoadingSubject } from '../../../util/loadingSubject';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { countOf, formatDuration } from '../../../util/text/format';
 import { canContinue, listReplacedSources, originOf, shareSubjects } from './continuedSources';
@@ -47,7 +48,11 @@ export function describeConsequences(
           'With memory storage, the stream loses its messages when all of its servers are down at the same time, even for a restart.',
         ]
       : []),
-    ...describeRemovedSubjects(current, desired),
+    ...(hasLoadingSubject(info.config)
+      ? [
+          'The stream accepts publishers again. If a consumer is still missing afterward, restart the server or let its application declare it.',
+        ]
+      : describeRemovedSubjects(current, desired)),
     ...describeFullStream(current, desired, info),
     ...describeInheritedThreshold(current, desired, server),
   ];

@@ -11,6 +11,7 @@ import { findFirstMessageFrom } from '../../../nats/api/streamDetails';
 import type { PlannedChange } from '../../../results/configurationResults';
 import { isWithin } from '../../../storage/address';
 import { maxBigint } from '../../../util/bigintBounds';
+import { hasLoadingSubject } from '../../../util/loadingSubject';
 import type { PlannedConfiguration } from './plan';
 
 /** A backup that has the position of a consumer. */
@@ -52,7 +53,12 @@ export class ConsumerStarts {
   ): Promise<Partial<Pick<PlannedChange, 'warnings' | 'steps' | 'skipsMessages'>>> {
     const info = this.streams.get(item.change.stream);
     if (info === undefined || info.state.messages === 0) return {};
-    const start = `Delivery starts ${describeStart(item.wanted, info)}.`;
+    // The server loads a consumer's files when it is created, and their position is newer than that of any backup.
+    const mayHaveFiles = hasLoadingSubject(info.config);
+    const opening = mayHaveFiles
+      ? 'It keeps its position if the server still has its files. Otherwise, delivery'
+      : 'Delivery';
+    const start = `${opening} starts ${describeStart(item.wanted, info)}.`;
     // A work queue has only the messages that are still to be processed.
     if (info.config.retention === 'workqueue') return { warnings: [start] };
     const position = await this.findPosition(item, consumer).catch(skipUnlessCanceled);
@@ -60,6 +66,7 @@ export class ConsumerStarts {
     const { backup } = position;
     const skips = await this.skipsMessages(item.wanted, info, position);
     const gap = skips ? ' That skips messages which the consumer may not have processed.' : '';
+    if (mayHaveFiles) return { warnings: [start + gap], ...(skips && { skipsMessages: true }) };
     return {
       warnings: [`${start}${gap} To continue at its position in the backup ${backup}, restore the consumer instead.`],
       steps: [
