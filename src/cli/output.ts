@@ -67,7 +67,9 @@ export function printOutcome(outcome: Outcome, asJson: boolean): void {
   // On a terminal, the log and the result appear together.
   const isLogVisible = process.stdout.isTTY && process.stderr.isTTY;
   const details = outcome.details.filter((line) => !isLogVisible || !loggedProblems.has(line));
-  const remarks = [...(hasPrintedPlan ? [] : planNotes), ...warnings.map(formatWarning)];
+  // A finding can repeat a warning after the name of its stream.
+  const otherWarnings = warnings.filter((text) => !details.some((line) => line.endsWith(text)));
+  const remarks = [...(hasPrintedPlan ? [] : planNotes), ...otherWarnings.map(formatWarning)];
   printLines(process.stdout, [...details, ...remarks, outcome.summary, ...(outcome.nextSteps ?? [])]);
 }
 

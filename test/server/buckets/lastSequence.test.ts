@@ -129,6 +129,7 @@ eachServer('the last sequence of a KV bucket', (server) => {
       await (isMirrorLost ? deleteAll() : deleteStream(url(), stream));
       const { out } = await tool.run(0, ...tool.restoreArguments(url()));
       assert.match(out, /KV_COPY has newer entries[^]*--from-mirror KV_COPY/);
+      assert.equal(out.match(/has newer entries/g)?.length, 1);
       assert.equal((await readState()).last_seq, 2);
       await tool.restore(url(), '--from-mirror', mirror.name);
       assert.deepEqual(await readToEnd(), ['2 a=2']);
