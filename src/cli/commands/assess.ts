@@ -95,7 +95,10 @@ function describeServers({ servers }: RecoveryReport): string[] {
 }
 
 function describeSteps(steps: readonly RunbookStep[], commands: readonly FormattedStep[][]): string[] {
-  const headings = { first: 'First:', ifGone: 'If the servers cannot be restarted:', afterwards: 'Afterward:' };
+  const ifGone = steps.some(({ kind }) => kind === 'startServers')
+    ? 'If the servers cannot be restarted:'
+    : 'If the servers or their data cannot be recovered:';
+  const headings = { first: 'First:', ifGone, afterwards: 'Afterward:' };
   return steps.flatMap(({ phase, text, why, typed = [] }, index) => [
     ...(steps[index - 1]?.phase === phase ? [] : ['', headings[phase]]),
     `${index + 1}. ${text}`,

@@ -195,27 +195,17 @@ export const keepDisksRule: StepRule = {
     `${formatNamesOrCount(names)} ${singularOrPlural(names, 'was', 'were')} deleted or ${singularOrPlural(names, 'is', 'are')} available again.`,
 };
 
-/** Step that checks restored streams, which may be older than the streams that read from them. */
+/** Step that checks the configuration of restored streams, which may be outdated. */
 export const compareConfigurationRule: StepRule = {
   kind: 'compare',
   phase: 'afterwards',
   findAffected: ({ restoredStreams: restored }) => [...restored],
   getSettledState: () => undefined,
-  describe: (names, { streams }) => {
-    const dependentStreams = names.flatMap((name) => [
-      ...(streams.get(name)?.mirrors ?? []),
-      ...(streams.get(name)?.sourcedBy ?? []),
-    ]);
-    const dependentsText = `${formatNamesOrCount(dependentStreams)} ${singularOrPlural(dependentStreams, 'reads', 'read')} from a restored stream`;
-    return {
-      text: "Compare the server's configuration with the configuration files.",
-      why:
-        dependentStreams.length === 0
-          ? 'A backup does not include changes made after it was created.'
-          : `${dependentsText} and may be ahead of the backup. A stream that is ahead will miss the next messages.`,
-      commands: [{ id: 'compareWithLive', targets: [{}] }],
-    };
-  },
+  describe: () => ({
+    text: "Compare the server's configuration with the configuration files.",
+    why: 'A backup does not include changes made after it was created.',
+    commands: [{ id: 'compareWithLive', targets: [{}] }],
+  }),
   describeDone: () => '',
   after: () => ['replaceEmptied', 'restore', 'fromMirror'],
 };
