@@ -34,7 +34,7 @@ export function checkArchive(config: StreamConfig, summary: ArchiveSummary, rule
   }
   if (summary.format === 'v1' && config.storage === 'memory' && summary.lastSeq > 0n) {
     throw createRejection(
-      'restoring this archive to memory storage would produce an empty stream that reuses its sequences. Restore it with storage "file", by overriding its configuration with {"storage": "file"}.',
+      'the server cannot restore this archive to memory storage, and would create an empty stream. Restore it with storage "file".',
       withFileStorage,
     );
   }
