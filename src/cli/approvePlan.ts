@@ -6,8 +6,8 @@ import {
   type Confirmation,
   type ConfirmationKind,
 } from '../engine';
-import { countOf, groupBy } from '../engine/helpers';
-import { formatFlag, quote } from './formatFlags';
+import { countOf, groupBy, quoteShellWord } from '../engine/helpers';
+import { formatFlag } from './formatFlags';
 import { clearProgress, printPlan, toTerminalText } from './output';
 import type { Invocation } from './readArguments';
 
@@ -82,7 +82,9 @@ export async function approvePlan(invocation: Invocation, plan: PlanToApprove, s
   if (isInteractive || !json) printPlan(isInteractive ? process.stderr : process.stdout, plan.lines);
   else if (!invocation.quiet) printPlan(process.stderr, plan.lines);
   const unconfirmed = (plan.destroyed ?? []).filter((name) => !confirm.includes(name));
-  const missing = isInteractive ? [] : [...(yes ? [] : ['--yes']), ...formatFlag('confirm', unconfirmed).map(quote)];
+  const missing = isInteractive
+    ? []
+    : [...(yes ? [] : ['--yes']), ...formatFlag('confirm', unconfirmed).map(quoteShellWord)];
   if (missing.length === 0) {
     await plan.check?.();
     if (isInteractive) await promptForApproval(plan, unconfirmed, signal);

@@ -39,11 +39,6 @@ export function formatFlag(name: string, value: FlagValue): string[] {
   return [value ?? []].flat().flatMap((each) => (each.startsWith('-') ? [`--${name}=${each}`] : [`--${name}`, each]));
 }
 
-/** Quotes a word for a POSIX shell, because names come from servers. */
-export function quote(word: string): string {
-  return /^[\w./:-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
-}
-
 /** Returns whether any flag describes the connection, so that a context alone may lead to another server or account. */
 export function hasConnectionFlags(flags: FlagValues): boolean {
   return namesOf(connectionFlags).some((name) => flags[name] !== undefined);

@@ -1,4 +1,5 @@
-import { formatFlag, hasConnectionFlags, quote } from './formatFlags';
+import { quoteShellWord } from '../engine/helpers';
+import { formatFlag, hasConnectionFlags } from './formatFlags';
 import type { Invocation } from './readArguments';
 
 export interface NatsCommand {
@@ -23,8 +24,8 @@ export function formatNatsCommand(
   const isComplete = needsSystemContext ?? (named !== undefined && !hasConnectionFlags(flags));
   return [
     'nats',
-    ...[...words, ...formatFlag('context', named)].map(quote),
+    ...[...words, ...formatFlag('context', named)].map(quoteShellWord),
     ...(isComplete ? [] : ['<CONNECTION OPTIONS>']),
-    ...(operands ? ['--', ...operands.map(quote)] : []),
+    ...(operands ? ['--', ...operands.map(quoteShellWord)] : []),
   ].join(' ');
 }

@@ -7,12 +7,12 @@ import {
   type CommandNeeds,
   type NextStep,
 } from '../engine';
-import { asOfTimeOf, countOf, groupBy, joinNames } from '../engine/helpers';
+import { asOfTimeOf, countOf, groupBy, joinNames, quoteShellWord } from '../engine/helpers';
 import { commandTable, fileSelection, placement, recipients, type CommandSpec } from './commandTable';
 import { findContext } from './findContext';
 import { connectionFlags, storageFlags } from './flags';
 import { formatApplyFlags, keepKeys, repeatWithoutBackup } from './formatApplyFlags';
-import { formatFlag, hideSecrets, namesOf, quote, repeatFlags } from './formatFlags';
+import { formatFlag, hideSecrets, namesOf, repeatFlags } from './formatFlags';
 import { formatNatsCommand, type NatsCommand } from './formatNatsCommand';
 import { formatRepairFlags, formatRestoreFlags, isCorrection } from './formatRestoreFlags';
 import { assertUsableSafetyLocation, findBackupLocation, findSafetyLocation } from './locations';
@@ -108,7 +108,7 @@ export async function formatNextSteps(
 /** Joins the resolutions that differ only in their stream, because a kill can leave many streams closed. */
 function joinResolutions(steps: readonly FormattedStep[]): FormattedStep[] {
   const flagOf = (step: FormattedStep) =>
-    step.kind === 'resolve' ? formatFlag('stream', step.stream).map(quote).join(' ') : '';
+    step.kind === 'resolve' ? formatFlag('stream', step.stream).map(quoteShellWord).join(' ') : '';
   const groups = groupBy(steps, (step) => (step.kind === 'resolve' ? step.command.replace(flagOf(step), '') : step));
   return [...groups.values()].flatMap((group) => {
     const [first] = group;
@@ -387,9 +387,9 @@ async function formatToolCommand(command: Command, scope: Scope): Promise<string
     ...(command.isLocal ? [] : repeatFlags(flags, namesOf(storageFlags))),
   ];
   const connection = command.isOffline
-    ? formatFlag('context', scope.context).map(quote)
+    ? formatFlag('context', scope.context).map(quoteShellWord)
     : await formatConnection(scope);
-  return ['jetstream-backup', ...words.map(quote), ...connection].join(' ');
+  return ['jetstream-backup', ...words.map(quoteShellWord), ...connection].join(' ');
 }
 
 async function formatSafetyFlags({ saves }: Command, { invocation, source, name }: Scope): Promise<string[]> {
@@ -437,5 +437,5 @@ async function formatConnection(scope: Scope): Promise<string[]> {
   const isServerKnown = context !== undefined || flags.server !== undefined;
   const isComplete =
     isServerKnown && (hasConnected || !(await scope.findCommandNeeds(undefined))?.needsConnectionOptions);
-  return [...words.map(quote), ...(isComplete ? [] : ['<CONNECTION OPTIONS>'])];
+  return [...words.map(quoteShellWord), ...(isComplete ? [] : ['<CONNECTION OPTIONS>'])];
 }

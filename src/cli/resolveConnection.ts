@@ -10,11 +10,10 @@ import {
   type ConnectionSettings,
   type ContextFile,
 } from '../engine';
-import { joinNames } from '../engine/helpers';
+import { joinNames, quoteShellWord } from '../engine/helpers';
 import { commandTable, type CommandSpec } from './commandTable';
 import { describeFieldProblem, findIgnoredCredentials, mergeConnectionFields } from './connectionFields';
 import { findContext, parseContextReference, readContext, type ContextReference } from './findContext';
-import { quote } from './formatFlags';
 import { printLog, warnOfResult } from './output';
 import { usageError, type Invocation } from './readArguments';
 
@@ -54,7 +53,7 @@ export async function describeBackupNames(location: string, requested?: string):
   const owner = names.find((name) => contextFolderName(name) === basename(location));
   const hasOwnSets = owner !== undefined && [...(sets.get(owner) ?? [])].some((set) => dirname(set) === location);
   if (hasOwnSets)
-    return ` ${location} is the folder of one context. Pass its parent: --directory ${quote(dirname(location))} --name ${quote(owner)}`;
+    return ` ${location} is the folder of one context. Pass its parent: --directory ${quoteShellWord(dirname(location))} --name ${quoteShellWord(owner)}`;
   const others = names.filter((name) => name !== requested);
   return others.length === 0 ? '' : ` ${location} has backups of: ${others.sort().join(', ')}.`;
 }

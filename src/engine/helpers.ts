@@ -51,7 +51,7 @@ export {
   joinNames,
   withFinalPeriod,
 } from './util/text/format';
-export { escapeInvisible, escapeMarkdown } from './util/text/escape';
+export { escapeInvisible, escapeMarkdown, quoteShellWord } from './util/text/escape';
 export { isLoopbackAddress } from './util/isLoopbackAddress';
 export { setRemoteMachineName, withOptionNames } from './util/userTerms';
 export { ignoreClosedPipe, writeToStream } from './util/async/writeToStream';

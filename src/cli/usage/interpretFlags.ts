@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { BackupError, parseDuration } from '../../engine';
-import { dayMs, formatDuration, parseAddress, parseUserTime, toUtcTime } from '../../engine/helpers';
-import { quote } from '../formatFlags';
+import { dayMs, formatDuration, parseAddress, parseUserTime, toUtcTime, quoteShellWord } from '../../engine/helpers';
 import { addPlanNote, printLog, warnOfResult } from '../output';
 import type { Invocation } from '../readArguments';
 
@@ -31,7 +30,7 @@ export function interpretFlags(invocation: Invocation): Invocation {
     const time = parseUserTime(text);
     if (time === undefined) continue;
     flags[flag] = toUtcTime(time);
-    if (flags[flag] !== text) addPlanNote(`--${flag} ${quote(text)} is ${flags[flag]}.`);
+    if (flags[flag] !== text) addPlanNote(`--${flag} ${quoteShellWord(text)} is ${flags[flag]}.`);
   }
   return { ...invocation, flags };
 }
@@ -66,7 +65,7 @@ function checkLocations(invocation: Invocation): void {
 function warnOfLists(invocation: Invocation): void {
   for (const flag of ['stream', 'exclude', 'exclude-consumer', 'consumer', 'expect-resets'] as const) {
     for (const value of invocation.flags[flag]?.filter((each) => each.includes(',')) ?? []) {
-      const repeated = value.split(',').flatMap((name) => (name === '' ? [] : `--${flag} ${quote(name)}`));
+      const repeated = value.split(',').flatMap((name) => (name === '' ? [] : `--${flag} ${quoteShellWord(name)}`));
       warnOfResult(invocation, `--${flag} ${value} is one name, not a list. For a list, use ${repeated.join(' ')}`);
     }
   }

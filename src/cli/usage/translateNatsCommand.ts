@@ -2,11 +2,11 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { isSetFolderName } from '../../engine';
-import { joinNames } from '../../engine/helpers';
+import { joinNames, quoteShellWord } from '../../engine/helpers';
 import { listAcceptedFlags, type CommandName } from '../commandTable';
 import { findContext } from '../findContext';
 import { flags, type FlagValues } from '../flags';
-import { hideSecrets, quote, repeatFlags } from '../formatFlags';
+import { hideSecrets, repeatFlags } from '../formatFlags';
 import { unnamedServer } from '../resolveConnection';
 import { remotePrefixPattern } from './interpretFlags';
 
@@ -59,7 +59,7 @@ export async function translateNatsCommand(args: string[]): Promise<string[] | u
   );
   return [
     'The equivalent of this NATS CLI command is:',
-    `  jetstream-backup ${words.map(quote).join(' ')}`,
+    `  jetstream-backup ${words.map(quoteShellWord).join(' ')}`,
     ...(omitted.length === 0 ? [] : [`There is no equivalent of ${joinNames(omitted.map((name) => `--${name}`))}.`]),
   ];
 }

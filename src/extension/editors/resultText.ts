@@ -1,11 +1,12 @@
 import {
+  buildShellCommand,
   describeFewerMessages,
   describeMissingMessages,
   describeUnprotectedStreams,
   findOriginal,
   type StreamRestoreResult,
 } from '../../engine';
-import { escapeInvisible, groupDigits, mapYielding } from '../../engine/helpers';
+import { escapeInvisible, groupDigits, mapYielding, quoteShellWord } from '../../engine/helpers';
 import { isUnmatched, type RestoredStream } from '../services/documents/restoredStreams';
 import type { ResultPage } from '../services/documents/resultPages';
 import { countMerged, countOf, describeTime, formatStreamCount, withLocalTimes } from '../ui/format';
@@ -27,7 +28,7 @@ export async function renderResultPage(page: ResultPage): Promise<PageLine[]> {
   const crashRisks = describeUnprotectedStreams(page.streams.map(({ result }) => result));
   const warnings = crashRisks.flatMap((text) => ['', styled('warning', text)]);
   const overview = await renderOverview(page);
-  const streamLines = await mapYielding(page.streams, renderStream);
+  const streamLines = await mapYielding(page.streams, (stream) => renderStream(stream, page.context));
   return [...[styled('heading', restored), ...warnings, ...overview].map(escapeLine), ...streamLines.flat()];
 }
 
@@ -110,7 +111,7 @@ function describeOutcome(result: StreamRestoreResult): string {
   return filtered?.dropped ? t('{0} filtered out', countOf(filtered.dropped, 'message')) : t('matches the backup');
 }
 
-function renderStream({ result, live }: RestoredStream): PageLine[] {
+function renderStream({ result, live }: RestoredStream, context: string): PageLine[] {
   const { name, restoredAs } = result;
   const title =
     restoredAs === name
@@ -120,10 +121,12 @@ function renderStream({ result, live }: RestoredStream): PageLine[] {
     live === undefined
       ? [styled('warning', t('The server did not report the configuration and state of this stream.'))]
       : styleInformation(renderStreamInformation(live));
-  return ['', styled('heading', title), '', ...renderComparison(result), '', ...informationLines, ''].map(escapeLine);
+  return ['', styled('heading', title), '', ...renderComparison(result, context), '', ...informationLines, ''].map(
+    escapeLine,
+  );
 }
 
-function renderComparison(result: StreamRestoreResult): PageLine[] {
+function renderComparison(result: StreamRestoreResult, context: string): PageLine[] {
   const explained = result.explained.map(({ what, expected, actual, because }): LabeledLine => [
     what,
     t('backup {0}, server {1}: {2}', expected, actual, because),
@@ -137,10 +140,23 @@ function renderComparison(result: StreamRestoreResult): PageLine[] {
       '',
       styled('warning', step),
     ]),
+    ...describeConsumerResets(result, context),
     ...(explained.length === 0
       ? []
       : ['', styled('heading', t('Expected differences:')), '', ...alignLabels(explained)]),
   ];
+}
+
+/** Returns the commands of the NATS CLI that reset a follower's consumers, which may be in another account or domain. */
+function describeConsumerResets({ restoredAs, steps = [] }: StreamRestoreResult, context: string): string[] {
+  // Not translated: a command line.
+  const request = buildShellCommand('nats request', '', context);
+  const commands = steps.flatMap((step) =>
+    step.kind === 'resetConsumer'
+      ? `  ${request} -- ${quoteShellWord(step.subject)} ${quoteShellWord(`{"seq":${step.seq}}`)}`
+      : [],
+  );
+  return commands.length === 0 ? [] : ['', t('For that reset, delete {0} and run:', restoredAs), ...commands];
 }
 
 function describeOriginal({ restoredAs, replaced }: StreamRestoreResult): PageLine[] {
@@ -164,7 +180,10 @@ function describeComparison(result: StreamRestoreResult): PageLine[] {
   if (differences.length === 0)
     return [fewer === undefined ? styled('success', describeMatch(result)) : styled('warning', fewer)];
   const differenceLines = alignLabels(
-    differences.map(({ what, expected, actual }) => [what, t('backup {0}, server {1}', expected, actual)]),
+    differences.map(({ kind, what, expected, actual }) => [
+      what,
+      kind === 'follower' ? t('{0} instead of {1}', actual, expected) : t('backup {0}, server {1}', expected, actual),
+    ]),
   );
   const summary = t('Compared with the backup: {0}.', countOf(differences.length, 'difference'));
   return [summary, '', ...differenceLines].map((text) => styled('error', text));

@@ -106,7 +106,7 @@ for (const version of [newestV1Version, newestVersion])
     it('does not move the consumer of a live standby for its restore to another server', async () => {
       await copyPastBackup(followers.mirror);
       const { out, log } = await run(3, 'restore', source, '--no-context', '--server', site.hub.url, '--yes');
-      assert.match(out + log, /belongs to another stream, which is reading it/);
+      assert.match(out + log, /belongs to another stream, which is reading it.*disconnect the other stream/);
       assert.deepEqual(await readPayloads(site.hub.url, 'STANDBY'), ['saved']);
     });
 

@@ -26,3 +26,8 @@ export function escapeMarkdown(text: string): string {
     '\\$&',
   );
 }
+
+/** Quotes a word for a POSIX shell, because names come from servers. */
+export function quoteShellWord(word: string): string {
+  return /^[\w./:-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+}

@@ -51,6 +51,12 @@ describe('the restore result document', () => {
     assert.ok(lines.indexOf('Check its limits.') > lines.indexOf('Information for Stream A'));
   });
 
+  it("has the command that resets a follower's consumer", async () => {
+    const reset = { kind: 'resetConsumer', subject: '$JS.hub.API.CONSUMER.RESET.ORDERS.standby', seq: '21' } as const;
+    const lines = await renderLines([createRestoredStream('STANDBY', { steps: [reset] })]);
+    assert.ok(lines.includes(`  nats request --context prod -- '${reset.subject}' '{"seq":21}'`), lines.join('\n'));
+  });
+
   it('counts the messages that a merge found in neither the backup nor the stream', async () => {
     const omitted = { filtered: 0, superseded: 0, expired: 0 };
     const gap = { first: '101', last: '120' };

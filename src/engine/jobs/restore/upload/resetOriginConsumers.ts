@@ -26,14 +26,14 @@ export async function restoreWithOriginResets(
   for (const link of planned.namesConsumers ? listNamedLinks(planned.upload) : []) {
     const consumer = new OriginConsumer(api.connection, link);
     const advice = await resetConsumer(consumer, link, planned);
-    if (advice !== undefined) skips.push({ ...advice, what: `${consumer.label}: position` });
+    if (advice !== undefined) skips.push({ ...advice, what: consumer.label });
   }
   const result = await restoreStream();
   if (skips.length === 0 || result.outcome !== 'restored') return result;
   return withShortfall(
     { ...result, ...stepsFieldOf([result, ...skips]) },
     {
-      differences: skips.flatMap(({ what }) => diffValues('follower', what, 'that of the backup', 'not reset')),
+      differences: skips.flatMap(({ what }) => diffValues('follower', what, 'reset', 'unchanged')),
       nextSteps: skips.map(({ text }) => text),
     },
   );
@@ -47,6 +47,7 @@ async function resetConsumer(
 ): Promise<Advice | undefined> {
   let seq = findNextSequence(upload, link);
   let obstacle: string;
+  let isRead = false;
   try {
     const deadline = performance.now() + (renamedFrom === undefined ? unsubscribeTimeoutMs : 0);
     const state = await poll(() => consumer.find().catch(() => consumer.readByReset()), {
@@ -60,21 +61,21 @@ async function resetConsumer(
     seq = maxBigint(seq, state.startSeq);
     if (state.ackFloor < seq) return undefined;
     if (renamedFrom === undefined && !state.isRead) return void (await consumer.reset(seq));
+    isRead = state.isRead;
     obstacle = `That consumer belongs to ${renamedFrom ?? 'another stream, which is reading it'}.`;
   } catch (error) {
     obstacle = describeObstacle(error);
   }
   const { origin, label } = consumer;
   const target = seq === undefined ? 'the first message after the backup' : `sequence ${seq}`;
-  // Before 2.15, a mirror that has connected ignores a reset.
+  // Before 2.15, a mirror that has connected ignores a reset. Another reader would move the consumer forward again.
+  const preparation = `delete ${name}${isRead ? ' and disconnect the other stream from that consumer' : ''}`;
   const text =
     `${name} may skip the messages of ${origin} since its backup, because ${label} was not reset. ${obstacle} ` +
-    `To get them, delete ${name}, reset that consumer to ${target}, and repeat the restore.`;
+    `To get them, first ${preparation}. Then reset that consumer to ${target}, and repeat the restore.`;
   if (seq === undefined) return { text };
-  return {
-    text,
-    steps: [{ kind: 'resetConsumer', subject: consumer.resetSubject, seq: String(seq), goal: `reset ${label}` }],
-  };
+  const goal = `reset ${label} after you have deleted ${name}`;
+  return { text, steps: [{ kind: 'resetConsumer', subject: consumer.resetSubject, seq: String(seq), goal }] };
 }
 
 /** Returns the first sequence of an origin that the backup has not read, or undefined if none of its messages shows that. */
