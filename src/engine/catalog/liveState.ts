@@ -27,6 +27,8 @@ export interface LiveAccount extends LiveReading {
   isComplete: boolean;
   /** The reason for each stream that a running server keeps offline, by name. */
   keptOffline?: StreamListing['keptOffline'];
+  /** Whether the server can back up and restore the messages of memory streams. Default: true. */
+  supportsMemorySnapshots?: boolean;
   /** The messages that were read to detect a rewind, by stream name. Default: none. */
   messageTimes?: ReadonlyMap<string, MessageTimes>;
 }

@@ -269,6 +269,8 @@ export interface StreamRepair {
   mismatch?: StreamMismatch;
   /** Present if the configuration of the live stream rules out a merge. */
   isUnmergeable?: true;
+  /** Present for a memory stream of a server before 2.15, which cannot restore it into memory or take its safety backup. */
+  needsFileStorage?: true;
   /** Present if the live stream listens on no subjects, as a mirror does. */
   withoutSubjects?: true;
   /** Present if another stream of the name received messages in the same period as the backup. A merge cannot order those. */

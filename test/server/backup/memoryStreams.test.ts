@@ -59,6 +59,30 @@ describe('the backup command on a server that cannot snapshot memory streams', (
     assert.deepEqual(listPrintedCommands((await run(3, 'backup')).out), []);
   });
 
+  describe('after a restart has deleted one', () => {
+    const repair = async () => listPrintedCommands((await run(3, 'repair', '--yes', '--confirm', '*')).out);
+
+    beforeEach(async () => {
+      await createBigStream(url(), cache);
+      await run(0, 'backup');
+      await withClient(url(), (_, jsm) => jsm.streams.delete('CACHE'));
+    });
+
+    it('lets a repair offer the stream in memory without its messages', async () => {
+      const commands = await repair();
+      await runInShell(`${commands.find((command) => command.includes(' apply ')) ?? 'false'} --yes`);
+      assert.equal((await withClient(url(), (_, jsm) => jsm.streams.info('CACHE'))).config.storage, 'memory');
+    });
+
+    it('lets a repair offer no replace of the used stream, but the acceptance of its loss', async () => {
+      await createBigStream(url(), { ...cache, megabytes: 0.05 });
+      await run(0, 'backup');
+      const commands = await repair();
+      assert.doesNotMatch(commands.join('\n'), /--existing/);
+      await runInShell(commands.find((command) => command.includes('--accept-reset')) ?? 'false');
+    });
+  });
+
   it('does not replace one, because its safety backup could not be put back', async () => {
     await create({ name: 'CACHE' });
     await run(0, 'backup');

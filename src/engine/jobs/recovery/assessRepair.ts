@@ -9,6 +9,7 @@ import { countOf, joinFirstNames } from '../../util/text/format';
 import {
   listAcceptanceSteps,
   listAlternativesToMerge,
+  listMemoryStreamSteps,
   listMismatchSteps,
   listOfferSteps,
   listRepairSteps,
@@ -98,7 +99,9 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
     ...listPostponedSteps(result),
     ...offerReplacement(streams),
     ...leftOut.slice(0, maxListedStreams).flatMap(listRepairSteps),
-    ...listAcceptanceSteps(losses.filter(({ name }) => !failed.has(name) && !lostAgain.has(name))),
+    ...listAcceptanceSteps(
+      losses.filter(({ name, needsFileStorage }) => (needsFileStorage ?? !failed.has(name)) && !lostAgain.has(name)),
+    ),
   ];
   return {
     ...assessment,
@@ -280,6 +283,8 @@ function findRemainingLoss(repair: StreamRepair, result: RepairResult): Finding 
     const existing = repair.isUnmergeable ? 'replace-empty' : 'merge';
     return report(text, [{ kind: 'restore', streams: [stream], before: backup.takenAt, existing, goal }]);
   }
+  if (repair.needsFileStorage && error.code === 'notSupported')
+    return report(text, listMemoryStreamSteps(repair, backup));
   const isMergeRejected = tried?.action === 'merge' && actionIfNamed === 'merge' && error.code === 'notSupported';
   if (isMergeRejected) {
     // An interest stream keeps returning messages only if their consumers exist.

@@ -14,10 +14,7 @@ export function listRepairSteps(repair: StreamRepair): NextStep[] {
     const goal = 'take all MQTT sessions back to the backup, which moves the newer ones to a safety backup';
     return [{ kind: 'repair', streams: [mqttStreams], existing: 'replace', goal }];
   }
-  if (configuration !== undefined)
-    return [
-      { kind: 'applyConfiguration', source: configuration, streams: [name], goal: `create ${name} without messages` },
-    ];
+  if (configuration !== undefined) return [createEmptyStreamStep(name, configuration)];
   if (actionIfNamed === 'replace') return [{ kind: 'repair', streams: [name], existing: 'replace' }];
   // Once the other losses are repaired, the purge no longer counts as a loss, and a repair would only compare the stream.
   if (reason === 'expectedReset' && actionIfNamed === 'merge' && backup !== undefined) {
@@ -65,6 +62,17 @@ export function listAlternativesToMerge(stream: string, backup: VerifiedBackup, 
     createCopyStep(stream, backup, hasSubjects),
     { kind: 'restore', source: backup.directory, streams: [stream], existing: 'replace', goal },
   ];
+}
+
+/** Returns the alternatives to a rejected repair of a stream that has `needsFileStorage`. */
+export function listMemoryStreamSteps(repair: StreamRepair, backup: VerifiedBackup): NextStep[] {
+  const { name, actionIfNamed, withoutSubjects } = repair;
+  if (actionIfNamed === 'restore') return [createEmptyStreamStep(name, backup.directory)];
+  return actionIfNamed === 'replaceEmpty' ? [] : [createCopyStep(name, backup, !withoutSubjects)];
+}
+
+function createEmptyStreamStep(stream: string, source: string): NextStep {
+  return { kind: 'applyConfiguration', source, streams: [stream], goal: `create ${stream} without messages` };
 }
 
 /** Returns one step that replaces the used followers which can fetch their messages again, and a copy of each other one. */

@@ -141,6 +141,7 @@ function toStreamRepair(
   const hasOnlyConfiguration = presence.kind === 'missing' && !history.points.some(isDataRestorePoint);
   const configuration =
     hasOnlyConfiguration && history.points.findLast((point) => catalog.isGood(point))?.set.directory;
+  const isInMemory = info ? info.config.storage === 'memory' : choice.point?.sample.isInMemory;
   return {
     name,
     action: isHeldBack ? 'none' : remedy.action,
@@ -160,6 +161,7 @@ function toStreamRepair(
     ...(mismatch && { mismatch }),
     ...(presence.kind === 'unresponsive' && presence.offlineReason !== undefined && { isKeptOffline: true }),
     ...(info && findMergeObstacle(info.config) !== undefined && { isUnmergeable: true }),
+    ...(isInMemory && live?.supportsMemorySnapshots === false && { needsFileStorage: true }),
     ...(info && !info.config.subjects?.length && { withoutSubjects: true }),
     ...(overlap && { overlap }),
     ...(isFresh && { isRecreated: true }),

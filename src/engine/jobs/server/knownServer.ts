@@ -126,7 +126,8 @@ export function identifyDeployment(api: JetStreamApi): Deployment {
 /** Lists the account's streams for a comparison with its backups. */
 export async function readLiveAccount(api: JetStreamApi): Promise<LiveAccount> {
   const reading = { time: Date.now(), deployment: identifyDeployment(api) };
-  return await toLiveAccount(await api.listStreams(), reading);
+  const { supportsMemorySnapshots } = api.rules;
+  return { ...(await toLiveAccount(await api.listStreams(), reading)), supportsMemorySnapshots };
 }
 
 /** Describes the target of a plan, for example `cluster east at n1:4222 as user app, which has 12 streams`. */
