@@ -93,6 +93,13 @@ for (const version of [newestV1Version, newestVersion])
       assert.deepEqual([status, increment], ['ok', { messages: 1 }]);
     });
 
+    it('restores every message of a stream that has batch headers, but no atomic batches', async () => {
+      await start();
+      await storeParts(1, 2);
+      await withClient(url, (_, jsm) => jsm.streams.update('LEDGER', { allow_atomic: false } as object));
+      assert.equal(await countRestorable((await backUp(url)).directory), 2);
+    });
+
     it('ends an increment after the batch that the stream was storing', async () => {
       await start();
       await storeParts(1, 2, 3, 4);
