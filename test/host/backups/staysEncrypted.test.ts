@@ -68,6 +68,13 @@ describe('a stream whose latest backup is encrypted, in a VS Code without keys',
     assert.equal(countPlainArchives(), 2);
   });
 
+  it('is read for an interactive copy only after a confirmation', async () => {
+    const declined = prompts.run('copyStream', { context, stream: 'ORDERS' });
+    await prompts.answerDialog(/^Continue with an unencrypted backup\?/);
+    await declined;
+    assert.equal(countPlainArchives(), 0);
+  });
+
   it('needs a confirmation in a task, whatever the workspace defines', async () => {
     const declined = runTaskForExitCode({ action: 'backup', context, allowUnencrypted: true });
     await prompts.answerDialog(/^Create an unencrypted backup\?/);

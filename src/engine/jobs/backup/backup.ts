@@ -120,10 +120,10 @@ async function chooseEncryption(
   return recipients.length === 0 ? undefined : { recipients, isTemporary: safety === 'copy' };
 }
 
-/** Skips a temporary backup. Its caller checks it, if it is written into a location. */
+/** Checks every backup with messages that is written into a backup location. */
 async function checkEncryption(request: StartedBackupRequest, streams: string[], ctx: OperationContext): Promise<void> {
   const { data, safety, settings, backupFolder: location, encryption, catalogReader: reader } = request;
-  if (!data || safety === 'copy') return;
+  if (!data || request.isForPlanning || request.isInTemporaryFolder) return;
   const purpose = safety === undefined ? 'backup' : 'safetyBackup';
   const hasKeys = encryption !== undefined;
   await assertStaysEncrypted({ context: settings.context, streams, location, purpose, hasKeys, reader }, ctx);

@@ -60,6 +60,8 @@ export interface BackupRequest {
   isForRollback?: boolean | undefined;
   /** Whether only a plan reads the set, so that the consumers need no files besides the archive. Default: false. */
   isForPlanning?: boolean;
+  /** Whether `backupFolder` is no backup location, and is removed after use. Default: the value of `isForPlanning`. */
+  isInTemporaryFolder?: boolean;
   /** See `Manifest.repairStarted`. */
   repairStarted?: string | undefined;
   /**

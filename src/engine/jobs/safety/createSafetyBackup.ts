@@ -91,6 +91,7 @@ export async function createSafetyBackup(
     safety,
     repairStarted: request.repairStarted,
     isForRollback: request.isForRollback,
+    isInTemporaryFolder: safety === 'copy',
     configBeforePause,
     ...fullBackupOptions,
   };
