@@ -27,17 +27,27 @@ export function createPlaintextPolicy(destinations: BackupDestinations): Plainte
 
 /** @throws BackupError `cancelled` unless the user agrees. */
 async function promptForConsent(reason: string, purpose: PlaintextPurpose): Promise<true> {
-  const { question, button } = {
-    backup: { question: t('Create an unencrypted backup?'), button: t('Back Up Unencrypted') },
-    safetyBackup: { question: t('Continue with an unencrypted backup?'), button: t('Continue Unencrypted') },
-    export: { question: t('Export unencrypted messages?'), button: t('Export Unencrypted') },
+  const { question, effect, button } = {
+    backup: {
+      question: t('Create an unencrypted backup?'),
+      effect: t('Encryption is not set up, so anyone who has the new backup can read its messages.'),
+      button: t('Back Up Unencrypted'),
+    },
+    safetyBackup: {
+      question: t('Continue with an unencrypted backup?'),
+      effect: t(
+        'This operation first saves the current messages in a new backup. Encryption is not set up, so anyone who has that backup can read them.',
+      ),
+      button: t('Continue Unencrypted'),
+    },
+    export: {
+      question: t('Export unencrypted messages?'),
+      effect: t('A .tgz file is never encrypted, so anyone who has it can read the messages.'),
+      button: t('Export Unencrypted'),
+    },
   }[purpose];
   const setUp = t('Set Up Encryption…');
-  const isExport = purpose === 'export';
-  const effect = isExport
-    ? t('A .tgz file is never encrypted, so anyone who has it can read the messages.')
-    : t('Encryption is not set up, so anyone who has the new backup can read its messages.');
-  const buttons = isExport ? [button] : [setUp, button];
+  const buttons = purpose === 'export' ? [button] : [setUp, button];
   const answer = await showModal('warning', question, `${escapeInvisible(reason)}\n\n${effect}`, ...buttons);
   if (answer === button) return true;
   if (answer === setUp) void commands.executeCommand(commandId('setUpEncryption'));
