@@ -33,6 +33,9 @@ export function summarizeRisks(
   const groups = groupRisks(report);
   const { instructions, steps, awaitsServers } = listImmediateSteps(report, runbook);
   const servers = report.servers.flatMap(({ name, online }) => (online ? [] : name));
+  // The step that recovers a single stream from its mirror repeats that stream's note.
+  const [promoted, ...others] = instructions.flatMap(({ kind, open }) => (kind === 'fromMirror' ? open : []));
+  const repeated = others.length === 0 ? groups.notes.find(({ stream }) => stream === promoted) : undefined;
   const lines = [
     ...describeLosses(groups.losses),
     ...(servers.length === 0
@@ -40,7 +43,7 @@ export function summarizeRisks(
       : [servers.length === 1 ? `Server ${servers[0]} is offline.` : `Servers ${formatNames(servers)} are offline.`]),
     ...(report.quorumOfMeta?.held === false ? ['The cluster has no quorum.'] : []),
     ...describeAvailability(groups),
-    ...describeByKind(groups.notes),
+    ...describeByKind(groups.notes.filter((note) => note !== repeated)),
     ...describeHealthy(groups, report),
     ...report.notKnown,
     ...describeCautions(groups),
