@@ -153,7 +153,15 @@ export function collectSteps(items: readonly StepHolder[]): NextStep[] {
   const steps = items.flatMap((item) => item?.steps ?? []);
   // A paused stream suggests a resolution without knowing its record, so a step that knows the record replaces it.
   const recorded = new Set(steps.flatMap((step) => (step.kind === 'resolve' && step.location ? step.stream : [])));
-  const useful = steps.filter((step) => step.kind !== 'resolve' || step.location || !recorded.has(step.stream));
+  // A restore that names its backup replaces the same restore from the default backup.
+  const withSource = new Set(
+    steps.flatMap((step) =>
+      step.kind === 'restore' && step.source && step.goal ? JSON.stringify({ ...step, source: undefined }) : [],
+    ),
+  );
+  const useful = steps.filter((step) =>
+    step.kind === 'resolve' ? step.location || !recorded.has(step.stream) : !withSource.has(JSON.stringify(step)),
+  );
   // One command corrects the replicas of all streams.
   const keyOf = (step: NextStep) => JSON.stringify('replicas' in step ? { ...step, streams: [] } : step);
   const distinct = new Map(useful.map((step) => [keyOf(step), step]));

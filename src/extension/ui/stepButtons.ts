@@ -230,6 +230,7 @@ function formatTitle({ id, targets }: StepCommand): string {
 function formatRestoreTitle({ source, streams = [], existing, renameTo }: RestoreStep): string | undefined {
   if (renameTo !== undefined) return t('Restore a Copy of {0}…', labelOf(streams));
   if (existing === 'replace') return t('Replace {0}…', labelOf(streams));
+  if (existing === 'update') return t('Apply Settings of {0}…', labelOf(streams));
   // Several backups can be offered for one stream.
   if (existing === 'merge' && source !== undefined) return t('Merge {0} from {1}…', labelOf(streams), basename(source));
   return undefined;
@@ -241,6 +242,7 @@ function listShorterTitles(step: NextStep): string[] {
     if ('renameTo' in step) return [t('Restore a Copy…')];
     if (step.existing === 'merge') return [t('Merge {0}…', label), t('Merge Backup…')];
     if (step.existing === 'replace') return [t('Replace Stream…')];
+    if (step.existing === 'update') return [t('Apply Settings…')];
     return [step.kind === 'repair' ? t('Restore Lost Messages…') : t('Restore Stream…')];
   }
   const titles: Partial<Record<NextStep['kind'], string>> = {

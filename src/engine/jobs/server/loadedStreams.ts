@@ -25,7 +25,7 @@ export function createLoadedStreamError({ config, state }: StreamInfo, backup: L
   const isMirror = saved['mirror'] !== undefined;
   const problem =
     `Stream ${name} has the ${countOf(state.messages, 'message')} up to sequence ${state.lastSeq} that the server had skipped at startup, ` +
-    'so no backup was uploaded. It rejects publishers until it has its settings and consumers back.';
+    'and rejects publishers until it has its settings back. No backup was uploaded.';
   const step = (existing: 'update' | 'merge' | 'replace', goal: string): NextStep => ({
     kind: 'restore',
     ...(source !== undefined && { source }),

@@ -88,6 +88,7 @@ describe('restoring a stream whose files the server may have skipped at startup'
     await createNumberedStream(server.url, 'EVENTS', 1);
     await skip();
     const first = await run(3, 'repair', '--stream', 'ORDERS', '--yes');
+    assert.equal(first.match(/--existing update/g)?.length, 1);
 
     for (const args of [
       ['repair', '--yes'],
