@@ -87,11 +87,16 @@ export class CatalogReader {
     return await this.readUntilStable(() => Promise.resolve(listed), context, options);
   }
 
-  /** Returns the sets of a context in and below a folder, without checking their files or reading the catalog's records. */
-  async readEntries(folder: string, context: string, signal: AbortSignal): Promise<CatalogSet[]> {
-    const directories = (await this.findSetsByContext([folder], signal)).get(context) ?? [];
+  /**
+   * Returns the sets in and below a folder, without checking their files or reading the catalog's records.
+   *
+   * @param context Undefined for the sets of all contexts.
+   */
+  async readEntries(folder: string, context: string | undefined, signal: AbortSignal): Promise<CatalogSet[]> {
+    const found = await this.findSetsByContext([folder], signal);
+    const directories = [...found].flatMap(([name, sets]) => (name === (context ?? name) ? [...sets] : []));
     const read = (set: string) => this.sets.read(set, true).catch(ignoreUnreadable);
-    return (await mapSets(folder, [...directories], signal, read)).filter((set) => set !== undefined);
+    return (await mapSets(folder, directories, signal, read)).filter((set) => set !== undefined);
   }
 
   /** Returns whether the last check of a restore point's set found its archive modified and not verified since. */

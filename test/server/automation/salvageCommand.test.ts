@@ -100,12 +100,13 @@ describe('the salvage command', () => {
     await run(0, ...withKey, '--dry-run');
     await run(0, ...withKey, '--recipient', testKey.recipient);
     await run(0, ...withKey, '--no-encryption');
-    await run(0, 'salvage', 'volume', '--store-key-file', 'store.key', '--name', 'plain');
+    await run(0, 'salvage', 'volume', '--store-key-file', 'store.key', '--directory', 'plain');
   });
 
   it('refuses to add unencrypted messages to the encrypted backups of a stream', async () => {
-    await run(0, 'salvage', 'volume', '--stream', 'ORDERS', '--recipient', testKey.recipient);
-    assert.match((await run(1, 'salvage', 'volume')).log, /Stream ORDERS has an encrypted backup/);
+    await run(0, 'salvage', 'volume', '--stream', 'ORDERS', '--recipient', testKey.recipient, '--name', 'prod');
+    for (const name of [[], ['--name', 'prod']])
+      assert.match((await run(1, 'salvage', 'volume', ...name)).log, /Stream ORDERS has an encrypted backup/);
   });
 
   it('takes an unreadable configuration from --config', async () => {

@@ -68,6 +68,22 @@ describe('a stream whose latest backup is encrypted', () => {
     assert.match(await assertRefused('backup', ...where), /Stream ORDERS has an encrypted backup/);
   });
 
+  it('fails its first backup under another name, or in the folder of its context', async () => {
+    await backUp(...where, ...encrypt);
+    const renamed = ['--directory', 'backups', '--name', 'other'];
+    for (const args of [renamed, [...renamed, '--dry-run'], ['--directory', 'backups/prod', '--name', 'prod']])
+      await assertRefused('backup', ...args);
+    await backUp(...renamed, '--no-encryption');
+    await backUp(...renamed);
+  });
+
+  it('leaves the first backup of another stream with its name alone', async () => {
+    await backUp(...where, ...encrypt);
+    await deleteStream(server.url, 'ORDERS');
+    await publish('ORDERS');
+    await backUp('--directory', 'backups', '--name', 'staging', '--stream', 'ORDERS');
+  });
+
   it('needs --no-encryption only for the first unencrypted backup', async () => {
     await backUp(...where, ...encrypt);
     await run(2, 'backup', ...where, ...encrypt, '--no-encryption');

@@ -121,12 +121,17 @@ async function chooseEncryption(
 }
 
 /** Checks every backup with messages that is written into a backup location. */
-async function checkEncryption(request: StartedBackupRequest, streams: string[], ctx: OperationContext): Promise<void> {
+async function checkEncryption(
+  request: StartedBackupRequest,
+  selected: SelectedStreams,
+  ctx: OperationContext,
+): Promise<void> {
   const { data, safety, settings, backupFolder: location, encryption, catalogReader: reader } = request;
   if (!data || request.isForPlanning || request.isInTemporaryFolder) return;
   const purpose = safety === undefined ? 'backup' : 'safetyBackup';
   const hasKeys = encryption !== undefined;
-  await assertStaysEncrypted({ context: settings.context, streams, location, purpose, hasKeys, reader }, ctx);
+  const write = { context: settings.context, streams: streamNamesOf(selected), live: selected.streams, location };
+  await assertStaysEncrypted({ ...write, purpose, hasKeys, reader }, ctx);
 }
 
 async function connectAndBackUp(
@@ -151,7 +156,7 @@ async function connectAndBackUp(
       ctx.emit({ kind: 'message', level: 'warning', text });
     await api.detectLeaderVersions(streams);
     throwIfAborted(ctx.signal, 'The backup');
-    await checkEncryption(request, streamNamesOf(selected), ctx);
+    await checkEncryption(request, selected, ctx);
     if (request.data) await reportPreflight(api, streams, request, ctx.emit);
     const witnesses = new Map([...streams, ...unselected].map(({ config, created }) => [config.name, created]));
     const reconnection = new Reconnection(api, witnesses, ctx.signal, request.serverAwayMs);

@@ -1,9 +1,10 @@
 import { contextFolderIn } from '../../backupSet/layout/names';
 import { CatalogReader } from '../../catalog/catalogReader';
-import { isDataRestorePoint, type CatalogSet } from '../../catalog/restorePoint';
+import { isDataRestorePoint, type CatalogSet, type RestorePoint } from '../../catalog/restorePoint';
 import { readKeys } from '../../encryption/keyRequests';
 import { messageOf, toBackupError } from '../../errors';
-import { resolvePath } from '../../storage/address';
+import type { StreamInfo } from '../../model';
+import { resolvePath, traitsOf } from '../../storage/address';
 import { raceWithAbort, throwIfAborted } from '../../util/async/abort';
 import { joinFirstNames, withFinalPeriod } from '../../util/text/format';
 import type { OperationContext } from './operationContext';
@@ -13,6 +14,8 @@ import { assertPlaintextAllowed } from './plaintextPolicy';
 interface PlannedWrite {
   context: string;
   streams: readonly string[];
+  /** The live streams, whose creation times identify their backups under another context. Default: their names suffice. */
+  live?: readonly StreamInfo[];
   /** The location that receives the messages. */
   location: string;
   purpose: 'backup' | 'safetyBackup';
@@ -45,7 +48,8 @@ export async function assertStaysEncrypted(write: PlannedWrite, ctx: OperationCo
     readTarget(write, ctx.signal),
     readOtherLocations(write, ctx),
   ]);
-  const encrypted = [own, [...own, ...others]].flatMap((each) => findEncryptedStreams(each, streams, purpose));
+  const views = [own, [...own, ...others], await readOtherContexts(write, own, ctx.signal)];
+  const encrypted = views.flatMap((each) => findEncryptedStreams(each, streams, purpose));
   // An outage elsewhere must not prevent a backup. Any other operation can wait for the user.
   if (purpose === 'backup') for (const text of problems) ctx.emit({ kind: 'message', level: 'warning', text });
   const reason = describeEncryptedStreams(encrypted) ?? (purpose === 'backup' ? undefined : problems[0]);
@@ -70,6 +74,27 @@ async function readTarget(
     if (toBackupError(thrown).code === 'storageDenied') return [];
     throw thrown;
   });
+}
+
+/**
+ * Returns the target's backups of the same streams under any context, before the first backup of this one. A run that lacks
+ * its keys may lack its name too. A bucket is not searched, because its policy often confines each job to its own prefix.
+ */
+async function readOtherContexts(
+  { location, purpose, live }: PlannedWrite,
+  own: readonly CatalogSet[],
+  signal: AbortSignal,
+): Promise<CatalogSet[]> {
+  const isFirst = !own.some(({ safety, points }) => safety === undefined && points.some(isDataRestorePoint));
+  if (purpose !== 'backup' || !isFirst || !traitsOf(location).isOnDisk) return [];
+  const limited = AbortSignal.any([signal, AbortSignal.timeout(otherLocationTimeoutMs)]);
+  const reading = new CatalogReader().readEntries(resolvePath(location), undefined, limited);
+  const sets = await raceWithAbort(reading, limited, 'The backup').catch(() => []);
+  throwIfAborted(signal, 'The backup');
+  if (live === undefined) return sets;
+  const createdByName = new Map(live.map(({ config, created }) => [config.name, created]));
+  const isLive = ({ stream, sample }: RestorePoint) => sample?.created === (createdByName.get(stream) ?? '');
+  return sets.map((set) => ({ ...set, points: set.points.filter(isLive) }));
 }
 
 /** Returns the sets in the other known locations, and the reason for each location that is unreadable. */

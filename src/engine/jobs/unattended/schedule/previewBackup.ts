@@ -59,7 +59,7 @@ export async function previewBackup(request: PreviewRequest, ctx: OperationConte
       plan.push({ name, saves: 'nothing', messages: 0, bytes: 0, consumers: 0, error });
     const saved = request.data ? plan.map(({ name }) => name) : [];
     await assertStaysEncrypted(
-      { context: settings.context, streams: saved, location: backupFolder, purpose: 'backup' },
+      { context: settings.context, streams: saved, live: streams, location: backupFolder, purpose: 'backup' },
       ctx,
     );
     const server = describeKnownServer({ ...identifyServer(api, []), isUnlisted: true });
