@@ -330,7 +330,7 @@ export interface LossFigures extends Pick<OpenLoss, 'reason' | 'count'> {
 
 /** A fact that the user should know before a repair. Several streams can have the same text. */
 export interface RepairCaution {
-  kind: 'copyStore' | 'otherServer' | 'olderBackup' | 'noConsumers' | 'mayBeRepaired';
+  kind: 'otherServer' | 'olderBackup' | 'noConsumers' | 'mayBeRepaired';
   text: string;
 }
 

@@ -29,7 +29,11 @@ for (const { folder, record } of readFixtures()) {
         // One resolution shows that the record can still be read.
         it(`protects its newest set until it is resolved with ${resolution}${index > 0 ? ' @full' : ''}`, async () => {
           await assert.rejects(deleteSet(site.listSets().at(-1) ?? ''), /needed by an unfinished operation/);
-          await site.run(0, 'restore', '--resolve', resolution, '--confirm', 'ORDERS', '--yes');
+          const { replacement } = (await findOperations(join(site.folder, mainLocation))).operations[0] ?? {};
+          // The outcomes are those of the release, whose default for a replace was to keep the backup's sequences.
+          const keepsSequences = resolution === 'finish' && replacement && replacement.nextSequence === undefined;
+          const options = keepsSequences ? ['--next-sequence', 'backup'] : [];
+          await site.run(0, 'restore', '--resolve', resolution, ...options, '--confirm', 'ORDERS', '--yes');
           assert.deepEqual(await readServerContents(site.server.url), expected);
           assert.deepEqual(await findOperations(join(site.folder, mainLocation)), { operations: [], problems: [] });
         });
