@@ -31,7 +31,7 @@ for (const version of [newestV1Version, newestVersion]) {
     const tool = useRetirement(version);
     const { setUp, write, remove, retire, run, count, listStreams, listConsumers, runPrintedCommands } = tool;
 
-    it('ends the drift of a consumer without a file, and succeeds again @quick', async () => {
+    it('ends the drift of a consumer without a file, and succeeds again', async () => {
       await setUp();
       remove('old.json');
       assert.match((await run(5, 'drift', 'nats')).out, /apply .* --delete ORDERS\/old/);
@@ -79,7 +79,7 @@ for (const version of [newestV1Version, newestVersion]) {
       'its subjects in a work queue': { retention: 'workqueue' },
       'its place below max_consumers': { max_consumers: 1 },
     })) {
-      it(`deletes a consumer first if its successor needs ${need} @quick`, async () => {
+      it(`deletes a consumer first if its successor needs ${need}`, async () => {
         await setUp(fields);
         remove('old.json');
         write({ 'new.json': consumer('new') });
@@ -205,7 +205,7 @@ describe('the guards of apply --delete', () => {
     assert.equal(await count('SALES'), 20);
   });
 
-  it('advises a separate deletion if a consumer prevents the recreation of its stream @quick', async () => {
+  it('advises a separate deletion if a consumer prevents the recreation of its stream', async () => {
     await setUp();
     write({ 'new.json': consumer('new') });
     await tool.apply(0);
@@ -219,7 +219,7 @@ describe('the guards of apply --delete', () => {
     assert.deepEqual([await count(), await listConsumers()], [20, ['new']]);
   });
 
-  it('prints a plain restore of a stream whose successor has failed @quick', async () => {
+  it('prints a plain restore of a stream whose successor has failed', async () => {
     await setUp();
     remove('old.json', 'orders.json');
     write({ 'sales.json': { ...orders, name: 'SALES', max_bytes: 2 ** 52 } });
@@ -250,7 +250,7 @@ describe('the guards of apply --delete', () => {
   });
 
   for (const flag of ['--directory', '--safety-directory']) {
-    it(`offers the position in the safety backup in ${flag} if a deleted consumer would return without it @quick`, async () => {
+    it(`offers the position in the safety backup in ${flag} if a deleted consumer would return without it`, async () => {
       const late = { 'late.json': consumer('late', { deliver_policy: 'new' }) };
       write(late);
       await setUp();
@@ -265,7 +265,7 @@ describe('the guards of apply --delete', () => {
     });
   }
 
-  it('deletes the last stream of a folder, which is otherwise rejected as empty @quick', async () => {
+  it('deletes the last stream of a folder, which is otherwise rejected as empty', async () => {
     await setUp();
     remove('old.json', 'orders.json', 'other.json');
     assert.match((await run(1, 'apply', 'nats', '--yes')).log, /the folder is empty/);
@@ -350,7 +350,7 @@ eachCluster('apply in a cluster', (cluster) => {
     ['scale-down', 3, { num_replicas: 1 }],
     ['new retention', 1, { retention: 'interest' }],
   ] as const) {
-    it(`deletes a consumer whose replicas the ${change} of its stream has changed${replicas === 3 ? ' @quick' : ''}`, async function () {
+    it(`deletes a consumer whose replicas the ${change} of its stream has changed`, async function () {
       if ('retention' in fields && !isServerVersionAtLeast(cluster().version, 10)) this.skip();
       select(cluster().url);
       const name = `CHANGED${replicas}`;
