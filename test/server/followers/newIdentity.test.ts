@@ -126,13 +126,24 @@ describe(`a stream that sources a restored origin on nats-server ${newestVersion
 
 describe(`a sourcing stream that the user may not update on nats-server ${newestVersion}`, () => {
   const permissions = '{ publish: { deny: "$JS.API.STREAM.UPDATE.ORDERS_ARCHIVE" } }';
-  const config = `authorization { users: [{ user: app, password: secret, permissions: ${permissions} }] }\nno_auth_user: app`;
+  const users = `{ user: app, password: secret, permissions: ${permissions} }, { user: admin, password: secret }`;
+  const config = `authorization { users: [${users}] }\nno_auth_user: app`;
   const site = useFollowedStream(newestVersion, 1, config);
 
-  it('is given the start to set in the plan of a restore', async () => {
+  it('is a difference of a restore, whose plan gives the start to set', async () => {
     await site.create(RetentionPolicy.Limits);
-    const { out } = await site.run(0, ...(await site.prepare('restore')));
+    const { out } = await site.run(3, ...(await site.prepare('restore')));
     assert.match(out, /ORDERS_ARCHIVE will copy all of ORDERS again.*set opt_start_seq 31 on source ORDERS/s);
+    assert.match(out, /Check ORDERS_ARCHIVE for duplicates/);
+  });
+
+  it('is no difference if another user has set that start', async () => {
+    await site.create(RetentionPolicy.Limits);
+    const command = await site.prepare('restore');
+    const sources = [{ name: 'ORDERS', opt_start_seq: 31 }];
+    const admin = { user: 'admin', pass: 'secret' };
+    await withClient(site.url(), (_, jsm) => jsm.streams.update('ORDERS_ARCHIVE', { sources }), admin);
+    await site.run(0, ...command);
   });
 
   it('keeps its origin from being recreated with a new identity', async () => {

@@ -237,6 +237,8 @@ export interface PlannedStream extends WarningFields {
   mirroredSeq?: bigint;
   /** Existing sourcing streams that get a start sequence, so that they do not copy the restored stream again. */
   resumedFollowers?: string[];
+  /** The sourcing streams that need such a start, and that the user may not update. Each is a difference unless it has that start. */
+  deniedFollowers?: string[];
   /** Existing followers for which the restored queue keeps no message until they have connected to it. */
   awaitedFollowers?: string[];
   /** Present if a follower may still be subscribed to a user's consumer of the stream. See `withFollowerWaits`. */

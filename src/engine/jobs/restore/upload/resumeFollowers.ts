@@ -10,7 +10,7 @@ import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { BackupError, messageOf } from '../../../errors';
 import type { ConsumerSnapshot, JsonObject, StreamConfig } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { listOf, objectOf, textOf } from '../../../nats/api/replies';
+import { bigintOf, listOf, objectOf, textOf } from '../../../nats/api/replies';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import { neverAborted } from '../../../util/async/abort';
 import { Semaphore } from '../../../util/async/semaphore';
@@ -37,13 +37,14 @@ export async function restoreWithFollowerStarts(
   planned: UploadedStream,
   restoreStream: (planned: UploadedStream) => Promise<StreamRestoreResult>,
 ): Promise<StreamRestoreResult> {
-  const { name, upload, resumedFollowers } = planned;
+  const { name, upload, resumedFollowers = [], deniedFollowers = [] } = planned;
+  const followers = [...resumedFollowers, ...deniedFollowers];
   const keepsIdentity = upload.keptCreated !== undefined && upload.summary.created === upload.keptCreated;
-  if (resumedFollowers === undefined || keepsIdentity) return await restoreStream(planned);
+  if (followers.length === 0 || keepsIdentity) return await restoreStream(planned);
   const followerPositions = new Map<string, bigint>();
   const shortfall: Shortfall = { differences: [], nextSteps: [] };
   const originals: StreamConfig[] = [];
-  for (const follower of resumedFollowers) {
+  for (const follower of followers) {
     try {
       const original = await retryRequest(api.connection, `Updating stream ${follower}`, neverAborted, () =>
         updates.run(() => setStarts(api, follower, upload, followerPositions)),
@@ -120,7 +121,7 @@ async function setStarts(
     const position = await readResumePosition(api, info, source, upload);
     if (!position) continue;
     const seq = minBigint(position, upload.summary.lastSeq);
-    starts.set(sources.indexOf(source), seq + 1n);
+    if (bigintOf(source['opt_start_seq']) !== seq + 1n) starts.set(sources.indexOf(source), seq + 1n);
     const consumer = consumers.find(({ subjects }) => String(subjects) === String(filtersOf(source)));
     if (consumer !== undefined) consumerPositions.set(consumer.name, seq);
   }

@@ -11,14 +11,17 @@ export async function planFollowers(
   api: JetStreamApi,
   origin: PlannedUpload,
   followers: readonly StreamInfo[],
-): Promise<Pick<PlannedStream, 'resumedFollowers' | 'awaitedFollowers'>> {
+): Promise<Pick<PlannedStream, 'resumedFollowers' | 'deniedFollowers' | 'awaitedFollowers'>> {
   const configs = followers.map(({ config }) => config).filter(({ sealed }) => sealed !== true);
   const resumed: string[] = [];
+  const denied: string[] = [];
   if (getsNewIdentity(api, origin.summary))
-    for (const config of configs) if (await canResume(api, config, origin)) resumed.push(config.name);
+    for (const config of configs.filter((each) => acceptsStart(each, origin)))
+      ((await canUpdateStream(api, config)) ? resumed : denied).push(config.name);
   const awaited = configs.filter((config) => isUnprotected(config, origin)).map(({ name }) => name);
   return {
     ...(resumed.length > 0 && { resumedFollowers: resumed }),
+    ...(denied.length > 0 && { deniedFollowers: denied }),
     ...(awaited.length > 0 && { awaitedFollowers: awaited }),
   };
 }
@@ -46,11 +49,10 @@ export function withIdentityNeed(
   return isSourced ? { ...origin, needsOneIdentity: true } : origin;
 }
 
-async function canResume(api: JetStreamApi, follower: StreamConfig, origin: PlannedUpload): Promise<boolean> {
+function acceptsStart(follower: StreamConfig, origin: PlannedUpload): boolean {
   const sources = findSourcesReadingOrigin(follower, origin);
   // A source with the user's own consumer accepts no start.
-  if (sources.length === 0 || sources.some((source) => source['consumer'] !== undefined)) return false;
-  return await canUpdateStream(api, follower);
+  return sources.length > 0 && sources.every((source) => source['consumer'] === undefined);
 }
 
 /** Returns whether a queue has no durable consumer for a follower, as on every server before 2.14. */
