@@ -13,6 +13,7 @@ import { ServerLock } from '../server/serverLock';
 import { continueAfterOutage, withApi } from '../server/withApi';
 import { describeBackup, maxConcurrentLoads, withOverwriteWarning } from './plan/planStoredFiles';
 import { rejectPlannedStream, type PlannedStream, type RestorePlan, type RestoreRequest } from './plan/restorePlan';
+import { setFollowerStarts } from './upload/resumeFollowers';
 
 /** The fields that remove no message, and that an update cannot set or cannot apply to the stored messages. */
 const keptFields = ['max_consumers', 'allow_msg_counter', 'persist_mode', 'compression', 'duplicate_window'];
@@ -74,10 +75,15 @@ async function loadStream(
   }
   // The upload reports a name that another client has taken.
   if (loaded === undefined || !hasLoadingSubject(loaded.config)) return planned;
-  if (!isEmptyLoad(loaded))
-    return rejectPlannedStream(planned, createLoadedStreamError(loaded, describeBackup(plan, planned, upload.config)));
-  await api.deleteStream(name);
-  return planned;
+  if (isEmptyLoad(loaded)) {
+    await api.deleteStream(name);
+    return planned;
+  }
+  // The loaded stream has a new creation time, like a restored one.
+  const summary = { ...upload.summary, lastSeq: loaded.state.lastSeq };
+  const { shortfall } = await setFollowerStarts(api, { ...planned, upload: { ...upload, summary } });
+  for (const text of shortfall.nextSteps) emit({ kind: 'message', level: 'warning', text });
+  return rejectPlannedStream(planned, createLoadedStreamError(loaded, describeBackup(plan, planned, upload.config)));
 }
 
 /** Returns the new stream, or the existing one of that name, which an interrupted restore may have left. */

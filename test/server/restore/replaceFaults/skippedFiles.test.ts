@@ -11,7 +11,7 @@ import { eventually } from '../../../support/eventually';
 import { startNatsServer, type NatsServer, type NatsServerOptions } from '../../../support/servers/natsServer';
 import { startRelay } from '../../../support/servers/network/relay';
 import { streamFolderOf } from '../../../support/servers/streamFolderOf';
-import { natsServerVersions, newestV1Version } from '../../../support/servers/tools';
+import { natsServerVersions, newestV1Version, newestVersion } from '../../../support/servers/tools';
 import {
   consume,
   createConsumer,
@@ -169,6 +169,21 @@ describe('restoring a stream whose files the server may have skipped at startup'
 
     assert.match(await tool.runInShell(`${command} --yes --confirm COPY`), /safety backup|backed up to/);
     assert.equal((await readInfo('COPY')).config.mirror?.name, 'ORDERS');
+  });
+
+  it(`keeps a sourcing stream from copying the loaded files again on nats-server ${newestVersion}`, async () => {
+    await start({ version: newestVersion });
+    await backUpAndContinue();
+    await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'COPY', sources: [{ name: 'ORDERS' }] }));
+    await eventually(async () => assert.equal((await readInfo('COPY')).state.messages, 50));
+    await skip();
+
+    await tool.runInShell(`${findPrintedCommand(await run(3, 'restore', '--stream', 'ORDERS', '--yes'))} --yes`);
+
+    await withClient(server.url, (nc) => nc.jetstream().publish('ORDERS.last'));
+    const readLast = () =>
+      withClient(server.url, (_, jsm) => jsm.streams.getMessage('COPY', { last_by_subj: 'ORDERS.last' }));
+    assert.equal((await eventually(readLast)).seq, 51);
   });
 
   it('keeps files above max_bytes if the account requires that limit', async () => {

@@ -37,14 +37,34 @@ export async function restoreWithFollowerStarts(
   planned: UploadedStream,
   restoreStream: (planned: UploadedStream) => Promise<StreamRestoreResult>,
 ): Promise<StreamRestoreResult> {
-  const { name, upload, resumedFollowers = [], deniedFollowers = [] } = planned;
-  const followers = [...resumedFollowers, ...deniedFollowers];
+  const { name, upload, resumedFollowers, deniedFollowers } = planned;
   const keepsIdentity = upload.keptCreated !== undefined && upload.summary.created === upload.keptCreated;
-  if (followers.length === 0 || keepsIdentity) return await restoreStream(planned);
+  if ((resumedFollowers ?? deniedFollowers) === undefined || keepsIdentity) return await restoreStream(planned);
+  const { followerPositions, originals, shortfall } = await setFollowerStarts(api, planned);
+  const result = await restoreStream({ ...planned, upload: { ...upload, followerPositions } });
+  if (result.actual === undefined) return await withdrawStarts(api, originals, result);
+  const because = `it continues at its position instead of copying all of ${name} again`;
+  const explained = originals.map((each) => ({
+    kind: 'follower' as const,
+    what: `follower ${each.name}: opt_start_seq`,
+    expected: 'unchanged',
+    actual: 'set',
+    sourcingStream: each.name,
+    because,
+  }));
+  const others = result.explained.filter(({ what }) => !explained.some((each) => each.what === what));
+  return withShortfall({ ...result, explained: [...others, ...explained] }, shortfall);
+}
+
+/** Gives each follower a start after its position, or after the upload's end if that is lower. Never throws. */
+export async function setFollowerStarts(
+  api: JetStreamApi,
+  { name, upload, resumedFollowers = [], deniedFollowers = [] }: UploadedStream,
+): Promise<{ followerPositions: Map<string, bigint>; originals: StreamConfig[]; shortfall: Shortfall }> {
   const followerPositions = new Map<string, bigint>();
   const shortfall: Shortfall = { differences: [], nextSteps: [] };
   const originals: StreamConfig[] = [];
-  for (const follower of followers) {
+  for (const follower of [...resumedFollowers, ...deniedFollowers]) {
     try {
       const original = await retryRequest(api.connection, `Updating stream ${follower}`, neverAborted, () =>
         updates.run(() => setStarts(api, follower, upload, followerPositions)),
@@ -59,19 +79,7 @@ export async function restoreWithFollowerStarts(
       );
     }
   }
-  const result = await restoreStream({ ...planned, upload: { ...upload, followerPositions } });
-  if (result.actual === undefined) return await withdrawStarts(api, originals, result);
-  const because = `it continues at its position instead of copying all of ${name} again`;
-  const explained = originals.map((each) => ({
-    kind: 'follower' as const,
-    what: `follower ${each.name}: opt_start_seq`,
-    expected: 'unchanged',
-    actual: 'set',
-    sourcingStream: each.name,
-    because,
-  }));
-  const others = result.explained.filter(({ what }) => !explained.some((each) => each.what === what));
-  return withShortfall({ ...result, explained: [...others, ...explained] }, shortfall);
+  return { followerPositions, originals, shortfall };
 }
 
 /** Undoes the starts after a failed upload, because they would skip the first messages of an origin that a client creates. */
