@@ -112,8 +112,9 @@ async function reopenWithoutRecord(
   }));
   const reserved = found.flatMap(({ stream, outcome }) => (outcome === 'reserved' ? stream : []));
   const resolvedCount = operations.filter(({ isResolved }) => isResolved).length;
+  const isComplete = resolvedCount === operations.length && !found.some(({ isIncomplete }) => isIncomplete);
   return {
-    status: resolvedCount === operations.length && problems.length === 0 ? 'ok' : 'incomplete',
+    status: isComplete && problems.length === 0 ? 'ok' : 'incomplete',
     details: [...preview, ...attempted.map(({ text }) => text), ...problems],
     summary:
       resolvedCount + reserved.length === 0

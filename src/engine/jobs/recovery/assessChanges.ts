@@ -1,6 +1,5 @@
 import type { ReplicaOutcome, StepDownResult } from '../../results/peerResults';
 import type { CleanedUpStream } from '../../results/recoveryResults';
-import type { RemoveResult, RestoreResult } from '../../results/runResults';
 import { assessRemoval } from '../delete/assessRemoval';
 import { assessRestore } from '../restore/assessRestore';
 import {
@@ -11,22 +10,18 @@ import {
   type Finding,
   type Judgement,
 } from '../run/assessment';
+import type { ResolutionResult } from './interrupted/resolveOperation';
 
 /** Assesses the finishing or rollback of an interrupted operation. Only a restore has a summary. */
 export function assessResolution(
   context: string,
-  {
-    isResolved,
-    restore,
-    removal,
-    warnings = [],
-  }: { isResolved: boolean; restore?: RestoreResult; removal?: RemoveResult; warnings?: string[] },
+  { isResolved, isIncomplete, restore, removal, warnings = [] }: ResolutionResult,
 ): Assessment {
   const { findings } = assessRemoval(removal ?? { streams: [] });
   const assessment = restore === undefined ? createAssessment('ok', '', findings) : assessRestore(context, restore);
   return {
     ...assessment,
-    status: isResolved ? assessment.status : 'incomplete',
+    status: isResolved && !isIncomplete ? assessment.status : 'incomplete',
     details: [...assessment.details, ...warnings],
     findings: [...assessment.findings, ...toFindings('warning', warnings)],
   };

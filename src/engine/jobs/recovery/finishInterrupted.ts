@@ -52,9 +52,9 @@ export async function finishInterrupted(
     { ...request, approve: (lines, streams, steps) => approve(lines, streams, { steps }) },
     ctx,
   );
-  for (const { stream, outcome, text } of reopened) {
+  for (const { stream, outcome, text, isIncomplete } of reopened) {
     if (outcome === 'discarded') work.discarded.push(stream);
-    else if (outcome === 'reopened') work.finished.push(text);
+    else if (outcome === 'reopened' && !isIncomplete) work.finished.push(text);
     else (outcome === 'reserved' ? work.reserved : work.obstacles).set(stream, { text });
   }
   const operations = (await findOperations(request.safetyFolder)).operations.filter(
@@ -91,10 +91,11 @@ async function finishApproved(
   const outcomes = await resolveOperations({ ...request, confirmed: listDeletedStreams(plans) }, plans, ctx);
   if (plans.length > 0) work.seconds += (performance.now() - startTime) / 1000;
   for (const { stream, result } of outcomes.filter((each) => 'result' in each)) {
-    const { isResolved, restore, warnings = [], unreached } = result;
+    const { isResolved, isIncomplete, restore, warnings = [], unreached } = result;
     work.streams.push(...(restore?.streams ?? []));
-    if (isResolved)
-      work.finished.push([`Resolved the interrupted operation on stream ${stream}.`, ...warnings].join(' '));
+    const text = [`Resolved the interrupted operation on stream ${stream}.`, ...warnings].join(' ');
+    if (isIncomplete) work.obstacles.set(stream, { text });
+    else if (isResolved) work.finished.push(text);
     // A repair continues with the streams of an interrupted repair, but not with those of a merge.
     if (unreached?.steps.some(({ kind }) => kind !== 'repair')) work.unreached.push(unreached);
   }

@@ -104,7 +104,9 @@ async function mergeStream(
     await discardRestorePlan({ streams: [latest] });
     latest = current.streams[0]!;
     if (latest.error !== undefined) throw fromPlainError(latest.error);
-    if (latest.action === 'merge') return { plan: current, planned: latest };
+    const { fullReplicas } = planned;
+    if (latest.action === 'merge')
+      return { plan: current, planned: { ...latest, ...(fullReplicas && { fullReplicas }) } };
     if (!latest.exists)
       throw new BackupError('streamNotFound', `Stream ${stream} was deleted after its safety backup.`);
     throw new DeclinedReplacementError(

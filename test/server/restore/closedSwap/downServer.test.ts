@@ -3,7 +3,13 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, DeliverPolicy, RetentionPolicy } from 'nats';
 import { drainBacklog } from '../../../support/application/checkAftermath';
-import { backlog, describeServers, useSwapSite } from '../../../support/application/useSwapSite';
+import {
+  backlog,
+  describeServers,
+  mergeCommand,
+  useSwapSite,
+  type SwapStep,
+} from '../../../support/application/useSwapSite';
 import { numbered } from '../../../support/engine/useMergeSite';
 import { eventually } from '../../../support/eventually';
 import { buildDeniedUserConfig } from '../../../support/servers/limitedAccounts';
@@ -100,6 +106,26 @@ for (const version of [newestV1Version, newestVersion])
         assert.match(out, /Server n3 is offline.* is restored with fewer replicas/);
         await assertRecovers(out);
       });
+
+    async function killMerge(step: SwapStep): Promise<void> {
+      await site.loseBacklog(interest, worker);
+      await stopServer();
+      await awaitOfflineReplica();
+      await site.kill(mergeCommand, step);
+    }
+
+    it('reports the missing replica when it opens the upload of a killed merge', async () => {
+      await killMerge('before the opening');
+      assert.match((await site.run(3, 'restore', '--resolve', 'finish')).out, /has 2 instead of 3 replicas/);
+    });
+
+    it('finishes a killed merge with all replicas once the server is back', async () => {
+      await killMerge('before the upload');
+      returned = await site.servers()[2]!.restart();
+      await eventually(() => withClient(returned!.url, (_, jsm) => jsm.streams.names().next()));
+      await site.run(0, 'restore', '--resolve', 'finish');
+      await site.assertOpen();
+    });
 
     it('rejects a recreation', async () => {
       await site.createBacklog({ retention: RetentionPolicy.Workqueue }, worker);

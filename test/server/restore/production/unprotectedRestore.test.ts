@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { RestoreResult } from '../../../../src/engine';
-import { useSwapSite } from '../../../support/application/useSwapSite';
+import { mergeCommand, useSwapSite } from '../../../support/application/useSwapSite';
 import { buildDeniedUserConfig } from '../../../support/servers/limitedAccounts';
 import { newestV1Version } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
@@ -27,4 +27,23 @@ describe(`the protection of restored streams from a crash on a cluster of nats-s
     const allowed = await site.tool.runWithJson<RestoreResult>(0, ...(await prepareRestore('admin')));
     assert.doesNotMatch(JSON.stringify(allowed), /crash/i);
   });
+});
+
+describe('the protection of a verified upload from a crash on a cluster of nats-server 2.11.17', () => {
+  const site = useSwapSite('2.11.17', 3, buildDeniedUserConfig('no_create', '$JS.API.STREAM.CREATE.*'));
+
+  for (const [command, directory] of [
+    ['restore --resolve finish', 'sets'],
+    ['restore --resolve finish', 'elsewhere'],
+    ['repair', 'sets'],
+  ] as const)
+    it(`causes exit code 3 if it is denied to ${command} ${directory === 'sets' ? 'with' : 'without'} the record`, async () => {
+      await site.loseBacklog();
+      await site.kill(mergeCommand, 'before the opening');
+      const url = site.url().replace('//', '//no_create:secret@');
+      const target = ['--server', url, '--name', 'test', '--directory', site.tool.folder(directory), '--yes'];
+
+      const { out } = await site.tool.run(3, ...command.split(' '), ...target);
+      assert.match(out, /Wait two minutes before you publish to ORDERS/);
+    });
 });

@@ -42,6 +42,8 @@ export interface ReopenedStream {
    * leaves its fence for a restore to take over.
    */
   outcome: 'reopened' | 'discarded' | 'planned' | 'reserved' | 'closed';
+  /** Set if the stream was opened without its protection from a crash. */
+  isIncomplete?: true;
   text: string;
 }
 
@@ -191,20 +193,25 @@ async function reopen(
         await restoreOriginalSubjects(api, closed.config, closed.pausedSubject);
       });
     }
+    let isProtected = true;
     if (phase === 'verified' && plan.action !== 'discard') {
-      if (!(await withApi(target, neverAborted, (api) => protectUpdatedStream(api, stream, ctx.emit))))
-        ctx.emit({ kind: 'message', level: 'warning', text: describeCrashRisk([stream]), affectsResult: true });
+      isProtected = await withApi(target, neverAborted, (api) => protectUpdatedStream(api, stream, ctx.emit));
       await endBucketWithMessage(target, stream, ctx.emit);
     }
     const warning = await fence.remove();
-    if (warning !== undefined) return { outcome: 'closed', text: warning.text };
+    const risks = isProtected ? [] : [describeCrashRisk([stream])];
+    if (warning !== undefined) return { outcome: 'closed', text: [warning.text, ...risks].join(' ') };
     const contents = phase === 'verified' ? 'had restored and verified it' : 'had not deleted it';
     const texts = {
       open: `Stream ${stream} accepts messages again. The interrupted operation ${contents}.`,
       discard: describeDiscardedRestore(stream),
       removeFence: `The interrupted operation on stream ${stream} was ended. The stream is unchanged.`,
     };
-    return { outcome: plan.action === 'discard' ? 'discarded' : 'reopened', text: texts[plan.action] };
+    return {
+      outcome: plan.action === 'discard' ? 'discarded' : 'reopened',
+      text: [texts[plan.action], ...risks].join(' '),
+      ...(!isProtected && { isIncomplete: true }),
+    };
   } catch (error) {
     await fence?.abandon();
     return { outcome: 'closed', text: `Stream ${stream} could not be reopened. ${messageOf(error)}` };

@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import { BackupError } from '../../../errors';
+import type { StreamInfo } from '../../../model';
 import { orDenial } from '../../../nats/api/orDenial';
 import { createSafetyMergeStep, stepsFieldOf, type Advice, type NextStep } from '../../../nextStep';
 import type { RemoveResult, RestoreResult } from '../../../results/runResults';
@@ -35,6 +36,8 @@ export interface ResolutionResult {
    * record is kept.
    */
   isResolved: boolean;
+  /** Set if the stream was opened without a replica or its protection from a crash. `warnings` has the details. */
+  isIncomplete?: true;
   restore?: RestoreResult;
   removal?: RemoveResult;
   /** Reused sequences of the deleted stream, and the safety backups of earlier attempts. Absent if there are none. */
@@ -71,10 +74,10 @@ export async function resolveOperation(
   const target = { ...attempt, ...(plan.original && { server: plan.original.server }) };
   const removeLeftover = () =>
     deleteLeftover({ ...request, server: omitStreamFromIdentity(server, stream) }, stream, ctx);
-  const released = await releaseStream(request, { ...plan, operation }, removeLeftover, ctx);
-  const warnings = released.map(({ text }) => text);
+  const { advice: released, shortfalls } = await releaseStream(request, { ...plan, operation }, removeLeftover, ctx);
+  const warnings = [...shortfalls, ...released.map(({ text }) => text)];
   if (plan.original === undefined && plan.verified === undefined) await recordOriginalState(request, operation);
-  let result: ResolutionResult = { isResolved: true };
+  let result: ResolutionResult = { isResolved: true, ...(shortfalls.length > 0 && { isIncomplete: true }) };
   if (plan.verified !== undefined) {
     await recordStreamChanges(request, { server, ...operation.replacement }, plan.verified.observations);
     warnings.push(...(await endBucketWithMessage(request, stream, ctx.emit)).map(({ text }) => text));
@@ -112,25 +115,26 @@ export async function resolveOperation(
 
 /**
  * Takes the operation over, and gives a stream that may be used its subjects. The fence of a vacant name is left for the
- * restore. Returns warnings, for example if any other fence remains.
+ * restore. Returns advice if any other fence remains, and what an opened upload lacks.
  */
 async function releaseStream(
   request: ServerTarget,
   plan: ResolutionPlan,
   removeLeftover: () => Promise<void>,
   ctx: OperationContext,
-): Promise<Advice[]> {
+): Promise<{ advice: Advice[]; shortfalls: string[] }> {
   const { operation, original, verified } = plan;
   const fence = await takeOverOperation(request, operation, plan.heartbeat, ctx);
   if (plan.isVacant) {
     await fence?.abandon();
-    return [];
+    return { advice: [], shortfalls: [] };
   }
-  const warnings: Advice[] = [];
+  const shortfalls: string[] = [];
   try {
     if (plan.merges?.hasLeftover === true) await removeLeftover();
     await withApi({ ...request, ...(original && { server: original.server }) }, ctx.signal, async (api) => {
-      if (verified) await readVerifiedStream(api, verified.closed);
+      if (verified)
+        shortfalls.push(...describeOmittedReplicas(operation, await readVerifiedStream(api, verified.closed)));
       await (fence ? fence.lower(api) : orDenial(findFenceOrDeleteLost(api, operation.stream)));
       const isReplaced = original ?? plan.merges ?? plan.restore?.plan?.streams[0]?.replaces;
       for (const { config, pausedSubject } of verified
@@ -140,14 +144,25 @@ async function releaseStream(
           : [])
         await restoreOriginalSubjects(api, config, pausedSubject);
       if (verified && !(await protectUpdatedStream(api, operation.stream, ctx.emit)))
-        warnings.push({ text: describeCrashRisk([operation.stream]) });
+        shortfalls.push(describeCrashRisk([operation.stream]));
     });
   } catch (error) {
     await fence?.abandon();
     throw error;
   }
   const warning = await fence?.remove();
-  return warning === undefined ? warnings : [...warnings, warning];
+  return { advice: warning === undefined ? [] : [warning], shortfalls };
+}
+
+/** Reports the replicas that `omitDownReplicas` has left out of an upload. */
+function describeOmittedReplicas({ stream, replacement }: UnfinishedOperation, { config }: StreamInfo): string[] {
+  const { num_replicas: replicas = 1 } = config;
+  const planned = replacement?.overrides.replicas ?? replicas;
+  return planned > replicas
+    ? [
+        `Stream ${stream} has ${replicas} instead of ${planned} replicas. Once every server is running, set its num_replicas to ${planned}.`,
+      ]
+    : [];
 }
 
 /** Keeps the evidence that a stream had been rewound, which a rollback removes by skipping the upload's sequences. */

@@ -323,8 +323,9 @@ export function buildReplacement({ plan, planned }: { plan: RestorePlan; planned
   return {
     source: findBackupPath(plan, upload),
     stream: renamedFrom,
-    overrides: merge?.options.overrides ?? {
-      config: { ...clearedFields, ...upload.config, ...(fullReplicas && { num_replicas: fullReplicas }) },
+    overrides: {
+      ...(merge?.options.overrides ?? { config: { ...clearedFields, ...upload.config } }),
+      ...(fullReplicas && { replicas: fullReplicas }),
     },
     inactive: planned.outputs === 'inactive',
     ...(merge?.options.repairs?.get(name)?.isRecreated && { isRecreated: true }),
