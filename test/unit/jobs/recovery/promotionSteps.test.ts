@@ -48,11 +48,7 @@ describe('buildPromotionSteps', () => {
     ]);
   });
 
-  it('describes the consequences of copying or promoting in place for the server version', () => {
-    const copied = (serverVersion: string) =>
-      joinStepTexts(buildPromotionSteps({ ...mirrorOfLostOrigin, serverVersion }, 'ORDERS'));
-    assert.match(copied('2.15.2'), /copy all its messages again/);
-    assert.doesNotMatch(copied('2.14.9'), /copy all its messages again/);
+  it('describes the consequences of promoting in place for the server version', () => {
     const describeInPlacePromotion = (serverVersion: string) =>
       joinStepTexts(buildPromotionSteps({ ...mirrorOfRemoteOrigin, serverVersion }, 'ORDERS'));
     assert.match(describeInPlacePromotion('2.12.0'), /immediate, regardless of the stream's size/);

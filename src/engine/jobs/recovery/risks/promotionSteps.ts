@@ -57,15 +57,11 @@ function buildPreparationSteps({ name, origin, originIs, lag, mirror }: SeenMirr
   ];
 }
 
-function buildCopyStep({ name, origin, originIs, serverVersion }: SeenMirror, as: string): GuidedStep {
+function buildCopyStep({ name, origin, originIs }: SeenMirror, as: string): GuidedStep {
   const mirrorsNote = originIs === 'elsewhere' ? '' : ', and so do the mirrors of that stream';
-  const copiesAgain = originIs !== 'elsewhere' && serverRules(serverVersion).identifiesSourcesByCreationTime;
-  const recopyNote = copiesAgain
-    ? ' Streams that source from it will copy all its messages again, unless you first follow the instructions in the plan.'
-    : '';
   return {
     text: `Copy ${name} as ${as}.`,
-    why: `Clients that use ${origin} keep working${mirrorsNote}. The copy takes as long as a backup and a restore.${recopyNote}`,
+    why: `Clients that use ${origin} keep working${mirrorsNote}. The copy takes as long as a backup and a restore.`,
     command: { id: 'promoteMirror', options: { stream: name, as } },
   };
 }
