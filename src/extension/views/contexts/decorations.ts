@@ -37,6 +37,13 @@ export const closedMark: RowMark = {
   text: t('Publishers are rejected, because an operation on this stream is in progress or did not finish.'),
 };
 
+export const loadedMark: RowMark = {
+  ...closedMark,
+  text: t(
+    'Publishers are rejected, because the server had skipped this stream at startup. To open it, run "Assess Recovery…".',
+  ),
+};
+
 /** Returns the description of a decorated row. It explains the badge, and is short enough to leave room for it. */
 export function labelOfMark({ kind, label }: RowMark): string {
   return label ?? badges[kind].label;

@@ -28,6 +28,7 @@ import {
   driftNoteOf,
   formatDriftLines,
   labelOfMark,
+  loadedMark,
   type RowMark,
 } from './decorations';
 import { createFileOnlyRows } from './filesRow';
@@ -174,7 +175,8 @@ export class StreamRow extends Row {
 
   private get closedMark(): RowMark | undefined {
     const config = this.info?.config;
-    const isClosed = config === undefined ? this.isFenced : hasPlaceholderSubject(config) || hasLoadingSubject(config);
+    if (config !== undefined && hasLoadingSubject(config)) return loadedMark;
+    const isClosed = config === undefined ? this.isFenced : hasPlaceholderSubject(config);
     return isClosed ? closedMark : undefined;
   }
 
