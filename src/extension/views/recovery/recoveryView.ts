@@ -6,11 +6,13 @@ import { contextKeys, viewIds } from '../../ids';
 import { Disposables } from '../../services/disposables';
 import type { ShownRecovery } from '../../services/recovery/contextRecovery';
 import type { Operations } from '../../services/runs/operations';
+import { toStepButtons } from '../../ui/stepButtons';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 import { ResolveOperationRow } from '../resolveOperationRow';
 import type { Row } from '../row';
 import { ErrorRow } from '../noteRows';
 import { createRowView, RowTree } from '../rowTree';
+import { LoadedStreamRow } from './loadedStreamRow';
 import { createRecoveryBadge } from './recoveryBadge';
 import { buildRecoveryRows } from './recoveryRows';
 
@@ -85,19 +87,28 @@ function updateContextKey(shown: ShownRecovery | undefined): void {
   if (state !== undefined) completeWalkthroughStep('recovery');
 }
 
-/** Returns a row for each context that has unfinished operations, and for each record that cannot be read. */
+/** Returns a row for each context that has unfinished operations, for each loaded stream, and for each record that cannot be read. */
 function buildOperationRows(operations: Operations, shown: ShownRecovery | undefined): Row[] {
   const { interrupted, problems } = operations;
-  const closed = shown?.report?.closedStreams
-    ?.filter(({ name }) => !operations.isRunning(shown.context, name))
-    .map(({ name, text }) => ({ context: shown.context, stream: name, text }));
+  const closed =
+    shown?.report?.closedStreams
+      ?.filter(({ name }) => !operations.isRunning(shown.context, name))
+      .map(({ name, text, steps = [] }) => {
+        // A loaded stream has no operation to resolve. A restore opens it.
+        const [opening] = toStepButtons(
+          steps.filter(({ kind }) => kind === 'restore'),
+          shown.context,
+        );
+        return { context: shown.context, stream: name, text, opening };
+      }) ?? [];
   const recorded = interrupted.map((operation) => ({ ...operation, text: describeOperation(operation) }));
-  const contexts = groupBy([...(closed ?? []), ...recorded], ({ context }) => context);
+  const contexts = groupBy([...closed.filter(({ opening }) => !opening), ...recorded], ({ context }) => context);
   return [
     ...[...contexts].map(
       ([context, group]) =>
         new ResolveOperationRow(undefined, context, new Map(group.map(({ stream, text }) => [stream, text]))),
     ),
+    ...closed.flatMap(({ context, opening, text }) => (opening ? new LoadedStreamRow(context, opening, text) : [])),
     ...problems.map((problem) => new ErrorRow(undefined, problem)),
   ];
 }

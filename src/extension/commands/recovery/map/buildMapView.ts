@@ -160,7 +160,7 @@ function buildHeadline(report: RecoveryReport, isSimulated: boolean): Mark {
   if (!isSimulated && report.closedStreams)
     return {
       shape: 'error',
-      text: t('{0} closed by an unfinished operation', countOf(report.closedStreams.length, 'stream')),
+      text: t('{0} closed to publishers', countOf(report.closedStreams.length, 'stream')),
     };
   if (atRisk[0] !== undefined) {
     const text = isSimulated
