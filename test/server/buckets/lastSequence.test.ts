@@ -135,6 +135,19 @@ eachServer('the last sequence of a KV bucket', (server) => {
       assert.deepEqual(await readToEnd(), ['2 a=2']);
     });
 
+  it('has a message after the bucket is replaced together with its mirror', async () => {
+    await put('a=1');
+    await withClient(url(), (_, jsm) => jsm.streams.add({ name: 'KV_COPY', mirror: { name: stream } }));
+    await readFollower(url(), 'KV_COPY', '1');
+    await tool.backUp(url());
+    await put('a=2');
+    await readFollower(url(), 'KV_COPY', '2');
+    const confirmations = [stream, 'KV_COPY'].flatMap((name) => ['--confirm', name]);
+    const { out } = await tool.run(0, ...tool.restoreArguments(url()), ...replace, ...confirmations);
+    assert.doesNotMatch(out, /has newer entries/);
+    assert.deepEqual(await readToEnd(), ['3 a=1']);
+  });
+
   it('gets no further message if it has one', async () => {
     await put('a=1', 'b.x=1', 'c=1');
     await restoreBackup('--stream', stream, '--subject', '$KV.STATE.*');

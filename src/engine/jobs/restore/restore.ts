@@ -36,6 +36,7 @@ import { replaceStream, type ReplaceRequest } from './replace/replaceStream';
 import { restoreMissingStream } from './replace/restoreMissingStream';
 import { buildRestoreObservations } from './replace/restoreObservations';
 import { runMerge } from './runMerge';
+import { deferLastSequences, fillDeferredSequences } from './upload/fillLastSequence';
 import { uploadStreams } from './upload/uploadStreams';
 import { runWave } from './waves/runWave';
 import { selectWave } from './waves/selectWave';
@@ -70,7 +71,8 @@ export async function restore(
     // Hold the read locks throughout, because a backup may be the only copy of a stream that this run deletes.
     const run = async () => {
       const continued = await continueAfterRestoredFollowers(await withCurrentCopies({ ...plan, server }, ctx), ctx);
-      const current = await omitDownReplicas(request, await loadStoredFiles(request, continued, ctx), ctx);
+      const loaded = await loadStoredFiles(request, continued, ctx);
+      const current = deferLastSequences(await omitDownReplicas(request, loaded, ctx));
       return await withRecordedRun({ ...request, repairStarted, disk }, current, (recorded) =>
         executePlan(recorded, current, ctx),
       );
@@ -114,8 +116,9 @@ async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: Oper
     if (postpone === undefined) await run.runStage(request, streams, ctx);
     else run.fail(streams, postpone);
   }
+  const results = await fillDeferredSequences({ ...request, server: run.server }, plan, run.results, ctx.emit);
   const result = {
-    streams: await addPlannedAdvice(await closeRepeatedReplaces(plan, run.results), plan, request.safetyFolder),
+    streams: await addPlannedAdvice(await closeRepeatedReplaces(plan, results), plan, request.safetyFolder),
     seconds: (performance.now() - startTime) / 1000,
   };
   await recordRestore(request, plan, result);

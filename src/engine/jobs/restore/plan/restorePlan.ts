@@ -199,6 +199,8 @@ export interface PlannedStream extends WarningFields {
   nextSequence?: NextSequence;
   /** A follower that the run restores later, and whose backup is ahead of this stream's. */
   followerAhead?: StreamConfig;
+  /** Whether a bucket gets its last message at the end of the run. See `deferLastSequences`. */
+  isFilledLast?: boolean;
   /** See `StreamRestoreResult.consumersInUse`. */
   consumersInUse?: string[];
   /** Warning that a skipped stream lacks messages or consumers of its backup. */
