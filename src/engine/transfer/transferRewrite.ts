@@ -35,10 +35,8 @@ export async function transferRewrite(
   const original = await openOriginal(task, emit, signal, workerFile);
   const { summary } = original;
   const { format = summary.format, rename, consumers: configs = [], continues, isNewStream } = task.changes;
-  // Another stream can have copies of batch headers, for example from a time when its server ignored them.
-  const isAtomic = (summary.config ?? task.config)?.['allow_atomic'] === true;
   const { filter, batchStart } =
-    task.changes.omitsOpenBatch && isAtomic && summary.openBatch
+    task.changes.omitsOpenBatch && summary.openBatch
       ? endBeforeBatch(task.changes.filter, summary.openBatch.seq - BigInt(summary.openBatch.position - 1))
       : await withWholeBatches(task.changes.filter ?? {}, original.index.sections, (range) =>
           original.readMessages(countPasses(format), range),

@@ -163,7 +163,7 @@ describe(`the plan for a source with a user's consumer on nats-server ${newestVe
 
   it('disconnects a source with a long heartbeat interval before sequences are reused', async () => {
     await site.copyPastBackup(RetentionPolicy.Limits, { idle_heartbeat: 10e9 });
-    const out = await site.restore('--existing', 'replace');
+    const out = await site.restore('--existing', 'replace', '--next-sequence', 'backup');
     await site.assertContinued();
     assert.match(out, /must wait 59 more seconds/);
   });

@@ -26,7 +26,7 @@ export const swapSteps = {
   'before the retention is set back': /STREAM\.UPDATE\.ORDERS (?=[^]*"mirror")[^]*"retention":"interest"/,
   'before the hold': /CONSUMER\.CREATE\.ORDERS [^]*_JETSTREAM_BACKUP_HOLD/,
   'before the hold is released': /CONSUMER\.DELETE\.ORDERS\._JETSTREAM_BACKUP_HOLD/,
-  'before the sweep': /CONSUMER\.CREATE\.ORDERS [^]*_JETSTREAM_BACKUP_SWEEP/,
+  'before the sweep': /CONSUMER\.DURABLE\.CREATE\.ORDERS\._JETSTREAM_BACKUP_SWEEP/,
   'before the comparison': /CONSUMER\.LIST\.ORDERS/,
   'before the replication': /STREAM\.UPDATE\.ORDERS [^]*_UPLOAD_.*"num_replicas":3/,
   'after the comparison': /stream_update_response.*phase\\":\\"verified/,

@@ -3,7 +3,6 @@ import type { ConnectionSettings } from '../../model';
 import type { BackupResult, RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { backup } from '../backup/backup';
 import { temporaryBackupOptions } from '../backup/backupRequest';
-import { assertStaysEncrypted } from '../run/assertStaysEncrypted';
 import type { OperationContext } from '../run/operationContext';
 import { planRestore } from './plan/planRestore';
 import {
@@ -42,7 +41,6 @@ export async function copyStreams(
   const startTime = performance.now();
   const { streams, safetyFolder: backupFolder, parallel, toolVersion } = request;
   const backupRequest = { settings: from, streams, backupFolder, parallel, toolVersion };
-  await assertStaysEncrypted({ context: from.context, streams, location: backupFolder, purpose: 'safetyBackup' }, ctx);
   const saved = await backup({ ...backupRequest, ...temporaryBackupOptions }, ctx);
   return await consumeTemporaryBackup(saved, async () => {
     const { directory } = saved;

@@ -104,7 +104,7 @@ describe(`the lifted limit of a filtered interest mirror on nats-server ${newest
   const { site, ...mirror } = useFilteredMirror(
     newestV1Version,
     1,
-    buildDeniedUserConfig('no_create', '$JS.API.CONSUMER.CREATE.>'),
+    buildDeniedUserConfig('no_create', '$JS.API.CONSUMER.DURABLE.CREATE.>'),
   );
 
   it('is set back only once the backlog fits, even with a confirmation', async () => {

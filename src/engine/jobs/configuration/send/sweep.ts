@@ -19,7 +19,8 @@ export async function sweep(api: JetStreamApi, stream: string, signal: AbortSign
   if (state.messages === 0 || config.retention !== 'interest') return;
   const maxLifetimeNs = numberOf(objectOf(config['consumer_limits'])['inactive_threshold']) || Infinity;
   await api.createConsumer(stream, {
-    name: sweeperName,
+    // A role that is limited to single streams can create only durable consumers.
+    durable_name: sweeperName,
     ack_policy: 'explicit',
     inactive_threshold: Math.min(sweeperLifetimeNs, maxLifetimeNs),
   });

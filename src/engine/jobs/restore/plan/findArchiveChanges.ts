@@ -71,8 +71,11 @@ export function findArchiveChanges(
   const losesPosition = summary?.consumers.some(
     (each) => summary.messages > 0 && losesZeroOnReplica(each, sent, rules),
   );
+  // Another stream can have copies of batch headers, for example from a time when its server ignored them.
+  const isAtomic = (summary?.config ?? config)['allow_atomic'] === true;
   // A snapshot before 2.15 can end inside a batch. The backup of a paused stream returns as it is.
-  const omitsOpenBatch = filter?.until === undefined && !hasCurrentSource && !followsDeletion && !isTrial && !isDrill;
+  const omitsOpenBatch =
+    isAtomic && filter?.until === undefined && !hasCurrentSource && !followsDeletion && !isTrial && !isDrill;
   const dropsMessages = filter !== undefined || (omitsOpenBatch && summary?.openBatch !== undefined);
   const hasOtherChanges = dropsMessages || rename !== undefined || !isReadable || isRedefined || losesPosition;
   const isNeeded = isContinued || hasOtherChanges;

@@ -54,7 +54,7 @@ export function temporaryConsumerError(stream: string, purpose: string, thrown: 
     cause.serverCode === serverCodes.tooManyConsumers
       ? `Raise max_consumers of ${stream} or of its account by one, or delete an unused consumer.`
       : cause.code === 'permissionDenied'
-        ? `Grant the permissions for CONSUMER.CREATE, NAMES, LIST, INFO and DELETE on ${stream}.`
+        ? `Grant the permissions for CONSUMER.CREATE, DURABLE.CREATE, NAMES, LIST, INFO and DELETE on ${stream}.`
         : `Check the servers of ${stream}.`;
   const text = `The temporary consumer that ${purpose} could not be used. ${withFinalPeriod(cause.message)} ${remedy}`;
   return new BackupError(cause.code, text, {

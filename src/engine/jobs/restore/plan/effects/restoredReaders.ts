@@ -81,7 +81,9 @@ export function buildOwnConsumerWarnings(
   const consumer = listDurableConsumers(origin).find((each) => each.name === name);
   if (consumer === undefined) return [describeMissingConsumer(pair, name)];
   if (isNewOrigin) {
-    const isBehind = consumer.position.ackFloor.stream < minBigint(position ?? pair.end, pair.end);
+    // Skipped sequences have no message to repeat.
+    const end = origin.rewritten?.changes.lastSeq === undefined ? pair.end : origin.rewritten.original.lastSeq;
+    const isBehind = consumer.position.ackFloor.stream < minBigint(position ?? end, end);
     return isBehind ? [describeConsumerRepeats(pair, name)] : [];
   }
   if (position === undefined) return [describeUnknownPosition(pair)];
