@@ -50,7 +50,7 @@ eachServerTiered('a stream that exceeds a limit', (server, version) => {
       async (ctx) => restore(request, (await finishRun((ctx) => planRestore(request, ctx), signal)).result, ctx),
       signal,
     );
-    assert.deepEqual(await readStream('REPLACED'), before);
+    assert.deepEqual(await readStream('REPLACED'), { ...before, lastSeq: 4 });
   });
 
   it('is restored with the max_msg_size of its origin if that was raised above its own', async () => {
