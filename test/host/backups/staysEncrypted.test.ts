@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { commands } from 'vscode';
 import type { BackupResult, ExportTgzResult } from '../../../src/extension/api';
 import { useTempDir } from '../../support/disk/tempDir';
 import { testKey } from '../../support/encryption/testKeys';
 import { readStream } from '../../support/streams/sampleStreams';
+import { writeContext } from '../../support/vscode/hostContext';
 import { runCommand, setUserSetting } from '../../support/vscode/remoteLocation';
 import { useSampleContext } from '../../support/vscode/sampleContext';
 import { useScriptedPrompts } from '../../support/vscode/scriptedPrompts';
@@ -69,7 +71,10 @@ describe('a stream whose latest backup is encrypted, in a VS Code without keys',
   });
 
   it('is read for an interactive copy only after a confirmation', async () => {
+    writeContext('copy-target', { url: sample.url() });
+    await commands.executeCommand('jetstream.refresh', {});
     const declined = prompts.run('copyStream', { context, stream: 'ORDERS' });
+    await prompts.pick('copy-target');
     await prompts.answerDialog(/^Continue with an unencrypted backup\?/);
     await declined;
     assert.equal(countPlainArchives(), 0);
