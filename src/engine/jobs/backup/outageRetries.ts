@@ -26,7 +26,7 @@ export class OutageRetries {
     // The publishers of a paused stream must not wait.
     if (request.configBeforePause !== undefined) return await take(false);
     await reconnection.awaitSameServer(what);
-    if (await this.isKnownLeaderless(name)) throw unavailableStreamError(name);
+    await this.assertMayHaveLeader(name);
     for (let attempt = 1, retries = 0; ; attempt += 1) {
       const { connectionId } = reconnection;
       try {
@@ -50,6 +50,11 @@ export class OutageRetries {
         await set.discardStream(name);
       }
     }
+  }
+
+  /** @throws BackupError `timeout` if the wait of another stream has shown that this one has no leader either. */
+  async assertMayHaveLeader(stream: string): Promise<void> {
+    if (await this.isKnownLeaderless(stream)) throw unavailableStreamError(stream);
   }
 
   /** Like `ServerWatch.requestWithRetry`, and also waits for a stream whose server is restarting. */

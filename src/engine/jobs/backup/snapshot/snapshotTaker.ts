@@ -13,6 +13,7 @@ import { isUnreachable, readAvailability } from '../../server/streamAvailability
 import type { DataBackupRun } from '../backupRequest';
 import type { ListedStream, StreamBackup } from '../buildBackupManifest';
 import { mayRejectSnapshot } from '../mayRejectSnapshot';
+import type { OutageRetries } from '../outageRetries';
 import { estimateSnapshotBytes, maxMediumBytesInFlight, type SizeClass } from '../sizeClass';
 import { acceptSnapshot, type AcceptSnapshotContext, type EarlierAttempts } from './acceptSnapshot';
 import { mayNeedRewrite, type Snapshot } from './completeSnapshot';
@@ -57,7 +58,7 @@ export class SnapshotTaker {
 
   constructor(
     private readonly run: DataBackupRun,
-    requests: AcceptSnapshotContext['requests'],
+    private readonly requests: OutageRetries,
   ) {
     const { set, api, request, pool, emit, signal } = run;
     const { settings, encryption, consumers: withConsumers } = request;
@@ -220,7 +221,11 @@ export class SnapshotTaker {
       };
       return this.run.pool.run({ ...task, ...sizes }, progress, AbortSignal.any([this.run.signal, restartSignal]));
     };
-    const receive = () => withWindow(runTask);
+    const receive = async () => {
+      // Its server may have failed during the wait for the limiter, and each unanswered request takes 30 seconds.
+      await this.requests.assertMayHaveLeader(stream);
+      return await withWindow(runTask);
+    };
     const transferredBytesOf = ({ summary }: BackupTaskResult) => summary.archiveBytes;
     const result = await (sizeClass === 'large'
       ? receive()
