@@ -7,7 +7,7 @@ import { MergeLimits } from '../archive/merge/mergeLimits';
 import { markFailedJobs } from '../archive/merge/failedJobs';
 import { holdsSchedules } from '../archive/messages/holdsSchedules';
 import { createMessageFilter } from '../archive/messages/messageFilter';
-import { withWholeBatches } from '../archive/messages/withWholeBatches';
+import { findMessage, withWholeBatches } from '../archive/messages/withWholeBatches';
 import type { MessageBatches, MessageRecord } from '../archive/messages/messageSource';
 import type { ReusableBlock } from '../archive/messages/reusableBlocks';
 import type { LastMessage, StreamContent } from '../archive/write/streamContent';
@@ -18,6 +18,7 @@ import type { ConsumerSnapshot, StreamConfig } from '../model';
 import { numberOf } from '../nats/api/replies';
 import type { TransferProgress } from '../progress';
 import type { MergeReport } from '../results/runResults';
+import { readBatchPlace } from '../util/atomicBatch';
 import { countOf, groupDigits } from '../util/text/format';
 import { openOriginal, type OriginalArchive } from './openOriginal';
 import { hashLiveStream, reuseMerge } from './reuseMerge';
@@ -56,10 +57,13 @@ export async function transferMerge(
       throw mergeRefusedError(sent.name, 'it or its backup holds message schedules, which would fire again');
   const configs = { merged: sent, backup: backup.config, live: live.config };
   const limits = new MergeLimits(configs, Date.now() * 1e6, task.configOption);
-  const { filter, batchStart } = await withWholeBatches(task.filter, backup.archive.index.sections, (range) =>
-    backup.archive.readMessages(passCount, range),
+  const cutStart = await findCutBatchStart(task, backup, live);
+  const { filter, batchStart = cutStart } = await withWholeBatches(
+    task.filter,
+    backup.archive.index.sections,
+    (range) => backup.archive.readMessages(passCount, range),
   );
-  const { layout, omitted } = await selectMessages({ ...task, filter }, backup, live, limits);
+  const { layout, omitted } = await selectMessages({ ...task, filter }, backup, live, limits, cutStart);
   const { returning, history, shifts } = layout;
   const hasOutlivedBackup = Date.parse(task.created) * 1e6 <= backup.endTime;
   const isFresh = (shifts.newer > 0 || !hasOutlivedBackup) && history.lastOlderSeq === 0;
@@ -170,17 +174,34 @@ function listFinishingConsumers(
   return backup.consumers.filter(({ name, config }) => names.has(name) || config.durable_name !== undefined);
 }
 
-/** Decides which of the missing messages return, and counts the others by their reason. */
+/** Returns the first sequence of the atomic batch that the backup ends inside, unless the live stream continues that batch. */
+async function findCutBatchStart(task: MergeTask, backup: OpenInput, live: OpenInput): Promise<bigint | undefined> {
+  const { openBatch } = backup.archive.summary;
+  if (openBatch === undefined || backup.config['allow_atomic'] !== true) return undefined;
+  if (task.isDeletedOriginal || task.filter.until !== undefined) return undefined;
+  const next = await findMessage(live.read(backup.lastSeq + 1), ({ seq }) => seq > openBatch.seq);
+  const place = next && readBatchPlace(next.headers);
+  const isContinued = place?.id === openBatch.id && place.position > openBatch.position;
+  return isContinued ? undefined : openBatch.seq - BigInt(openBatch.position - 1);
+}
+
+/**
+ * Decides which of the missing messages return, and counts the others by their reason.
+ *
+ * @param cutStart The result of {@link findCutBatchStart}.
+ */
 async function selectMessages(
   task: MergeTask,
   backup: OpenInput,
   live: OpenInput,
   limits: MergeLimits,
+  cutStart: bigint | undefined,
 ): Promise<{ layout: MergeLayout; omitted: MergeReport['omitted'] }> {
   const isSelected = createMessageFilter(task.filter);
   const isFinished = createFinishedTest(listFinishingConsumers(task.sent, backup, live));
   const omitted = { filtered: 0, superseded: 0, expired: 0 };
   const mayReturn = (message: MessageRecord) => {
+    if (cutStart !== undefined && message.seq >= cutStart) return false;
     if (!isSelected(message)) omitted.filtered++;
     else if (limits.hasExpired(message) || isFinished(message)) omitted.expired++;
     else return true;

@@ -53,6 +53,9 @@ for (const version of [newestV1Version, newestVersion])
       };
     }
 
+    const merge = (source: string) =>
+      run(0, 'restore', source, '--no-context', '--server', url, '--yes', '--existing', 'merge', '--confirm', 'LEDGER');
+
     async function countRestorable(source: string): Promise<number | undefined> {
       const request = restoreRequest(plainSettings(url), source, {
         renameTo: 'COPY',
@@ -98,6 +101,27 @@ for (const version of [newestV1Version, newestVersion])
       await storeParts(1, 2);
       await withClient(url, (_, jsm) => jsm.streams.update('LEDGER', { allow_atomic: false } as object));
       assert.equal(await countRestorable((await backUp(url)).directory), 2);
+    });
+
+    it('does not merge the part of a batch that the backup ends in', async () => {
+      await start();
+      await storeParts(1, 2, 3, 4, 1, 2);
+      const { directory } = await backUp(url);
+      await withClient(url, (_, jsm) => jsm.streams.purge('LEDGER'));
+      const { out } = await merge(directory);
+      assert.match(out, /the whole batch is left out, from sequence 5 on/);
+      assert.doesNotMatch(out, /filter/);
+      assert.equal((await readStream(url, 'LEDGER')).messages.length, 4);
+    });
+
+    it('merges the part of a batch that the stream has the rest of', async () => {
+      await start();
+      await storeParts(1, 2);
+      const { directory } = await backUp(url);
+      await storeParts(3, 4);
+      await withClient(url, (_, jsm) => jsm.streams.purge('LEDGER', { seq: 3 }));
+      await merge(directory);
+      assert.equal((await readStream(url, 'LEDGER')).messages.length, 4);
     });
 
     it('ends an increment after the batch that the stream was storing', async () => {

@@ -40,7 +40,7 @@ export function endBeforeBatch(filter: MessageFilter | undefined, batchStart: bi
   return { filter: { ...filter, until: { seq: batchStart - 1n } }, batchStart };
 }
 
-async function findMessage(messages: MessageBatches, isMatch: MessageTest): Promise<MessageRecord | undefined> {
+export async function findMessage(messages: MessageBatches, isMatch: MessageTest): Promise<MessageRecord | undefined> {
   for await (const batch of messages) {
     const found = batch.find(isMatch);
     if (found !== undefined) return found.with();
