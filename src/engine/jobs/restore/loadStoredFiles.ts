@@ -1,8 +1,10 @@
+import { withoutServerMetadata } from '../../config/text/canonicalJson';
 import { BackupError, toBackupError } from '../../errors';
 import type { StreamConfig, StreamInfo } from '../../model';
 import { isNameTaken, serverCodes } from '../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { isStoreFailure } from '../../nats/api/serverTexts';
+import { readSourceStatus } from '../../nats/api/sourcePosition';
 import { assertWritable } from '../../nats/connection/readOnly';
 import { inParallel } from '../../util/async/inParallel';
 import { createLoadingSubject, hasLoadingSubject, isEmptyLoad } from '../../util/loadingSubject';
@@ -11,9 +13,16 @@ import { textOfWarning } from '../run/planNotes';
 import { createLoadedStreamError } from '../server/loadedStreams';
 import { ServerLock } from '../server/serverLock';
 import { continueAfterOutage, withApi } from '../server/withApi';
+import { findSourcesReadingOrigin } from './plan/effects/restoredReaders';
 import { describeBackup, maxConcurrentLoads, withOverwriteWarning } from './plan/planStoredFiles';
-import { rejectPlannedStream, type PlannedStream, type RestorePlan, type RestoreRequest } from './plan/restorePlan';
-import { setFollowerStarts } from './upload/resumeFollowers';
+import {
+  rejectPlannedStream,
+  type PlannedStream,
+  type PlannedUpload,
+  type RestorePlan,
+  type RestoreRequest,
+} from './plan/restorePlan';
+import { setFollowerStarts, withdrawStart } from './upload/resumeFollowers';
 
 /** The fields that remove no message, and that an update cannot set or cannot apply to the stored messages. */
 const keptFields = ['max_consumers', 'allow_msg_counter', 'persist_mode', 'compression', 'duplicate_window'];
@@ -60,30 +69,57 @@ async function loadStream(
   planned: PlannedStream,
   { emit }: OperationContext,
 ): Promise<PlannedStream> {
-  const { name, upload } = planned;
+  const { name, upload, loadFollowers = [] } = planned;
   if (upload === undefined) return planned;
+  const setStarts = (lastSeq: bigint) =>
+    setFollowerStarts(api, {
+      ...planned,
+      upload: { ...upload, summary: { ...upload.summary, lastSeq } },
+      resumedFollowers: loadFollowers,
+      deniedFollowers: [],
+    });
+  // A sourcing stream forgets its position when it finds the new stream, which a killed restore can leave for a long time.
+  const { originals } = await setStarts(upload.summary.lastSeq);
+  // A start would skip the first messages of an origin that a client creates. The upload sets it again.
+  const withdrawStarts = async (isNeeded?: (follower: StreamConfig) => Promise<boolean>) => {
+    for (const original of originals) if (!(await isNeeded?.(original))) await withdrawStart(api, original, name);
+  };
   let loaded: StreamInfo | undefined;
   try {
     loaded = await createLoadingStream(api, upload.config);
   } catch (thrown) {
     const error = toBackupError(thrown);
-    if (isStoreFailure(error)) return { ...rejectPlannedStream(planned, unreadableFilesError(name)), exists: false };
     if (error.serverCode === undefined && error.code !== 'permissionDenied') throw error;
+    await withdrawStarts();
+    if (isStoreFailure(error)) return { ...rejectPlannedStream(planned, unreadableFilesError(name)), exists: false };
     const warned = withOverwriteWarning(planned, `the server did not create it: ${error.serverText ?? error.code}`);
     emit({ kind: 'message', level: 'warning', text: textOfWarning(warned.warnings.at(-1) ?? '') });
     return warned;
   }
+  if (loaded !== undefined && isEmptyLoad(loaded)) loaded = await sealEmptyLoad(api, loaded);
   // The upload reports a name that another client has taken.
-  if (loaded === undefined || !hasLoadingSubject(loaded.config)) return planned;
-  if (isEmptyLoad(loaded)) {
-    await api.deleteStream(name);
+  if (loaded === undefined || !hasLoadingSubject(loaded.config)) {
+    await withdrawStarts();
     return planned;
   }
-  // The loaded stream has a new creation time, like a restored one.
-  const summary = { ...upload.summary, lastSeq: loaded.state.lastSeq };
-  const { shortfall } = await setFollowerStarts(api, { ...planned, upload: { ...upload, summary } });
+  if (isEmptyLoad(loaded)) {
+    await api.deleteStream(name);
+    await withdrawStarts((follower) => hasForgottenPosition(api, follower, upload));
+    return planned;
+  }
+  const { shortfall } = await setStarts(loaded.state.lastSeq);
   for (const text of shortfall.nextSteps) emit({ kind: 'message', level: 'warning', text });
   return rejectPlannedStream(planned, createLoadedStreamError(loaded, describeBackup(plan, planned, upload.config)));
+}
+
+async function hasForgottenPosition(
+  api: JetStreamApi,
+  follower: StreamConfig,
+  origin: PlannedUpload,
+): Promise<boolean> {
+  for (const source of findSourcesReadingOrigin(follower, origin))
+    if ((await readSourceStatus(api, follower.name, source)).position === 0n) return true;
+  return false;
 }
 
 /** Returns the new stream, or the existing one of that name, which an interrupted restore may have left. */
@@ -110,6 +146,22 @@ async function createLoadingStream(api: JetStreamApi, config: StreamConfig): Pro
     const existing = serverCode === undefined ? undefined : await api.findStream(name);
     if (existing === undefined && !isNameTaken(serverCode)) throw error;
     return existing;
+  }
+}
+
+/**
+ * Seals an empty stream, and returns its final state. A deletion has no precondition, so an application could otherwise give the
+ * stream its subjects and publish just before it. A sealed stream accepts no message, whatever its later updates are.
+ */
+async function sealEmptyLoad(api: JetStreamApi, { config }: StreamInfo): Promise<StreamInfo | undefined> {
+  try {
+    return await api.updateStream({ ...withoutServerMetadata(config), sealed: true });
+  } catch (error) {
+    if (toBackupError(error).serverCode === undefined) throw error;
+    // An application has deleted the stream, or has given it a setting that no update can remove.
+    const current = await api.findStream(config.name);
+    if (current !== undefined && isEmptyLoad(current)) throw error;
+    return current;
   }
 }
 

@@ -23,8 +23,9 @@ export function createLoadedStreamError({ config, state }: StreamInfo, backup: L
   const { name } = config;
   const { source, lastSeq = 0n, config: saved = {} } = backup;
   const isMirror = saved['mirror'] !== undefined;
+  const messages = countOf(state.messages, 'message');
   const problem =
-    `Stream ${name} has the ${countOf(state.messages, 'message')} up to sequence ${state.lastSeq} that the server had skipped at startup, ` +
+    `Stream ${name} has the ${messages} up to sequence ${state.lastSeq} that the server had skipped at startup, ` +
     'and rejects publishers until it has its settings back. No backup was uploaded.';
   const step = (existing: 'update' | 'merge' | 'replace', goal: string): NextStep => ({
     kind: 'restore',
@@ -33,6 +34,14 @@ export function createLoadedStreamError({ config, state }: StreamInfo, backup: L
     existing,
     goal,
   });
+  // See `sealEmptyLoad`.
+  if (config.sealed === true) {
+    const text =
+      `Stream ${name} has ${messages} that an application published just as a restore sealed the empty stream, and rejects publishers. ` +
+      'No backup was uploaded. Replace the stream, and then merge its safety backup to return those messages.';
+    const goal = `restore ${name}, and move those messages to a safety backup`;
+    return new BackupError('streamNotEmpty', text, { steps: [step('replace', goal)] });
+  }
   // No update can turn a stream into a mirror.
   const steps = isMirror
     ? [step('replace', `make ${name} a mirror again, and move those messages to a safety backup`)]

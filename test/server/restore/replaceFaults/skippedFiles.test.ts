@@ -9,7 +9,7 @@ import {
 import { useCleanUp } from '../../../support/disk/cleanUp';
 import { eventually } from '../../../support/eventually';
 import { startNatsServer, type NatsServer, type NatsServerOptions } from '../../../support/servers/natsServer';
-import { startRelay } from '../../../support/servers/network/relay';
+import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { streamFolderOf } from '../../../support/servers/streamFolderOf';
 import { natsServerVersions, newestV1Version, newestVersion } from '../../../support/servers/tools';
 import {
@@ -21,6 +21,8 @@ import {
   requestApi,
 } from '../../../support/streams/consumerClients';
 import { withClient } from '../../../support/streams/sampleStreams';
+
+type ActBefore = (request: RegExp, act: (relay: Relay) => Promise<unknown>) => void;
 
 describe('restoring a stream whose files the server may have skipped at startup', () => {
   const cleanUp = useCleanUp();
@@ -44,6 +46,30 @@ describe('restoring a stream whose files the server may have skipped at startup'
     await server.end();
     whileStopped?.();
     server = cleanUp(await server.restart(), (each) => each.stop());
+  }
+
+  const sealing = /"sealed":true/;
+  const deletion = /STREAM\.DELETE\.ORDERS \S+ 0\r/;
+
+  /** Selects a link to the server. The returned function runs `act` once, while the link holds the first matching request. */
+  async function selectLink(): Promise<ActBefore> {
+    let pending: Parameters<ActBefore> | undefined;
+    const hold = (bytes: Buffer) => {
+      if (!pending?.[0].test(bytes.toString('latin1'))) return undefined;
+      const [, act] = pending;
+      pending = undefined;
+      return act(relay);
+    };
+    const relay: Relay = cleanUp(await startRelay({ target: new URL(server.url).host, hold }), (each) => each.cut());
+    tool.select(relay.url);
+    return (...args) => void (pending = args);
+  }
+
+  /** Kills a command before it deletes the empty stream. */
+  async function killBeforeDeletion(actBefore: ActBefore, command: string): Promise<void> {
+    const killed = tool.start(command, '--stream', 'ORDERS', '--yes');
+    actBefore(deletion, () => new Promise(() => killed.child.kill('SIGKILL')));
+    assert.equal((await killed.ended).code, null);
   }
 
   const damage = (file: string, stream = 'ORDERS') =>
@@ -211,11 +237,14 @@ describe('restoring a stream whose files the server may have skipped at startup'
   });
 
   describe('on a rebuilt server at the same address', () => {
-    async function rebuild(options: Partial<NatsServerOptions> = {}): Promise<void> {
-      await start();
+    async function rebuild(options: Partial<NatsServerOptions> = {}): Promise<ActBefore> {
+      const { version = newestV1Version } = options;
+      await start({ version });
+      const actBefore = await selectLink();
       await backUpAndContinue();
       await server.stop();
-      await start({ port: server.port, ...options });
+      server = cleanUp(await startNatsServer({ version, port: server.port, ...options }), (each) => each.stop());
+      return actBefore;
     }
 
     it('restores it without a warning', async () => {
@@ -244,22 +273,53 @@ describe('restoring a stream whose files the server may have skipped at startup'
       assert.equal((await readInfo()).state.messages, 20);
     });
 
+    for (const version of natsServerVersions)
+      it(`lets no application store a message in the empty stream that it deletes on nats-server ${version} @versions${
+        version === newestV1Version ? ' @quick' : ''
+      }`, async () => {
+        const actBefore = await rebuild({ version });
+        let reply = 'not sent';
+        actBefore(deletion, async () => {
+          await update({ subjects: ['ORDERS.*'] });
+          reply = await publishNumbered(server.url, 'ORDERS', 1).then(() => 'acknowledged', String);
+        });
+
+        await run(0, 'restore', '--yes');
+
+        assert.match(reply, /sealed/);
+        assert.equal((await readInfo()).state.messages, 20);
+      });
+
+    for (const version of [newestV1Version, newestVersion])
+      it(`keeps the messages of an application that has updated the empty stream first on nats-server ${version}`, async () => {
+        const actBefore = await rebuild({ version });
+        actBefore(sealing, async () => {
+          await update({ subjects: ['ORDERS.*'] });
+          await publishNumbered(server.url, 'ORDERS', 3);
+        });
+
+        const output = await run(3, 'restore', '--yes');
+
+        assert.match(output, /3 messages that an application published/);
+        const replaced = await tool.runInShell(`${findPrintedCommand(output)} --yes --confirm ORDERS`);
+        const [, safetyBackup = ''] = /was backed up to (\S+)/.exec(replaced) ?? [];
+        await run(0, 'restore', safetyBackup, '--existing', 'merge', '--yes', '--confirm', 'ORDERS');
+        await publishNumbered(server.url, 'ORDERS', 1);
+        assert.equal((await readInfo()).state.messages, 24);
+      });
+
+    it('leaves the empty stream to an application that has given it a permanent setting', async () => {
+      const actBefore = await rebuild();
+      actBefore(sealing, () => update({ subjects: ['ORDERS.*'], deny_delete: true }));
+
+      assert.match(await run(1, 'restore', '--yes'), /already/);
+
+      await publishNumbered(server.url, 'ORDERS', 1);
+    });
+
     for (const command of ['restore', 'repair'])
       it(`lets a repeated ${command} remove the empty stream that a killed one has left`, async () => {
-        await rebuild();
-        const hold = (bytes: Buffer) => {
-          if (!/STREAM\.DELETE\.ORDERS \S+ 0\r/.test(bytes.toString('latin1'))) return undefined;
-          killed.child.kill('SIGKILL');
-          return new Promise(() => undefined);
-        };
-        const relay = cleanUp(await startRelay({ target: new URL(server.url).host, hold }), (each) => each.cut());
-        await run(0, 'restore', '--yes');
-        tool.select(relay.url);
-        await run(0, 'backup');
-        await server.stop();
-        server = cleanUp(await startNatsServer({ version: newestV1Version, port: server.port }), (each) => each.stop());
-        const killed = tool.start(command, '--yes');
-        assert.equal((await killed.ended).code, null);
+        await killBeforeDeletion(await rebuild(), command);
         assert.equal((await readInfo()).state.messages, 0);
 
         tool.select(server.url);
@@ -268,5 +328,61 @@ describe('restoring a stream whose files the server may have skipped at startup'
         const { config, state } = await readInfo();
         assert.deepEqual([config.subjects, state.messages], [['ORDERS.*'], 20]);
       });
+  });
+
+  describe(`with a sourcing work queue that has finished its jobs on nats-server ${newestVersion}`, () => {
+    let actBefore: ActBefore;
+    const awaitAttached = (held?: Relay) =>
+      eventually(async () => {
+        // The queue retries after 12 seconds, for which the tool must keep its connection.
+        held?.sendToClients('PONG\r\n');
+        const { sources } = await readInfo('JOBS');
+        assert.ok(sources![0]!.active >= 0);
+      });
+
+    beforeEach(async () => {
+      await start({ version: newestVersion });
+      actBefore = await selectLink();
+      await backUpAndContinue();
+      const jobs = { name: 'JOBS', retention: 'workqueue', sources: [{ name: 'ORDERS' }] };
+      await withClient(server.url, (nc) => requestApi(nc, 'STREAM.CREATE.JOBS', jobs));
+      await createConsumer(server.url, 'JOBS', 'worker');
+      await consume(server.url, 'JOBS', 'worker', 50);
+      await withClient(server.url, (_, jsm) => jsm.streams.delete('ORDERS'));
+      await restart();
+    });
+
+    async function assertNoJobRepeats(): Promise<void> {
+      await run(0, 'restore', '--stream', 'ORDERS', '--yes');
+      await withClient(server.url, (nc) => nc.jetstream().publish('ORDERS.last'));
+      // The queue would otherwise wait for its next retry.
+      await restart();
+      const readLast = () =>
+        withClient(server.url, (_, jsm) => jsm.streams.getMessage('JOBS', { last_by_subj: 'ORDERS.last' }));
+      assert.equal((await eventually(readLast)).seq, 51);
+    }
+
+    it('repeats no job if the queue attaches to the empty stream', async () => {
+      actBefore(deletion, awaitAttached);
+      await assertNoJobRepeats();
+    });
+
+    it('repeats no job if the queue has attached to the empty stream of a killed restore', async () => {
+      await killBeforeDeletion(actBefore, 'restore');
+      await restart();
+      await awaitAttached();
+      await assertNoJobRepeats();
+    });
+
+    it('leaves the queue unchanged if the upload fails', async () => {
+      const { config } = await readInfo('JOBS');
+      actBefore(/STREAM\.RESTORE\.ORDERS \S+ \d{3}/, () =>
+        createNumberedStream(server.url, 'OTHER', 0, { subjects: ['ORDERS.*'] }),
+      );
+
+      await run(1, 'restore', '--stream', 'ORDERS', '--yes');
+
+      assert.deepEqual((await readInfo('JOBS')).config, config);
+    });
   });
 });

@@ -3,7 +3,7 @@ import type { Manifest } from '../../../backupSet/manifest/manifest';
 import { mayKeepFilesOf } from '../../../catalog/queries/mayKeepFilesOf';
 import { isBackupError } from '../../../errors';
 import type { StreamConfig, StreamListing } from '../../../model';
-import { assertMayCreate, assertMayDeleteExisting } from '../../../nats/api/dryRun';
+import { assertMayCreate, assertMayDeleteExisting, assertMayUpdate } from '../../../nats/api/dryRun';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import { inParallel } from '../../../util/async/inParallel';
@@ -12,6 +12,7 @@ import type { PlanNote } from '../../run/planNotes';
 import { orFalseWithoutReply } from '../../safety/swapObstacles';
 import { identifyDeployment } from '../../server/knownServer';
 import { createLoadedStreamError, type LoadedStreamBackup } from '../../server/loadedStreams';
+import { acceptsStart } from './effects/planFollowers';
 import type { RestoreTarget } from './readTarget';
 import {
   findBackupPath,
@@ -21,7 +22,7 @@ import {
   type RestoreRequest,
 } from './restorePlan';
 
-/** Maximum number of streams that are tested concurrently. Each test takes two round trips, and most restores find no files. */
+/** Maximum number of streams that are tested concurrently. Each test takes three round trips, and most restores find no files. */
 export const maxConcurrentLoads = 64;
 
 /** Marks the missing streams whose files the server may still have, or warns if the run cannot test that. */
@@ -34,6 +35,7 @@ export async function planStoredFiles(
   // A cluster keeps the assignment of a skipped stream, so that stream is never missing.
   if (api.clustered || followsDeletion || isTrial) return streams;
   const mayKeepFiles = mayKeepFilesOf(manifest, identifyDeployment(api), api.isHandledLocally);
+  const sourcing = api.rules.identifiesSourcesByCreationTime ? listing.streams : [];
   return await inParallel(streams, maxConcurrentLoads, async (planned) => {
     const { name, action, renamedFrom, upload, discardsUpload } = planned;
     if (action !== 'restore' || upload === undefined || discardsUpload) return planned;
@@ -42,8 +44,12 @@ export async function planStoredFiles(
     const obstacle =
       account.limits.maxBytesRequired && !api.rules.discardNewKeepsLoadedFiles
         ? 'the account requires max_bytes'
-        : !(await mayCreateAndDelete(api, name)) && 'this user may not create and delete it';
-    return obstacle ? withOverwriteWarning(planned, obstacle) : { ...planned, mayHaveFiles: true as const };
+        : !(await mayLoad(api, name)) && 'this user may not create, update and delete it';
+    if (obstacle) return withOverwriteWarning(planned, obstacle);
+    const loadFollowers = sourcing
+      .filter(({ config }) => acceptsStart(config, upload))
+      .map(({ config }) => config.name);
+    return { ...planned, mayHaveFiles: true as const, loadFollowers };
   });
 }
 
@@ -56,11 +62,11 @@ export function withOverwriteWarning(planned: PlannedStream, obstacle: string): 
   return { ...planned, warnings: [...planned.warnings, warning] };
 }
 
-async function mayCreateAndDelete(api: JetStreamApi, name: string): Promise<boolean> {
+async function mayLoad(api: JetStreamApi, name: string): Promise<boolean> {
   // A read-only context can show a plan, but never runs it.
   if (api.connection.settings.readOnly === true) return true;
   return await orFalseWithoutReply(async () => {
-    const checks = [assertMayCreate(api, name), assertMayDeleteExisting(api, name)];
+    const checks = [assertMayCreate(api, name), assertMayUpdate(api, name), assertMayDeleteExisting(api, name)];
     return !isBackupError(await orDenial(Promise.all(checks)));
   });
 }

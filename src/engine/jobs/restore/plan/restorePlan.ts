@@ -209,6 +209,8 @@ export interface PlannedStream extends WarningFields {
   shortfall?: Pick<StreamRestoreResult, 'differences' | 'advice' | 'steps'>;
   /** Set if the server may have skipped the missing stream at startup. `loadStoredFiles` must then run before the upload. */
   mayHaveFiles?: true;
+  /** The sourcing streams that would take the stream of `loadStoredFiles` for a new origin. Present with `mayHaveFiles`. */
+  loadFollowers?: string[];
   /** Exact numbers of the backup's messages that the request's filter keeps and drops. Absent without a filter. */
   filtered?: { kept: number; dropped: number };
   /**

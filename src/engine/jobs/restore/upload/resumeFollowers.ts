@@ -91,22 +91,28 @@ async function withdrawStarts(
   const { restoredAs: origin, leftBehind } = result;
   const nextSteps = [...(result.nextSteps ?? [])];
   for (const original of originals) {
-    const withdraw = async () => {
-      const { config } = await api.streamInfo(original.name);
-      // Another origin of this follower may have been restored in the meantime.
-      const starts = [
-        ...listAddedStarts(config).filter(({ source }) => source['name'] !== origin),
-        ...listAddedStarts(original).filter(({ source }) => source['name'] === origin),
-      ];
-      return await api.updateStream(keepAddedStarts(withoutAddedStarts(withoutServerMetadata(config)), starts));
-    };
     // A leftover would be copied from its first message.
-    if (leftBehind === 'nothing' && (await updates.run(withdraw).catch(() => undefined))) continue;
+    if (leftBehind === 'nothing' && (await withdrawStart(api, original, origin))) continue;
     nextSteps.push(
       `If you do not restore ${origin}, remove opt_start_seq from that source of ${original.name}, which would otherwise skip new messages.`,
     );
   }
   return { ...result, ...(nextSteps.length > 0 && { nextSteps: [...new Set(nextSteps)] }) };
+}
+
+/** Gives a follower its earlier starts in one origin back. Returns false if that fails. */
+export async function withdrawStart(api: JetStreamApi, original: StreamConfig, origin: string): Promise<boolean> {
+  const withdraw = async () => {
+    const { config } = await api.streamInfo(original.name);
+    // Another origin of this follower may have been restored in the meantime.
+    const starts = [
+      ...listAddedStarts(config).filter(({ source }) => source['name'] !== origin),
+      ...listAddedStarts(original).filter(({ source }) => source['name'] === origin),
+    ];
+    await api.updateStream(keepAddedStarts(withoutAddedStarts(withoutServerMetadata(config)), starts));
+    return true;
+  };
+  return await updates.run(withdraw).catch(() => false);
 }
 
 /**

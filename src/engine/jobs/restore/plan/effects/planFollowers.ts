@@ -49,7 +49,9 @@ export function withIdentityNeed(
   return isSourced ? { ...origin, needsOneIdentity: true } : origin;
 }
 
-function acceptsStart(follower: StreamConfig, origin: PlannedUpload): boolean {
+/** Returns whether a stream sources from an origin, and can be given a start in it. */
+export function acceptsStart(follower: StreamConfig, origin: PlannedUpload): boolean {
+  if (follower.sealed === true) return false;
   const sources = findSourcesReadingOrigin(follower, origin);
   // A source with the user's own consumer accepts no start.
   return sources.length > 0 && sources.every((source) => source['consumer'] === undefined);
