@@ -17,7 +17,7 @@ import { optionName } from '../../../util/userTerms';
 import type { OperationContext } from '../../run/operationContext';
 import { findLiveStream } from '../../server/findAssignedStream';
 import { identifyServer } from '../../server/knownServer';
-import { withApi } from '../../server/withApi';
+import { retryWhileUnavailable, withApi } from '../../server/withApi';
 import type { ConsumerRestorePlan, ConsumerRestoreRequest } from './consumerRestorePlan';
 import { LiveStream } from './liveStream';
 import { planMove } from './planMove';
@@ -29,10 +29,10 @@ import {
 } from './readSavedConsumers';
 
 /**
- * Time to wait for a consumer without a leader. After a peer removal, its election takes up to nine seconds, and a listing
- * that has just missed it takes four more.
+ * Time to wait for a consumer that does not respond. It counts as offline until the cluster has applied a peer removal. Its
+ * election then takes up to nine seconds and can need a second round, and a listing that has just missed it takes four more.
  */
-const electionTimeoutMs = 15_000;
+const electionTimeoutMs = 30_000;
 
 /** The selected consumers of the live stream. */
 interface LiveConsumers {
@@ -57,14 +57,20 @@ export async function planConsumerRestore(
   ctx: OperationContext,
 ): Promise<ConsumerRestorePlan> {
   const { until, source, renameTo: liveName = request.stream, startSequence = false } = request;
+  // A stream that a peer removal has resumed elects a leader first.
+  const retry = <T>(read: () => Promise<T>) =>
+    retryWhileUnavailable({ serverAwayMs: electionTimeoutMs }, `Stream ${liveName} is read`, ctx.emit, () => {
+      throwIfAborted(ctx.signal, 'The plan');
+      return read();
+    });
   return await withApi(request, ctx.signal, async (api) => {
-    const live = await readLiveConsumers(api, liveName, request, ctx.signal);
+    const live = await retry(() => readLiveConsumers(api, liveName, request, ctx.signal));
     const { info, existing, offline, needed } = live;
     const saved =
       needed.length > 0 || source !== undefined ? await readSavedConsumers(request, needed, info, ctx) : undefined;
 
     // Verifying the backup may have taken long.
-    const stream = await LiveStream.read(api, liveName);
+    const stream = await retry(() => LiveStream.read(api, liveName));
     if (saved !== undefined && until === undefined) await assertContinues(stream, saved);
     const untilSeq = until && (await findSequenceAfter(stream, until));
     const lastSavedSeq = BigInt(saved?.state.lastSeq ?? 0);
@@ -129,8 +135,7 @@ async function readLiveConsumers(
   const listing = await poll(() => api.readConsumerListing(liveName), {
     delayMs: 250,
     abort: { signal, what: 'The plan' },
-    isDone: ({ missing, areMissingOffline }) =>
-      areMissingOffline === true || !missing.some(isSelected) || performance.now() > deadline,
+    isDone: ({ missing }) => !missing.some(isSelected) || performance.now() > deadline,
   });
   const existing = selectConsumers(listing.consumers, request).filter(({ config }) => isUsersDurableConsumer(config));
   const offline = listing.missing.filter(isSelected);
