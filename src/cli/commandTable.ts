@@ -345,7 +345,7 @@ export const commandTable = {
     summary: 'Report which streams would survive a server loss',
     description: "Prints each stream's recovery status and, after a failure, the steps to recover.",
     connects: true,
-    flags: ['system-context'],
+    flags: ['system-context', 'dismiss-consumer'],
     examples: ['assess --context prod --system-context prod-sys --directory /mnt/backups'],
   },
   salvage: {

@@ -150,6 +150,7 @@ export const flags = {
   report: text('file', 'Write a Markdown report to this file'),
   account: text('name', 'Account to salvage; required if the store has several'),
   'store-key-file': text('file', "File or pipe with the server's JetStream key, for an encrypted store"),
+  'dismiss-consumer': list('stream/name', 'Keep the current position of this consumer after a server loss'),
   'system-context': text('name', 'Context of the system account, which shows all servers'),
 } satisfies Record<string, Flag>;
 

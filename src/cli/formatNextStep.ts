@@ -14,7 +14,7 @@ import { connectionFlags, storageFlags } from './flags';
 import { formatApplyFlags, keepKeys, repeatWithoutBackup } from './formatApplyFlags';
 import { formatFlag, hideSecrets, namesOf, repeatFlags } from './formatFlags';
 import { formatNatsCommand, type NatsCommand } from './formatNatsCommand';
-import { formatRepairFlags, formatRestoreFlags, isCorrection } from './formatRestoreFlags';
+import { formatConsumerFlags, formatRepairFlags, formatRestoreFlags, isCorrection } from './formatRestoreFlags';
 import { assertUsableSafetyLocation, findBackupLocation, findSafetyLocation } from './locations';
 import type { Outcome } from './output';
 import type { Invocation } from './readArguments';
@@ -207,22 +207,28 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
         saves: step.existing === 'replace' || step.existing === 'merge' ? 'messages' : 'records',
       };
     case 'restoreConsumer': {
-      const { stream, consumer, source, needsStartSequence } = step;
-      const until = step.needsUntil ? '<LAST PROCESSED SEQUENCE>' : step.until;
-      const options = [
-        ...formatFlag('stream', stream),
-        ...formatFlag('consumer', consumer),
-        ...formatFlag('until', until),
-        ...formatFlag('start-sequence', needsStartSequence),
-      ];
+      const { stream, consumer, source, until, needsUntil } = step;
+      const options = formatConsumerFlags(step);
       return {
         goal: `restore consumer ${consumer} of ${stream}`,
-        ...(until === undefined || source !== undefined
+        ...((until === undefined && !needsUntil) || source !== undefined
           ? restoreFrom(source, options)
           : { words: ['restore', ...options] }),
         saves: 'records',
       };
     }
+    case 'dismissConsumers':
+      return {
+        goal: 'keep the current positions instead',
+        words: [
+          'assess',
+          ...formatFlag(
+            'dismiss-consumer',
+            step.consumers.map(({ stream, name }) => `${stream}/${name}`),
+          ),
+          ...repeatFlags(invocation.flags, ['system-context']),
+        ],
+      };
     case 'restoreEntries':
       return {
         goal: `restore entries of ${step.stream}`,

@@ -81,3 +81,12 @@ export function formatRepairFlags(step: NextStep & { kind: 'repair' }, invocatio
     ),
   ];
 }
+
+export function formatConsumerFlags(step: Extract<NextStep, { kind: 'restoreConsumer' }>): string[] {
+  return [
+    ...formatFlag('stream', step.stream),
+    ...formatFlag('consumer', step.consumer),
+    ...formatFlag('until', step.needsUntil ? '<LAST PROCESSED SEQUENCE>' : step.until),
+    ...formatFlag('start-sequence', step.needsStartSequence),
+  ];
+}

@@ -231,17 +231,24 @@ export type { RepairProposal, RepairRequest } from './jobs/recovery/repair';
 export { describeRestoreLeftover } from './jobs/recovery/risks/restoreLeftovers';
 export { buildShellCommand } from './jobs/recovery/runbook/buildShellCommand';
 export { buildOfflineSteps } from './jobs/recovery/runbook/offlineSteps';
-export { buildRunbook, type Runbook } from './jobs/recovery/runbook/runbook';
+export { followRunbook } from './jobs/recovery/runbook/followRunbook';
+export type { Runbook } from './jobs/recovery/runbook/runbook';
 export { unknownServersPlaceholder } from './jobs/recovery/runbook/serverSteps';
 export type { RunbookCommand, RunbookPhase, RunbookStep } from './jobs/recovery/runbook/step';
 export { listImmediateSteps } from './jobs/recovery/runbook/listImmediateSteps';
 export {
-  createPositionStep,
+  describeResetConsumers,
   formatConsumerNames,
   listLostConsumers,
+  listResetConsumers,
   warnOfLostConsumers,
   type LostStreamConsumer,
 } from './jobs/recovery/risks/lostConsumers';
+export {
+  dismissResetConsumers,
+  forgetRestoredConsumers,
+  type RecordLocations,
+} from './jobs/recovery/risks/trackLostConsumers';
 export { describeLimitsInReach } from './jobs/recovery/risks/limitsInReach';
 export { toNextSteps } from './jobs/recovery/runbook/toNextSteps';
 export { assessSalvage } from './jobs/recovery/salvage/assessSalvage';

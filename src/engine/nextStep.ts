@@ -27,6 +27,8 @@ type StepAction =
   | { kind: 'acceptLoss'; streams: string[] }
   | RestoreStep
   | RestoreConsumerStep
+  /** Ends the step that restores the positions of consumers after the loss of a server. */
+  | { kind: 'dismissConsumers'; consumers: { stream: string; name: string }[] }
   /** Writes keys or objects of a backup back to their bucket. Without `keys`, the user selects them. */
   | { kind: 'restoreEntries'; stream: string; source?: string; keys?: string[] }
   /** Deletes a key with the NATS CLI. Both names contain only the characters that it accepts. */

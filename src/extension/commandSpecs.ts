@@ -113,6 +113,7 @@ const specs = {
   undoPlan: { group: 'plan', effect: 'destroys', selection: 'required' },
 
   chooseSystemContext: { group: 'recovery', effect: 'reads' },
+  dismissConsumers: { group: 'recovery', effect: 'reads', selection: 'required' },
   endSupposition: { group: 'recovery', effect: 'local' },
   openRecoveryReport: { group: 'recovery', effect: 'local' },
   sortRecovery: { group: 'recovery', effect: 'local' },

@@ -158,7 +158,7 @@ export function createServices(context: ExtensionContext): Services {
   const operations = new Operations(transfers, runner, requests, settingsOf, undoFolders, connections);
   const verifier = new BackupVerifier(settings, runner, backupSets);
 
-  const recoveries = new Recoveries(runner, settingsOf, backupSets, settings, failedRestores, transfers);
+  const recoveries = new Recoveries(runner, settingsOf, backupSets, settings, failedRestores, transfers, undoFolders);
   const runbooks = new Runbooks(recoveries, requests);
   const recoveryLiveUpdates = new LiveUpdates(contexts, connections, settings, log);
   const followedRecovery = new RecoveryRefresher(recoveries, contexts, recoveryLiveUpdates);

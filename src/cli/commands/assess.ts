@@ -1,7 +1,8 @@
 import {
   assessRecovery,
   assessRisks,
-  buildRunbook,
+  dismissResetConsumers,
+  followRunbook,
   hasLostData,
   readCatalog,
   restorableBackupOf,
@@ -18,7 +19,7 @@ import { findContextArgument } from '../findContext';
 import { hasConnectionFlags } from '../formatFlags';
 import { formatNextSteps, type FormattedStep } from '../formatNextStep';
 import { formatTable, isBrief, type Outcome } from '../output';
-import type { Invocation } from '../readArguments';
+import { usageError, type Invocation } from '../readArguments';
 import { resolveOtherContext, resolveReadOnlySettings } from '../resolveConnection';
 
 export async function runAssess(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
@@ -29,10 +30,13 @@ export async function runAssess(invocation: Invocation, ctx: OperationContext): 
       ? {}
       : { systemSettings: await resolveOtherContext(systemContext, invocation, ctx.signal) };
   const catalog = await readCatalog(invocation.directory, settings.context, { signal: ctx.signal });
-  const report = await assessRecovery({ settings, catalog, ...system }, ctx);
+  const records = { context: settings.context, locations: [invocation.directory] };
+  const dismissed = invocation.flags['dismiss-consumer']?.map(parseConsumerPath);
+  if (dismissed !== undefined) await dismissResetConsumers(records, dismissed);
+  const report = await assessRecovery({ settings, catalog, recordLocations: records.locations, ...system }, ctx);
   // Command lines for the NATS CLI must name the real context, which `--name` and the connection flags override.
   const context = hasConnectionFlags(invocation.flags) ? undefined : await findContextArgument(invocation);
-  const { steps } = await buildRunbook({ ...report, context: context ?? '' });
+  const { steps } = await followRunbook({ ...report, context: context ?? '' }, records);
   const assessment = assessRisks(report, system.systemSettings !== undefined);
   const result = { ...report, steps };
   const brief = isBrief(invocation) ? summarizeRisks(report, steps, assessment) : undefined;
@@ -57,6 +61,13 @@ export async function runAssess(invocation: Invocation, ctx: OperationContext): 
     steps: [...commands.flat(), ...(assessment.steps ?? [])],
     result,
   };
+}
+
+function parseConsumerPath(path: string): { stream: string; name: string } {
+  const [, stream, name] = /^([^/]+)\/(.+)$/.exec(path) ?? [];
+  if (stream === undefined || name === undefined)
+    throw usageError('--dismiss-consumer needs a stream and a consumer, such as ORDERS/billing.');
+  return { stream, name };
 }
 
 function formatStreamTable({ streams, onlyInBackups = [] }: RecoveryReport): string[] {
@@ -95,13 +106,14 @@ function describeServers({ servers }: RecoveryReport): string[] {
 }
 
 function describeSteps(steps: readonly RunbookStep[], commands: readonly FormattedStep[][]): string[] {
-  const ifGone = steps.some(({ kind }) => kind === 'startServers')
+  const ifGone = steps.some(({ kind, state }) => kind === 'startServers' && state !== 'done')
     ? 'If the servers cannot be restarted:'
     : 'If the servers or their data cannot be recovered:';
   const headings = { first: 'First:', ifGone, afterwards: 'Afterward:' };
-  return steps.flatMap(({ phase, text, why, typed = [] }, index) => [
+  const marks = { open: '', waits: '', underWay: '[in progress] ', done: '[done] ' };
+  return steps.flatMap(({ number, state, phase, text, why, typed = [] }, index) => [
     ...(steps[index - 1]?.phase === phase ? [] : ['', headings[phase]]),
-    `${index + 1}. ${text}`,
+    `${number}. ${marks[state]}${text}`,
     ...(why === undefined ? [] : [`   ${why}`]),
     ...[...labelAlternatives(commands[index] ?? []), ...typed].map((line) => `     ${line}`),
     ...(index === steps.length - 1 ? [''] : []),
@@ -111,6 +123,7 @@ function describeSteps(steps: readonly RunbookStep[], commands: readonly Formatt
 /** Puts its goal above each of several commands, so that alternatives do not look like one script. */
 function labelAlternatives(steps: readonly FormattedStep[]): string[] {
   const hasAlternatives =
-    steps.length > 1 && steps.some(({ kind }) => kind === 'acceptLoss' || kind === 'restore' || kind === 'repair');
+    steps.length > 1 &&
+    steps.some(({ kind }) => ['acceptLoss', 'dismissConsumers', 'restore', 'repair'].includes(kind));
   return steps.flatMap(({ goal, command }) => (hasAlternatives ? [`To ${goal}:`, `  ${command}`] : [command]));
 }

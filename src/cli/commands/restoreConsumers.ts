@@ -2,6 +2,7 @@ import {
   assessConsumerPlan,
   assessConsumerRestore,
   collectSteps,
+  forgetRestoredConsumers,
   identifySource,
   parseMessageFilter,
   planConsumerRestore,
@@ -14,7 +15,7 @@ import {
 import { countOf, onlyNamedStreamOf } from '../../engine/helpers';
 import { readBeforeTime } from '../applyAsOf';
 import { approvePlan } from '../approvePlan';
-import { assertUsableSafetyLocation, createKnownBackups, findSafetyLocation } from '../locations';
+import { assertUsableSafetyLocation, createKnownBackups, findBackupLocation, findSafetyLocation } from '../locations';
 import type { Outcome } from '../output';
 import { usageError, type Invocation } from '../readArguments';
 import { resolveWritableSettings, unnamedServer } from '../resolveConnection';
@@ -58,7 +59,11 @@ export async function runConsumerRestore(
     const summary = `Dry run: ${countOf(count, 'consumer')} would be restored. Nothing was changed.`;
     return { status: assessConsumerRestore(preview).status, details: lines, summary, result: preview };
   }
-  if (count === 0) return { ...assessConsumerRestore(preview), result: preview };
+  const records = { context: settings.context, locations: [findBackupLocation(invocation, identified)] };
+  if (count === 0) {
+    await forgetRestoredConsumers(records, preview);
+    return { ...assessConsumerRestore(preview), result: preview };
+  }
   const location = findSafetyLocation(invocation, identified);
   if (preview.consumers.some(({ previousSeq }) => previousSeq !== undefined))
     await assertUsableSafetyLocation(invocation, { location, context: settings.context }, true);
@@ -73,6 +78,7 @@ export async function runConsumerRestore(
     plan,
     ctx,
   );
+  await forgetRestoredConsumers(records, result);
   const { details, ...report } = assessConsumerRestore(result);
   const saved = result.savedIn === undefined ? [] : [`The previous positions are saved in ${result.savedIn}`];
   // Without `--json`, the plan has shown the notes and the warnings.

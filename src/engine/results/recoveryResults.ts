@@ -79,8 +79,18 @@ export interface LostConsumer {
   name: string;
   /** Absolute path of the last good set that has its position. Absent if there is none, or if the consumer responds. */
   source?: string;
-  /** The sequence up to which it has processed all messages. Present if it responds. */
+  /** The sequence up to which it has processed all messages. Absent if `source` has the position or it is unknown. */
   until?: string;
+  /** The first unacknowledged sequence at that position. Absent if it is unknown. */
+  nextSeq?: string;
+  /** Present if the name looks generated, and neither the cluster nor a backup shows that the consumer is durable. */
+  mayBeEphemeral?: true;
+}
+
+/** A recorded {@link LostConsumer} whose server was removed or replaced, and that was neither restored nor dismissed since. */
+export interface ResetConsumer extends LostConsumer {
+  /** The first unacknowledged sequence now. Absent if the consumer does not respond. */
+  currentSeq?: string;
 }
 
 /** A storage limit that an account can reach, because the bytes of a lost server still count against it. */
@@ -502,6 +512,8 @@ export interface SeenStream {
   doubtfulReplica?: DoubtfulReplica;
   /** Consumers that can lose their positions when the offline peer is removed or replaced. Absent if there are none. */
   lostConsumers?: LostConsumer[];
+  /** Consumers whose positions are still to be restored after a removal or replacement. Absent if there are none. */
+  resetConsumers?: ResetConsumer[];
   /** Durable consumers whose position is beyond the stream's last sequence. Absent if there are none. */
   consumersAhead?: ConsumerAhead[];
   /** Present if a replace or delete has swapped the stream's subjects for a placeholder. */

@@ -18,6 +18,8 @@ import { ContextMatchPrompts } from './configurationFiles/contextMatchPrompts';
 import { excludeConsumer } from './configurationFiles/excludeConsumer';
 import { FolderPrompts } from './configurationFiles/folderPrompts';
 import { TargetPrompts } from './configurationFiles/targetPrompts';
+import { ConsumerPrompts } from './consumers/consumerPrompts';
+import { ConsumerRestores } from './consumers/consumerRestores';
 import { createRestoreConsumersCommand } from './consumers/restoreConsumers';
 import {
   createAllowProgramCommand,
@@ -124,12 +126,15 @@ export function createCommands(
     notifier,
   );
   const systemContexts = new SystemContexts(services, contextPrompts);
+  const consumerRestores = new ConsumerRestores(services);
+  const consumerPrompts = new ConsumerPrompts(services, consumerRestores, contextPrompts, writePrompts);
   const peerRemovalPrompts = new PeerRemovalPrompts(
     services,
     contextPrompts,
     systemContexts,
     writePrompts,
     restorePrompts,
+    consumerPrompts,
   );
   const bucketCommands = createBucketCommands(services, contextPrompts, writePrompts);
   const table: CommandTable = {
@@ -149,7 +154,7 @@ export function createCommands(
     changeStreams: createChangeStreamsCommand(services, contextPrompts),
     repair: createRepairCommand(services, createRestoreLostStreamsCommand(services, contextPrompts, restorePrompts)),
     restoreStream: createRestoreStreamCommand(services, restorePrompts),
-    restoreConsumers: createRestoreConsumersCommand(services, contextPrompts, writePrompts),
+    restoreConsumers: createRestoreConsumersCommand(guard, consumerRestores, consumerPrompts),
     rollBackStream: createRollBackStreamCommand(services, new RollbackPrompts(services, contextPrompts, writePrompts)),
     copyStream: createCopyStreamCommand(services, copyPrompts),
     openRunbook: createOpenRunbookCommand(services.runbooks, contextPrompts),

@@ -74,10 +74,8 @@ function renderPhases({ context, runbook, offline }: RunbookPage): PageLine[] {
   const closed = offline === undefined && runbook !== undefined ? renderClosedStreams(runbook.report) : [];
   if (steps.length + deleted.length + closed.length === 0) return ['', styled('success', t('No action is needed.'))];
   const stepLines = phases.flatMap((phase) => {
-    const lines = steps.flatMap((step, index) =>
-      step.phase === phase
-        ? ['', ...renderStep(step, index + 1), ...renderStepButtons(step, context, runbook?.report)]
-        : [],
+    const lines = steps.flatMap((step) =>
+      step.phase === phase ? ['', ...renderStep(step), ...renderStepButtons(step, context, runbook?.report)] : [],
     );
     return lines.length === 0 ? [] : ['', styled('heading', formatPhaseTitle(phase, steps)), ...lines];
   });
@@ -178,8 +176,8 @@ function renderStatus(report: RecoveryReport): PageLine[] {
   ];
 }
 
-function renderStep(step: RunbookStep, number: number): PageLine[] {
-  const { text, why, state, after, open, underWay, done, typed = [] } = step;
+function renderStep(step: RunbookStep): PageLine[] {
+  const { number, text, why, state, after, open, underWay, done, typed = [] } = step;
   const mark = state === 'done' ? '✓' : state === 'underWay' ? '…' : ' ';
   const head = `${mark} ${number}. ${withLocalTimes(text)}`;
   if (state === 'done') return [styled('success', head)];

@@ -123,6 +123,11 @@ function toCommand(
         id: 'restoreConsumers',
         targets: [{ stream: step.stream, consumer: step.consumer, source: step.source }],
       };
+    case 'dismissConsumers':
+      return {
+        id: 'dismissConsumers',
+        targets: step.consumers.map(({ stream, name }) => ({ stream, consumer: name })),
+      };
     case 'restoreEntries': {
       const { stream, source, keys = ['*'] } = step;
       const bucket = bucketOf(stream);
@@ -198,6 +203,8 @@ function formatTitle({ id, targets }: StepCommand): string {
       return t('Update Credentials…');
     case 'restoreConsumers':
       return t('Restore Consumer {0} of {1}…', consumer, streamsLabel);
+    case 'dismissConsumers':
+      return t('Keep Current Positions…');
     case 'backupStream':
       return t('Back Up {0}', streamsLabel);
     case 'promoteMirror':

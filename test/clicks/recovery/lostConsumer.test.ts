@@ -17,13 +17,14 @@ describe('A consumer whose only replica is lost, by clicks', () => {
   const cleanUp = useCleanUp();
   const tool = useTool();
 
-  it('is named before the removal, and gets its position back afterward', async () => {
+  it('stays in the runbook from before the removal until it is restored or dismissed', async () => {
     const starting = InterestCluster.start(natsServerVersions.at(-1) ?? '', 3, { maxFile: limit });
     const cluster = cleanUp(await starting, (each) => each.stop());
     const site = new LostServerSite(cluster, tool);
     await cluster.accounts.createStream('LOG', ['n1', 'n2', 'n3']);
     await site.createConsumerOn('n3', 'LOG', 'billing');
-    await consume(cluster.url, 'LOG', 'billing', 5);
+    await site.createConsumerOn('n3', 'LOG', 'audit');
+    for (const name of ['billing', 'audit']) await consume(cluster.url, 'LOG', name, 5);
     await site.fill('LOG', 0.8 * limit);
     await cluster.accounts.cluster.addServer('n4');
     const vscode = cleanUp(await openWithContexts(tool.folder(), cluster.contexts), (each) => each.close());
@@ -49,24 +50,43 @@ describe('A consumer whose only replica is lost, by clicks', () => {
     await vscode.treeRow('Recovery', /^LOG/);
     await vscode.screenshot('lost-consumer-map');
     await vscode.clickRowButton('Recovery', /^prod/, 'Open Runbook');
-    await expectInRunbook(/raise the account's limit[^]*Stop the applications of consumer LOG > billing/);
+    await expectInRunbook(
+      /raise the account's limit[^]*Stop the applications of consumers LOG > audit and LOG > billing/,
+    );
     await vscode.screenshot('lost-consumer-runbook');
 
     await site.setLimit(2 * limit);
     await expectInRunbook(/✓ \d\. The account's limit leaves room/);
     await locatePageButton(vscode, 'Remove n3 from LOG…').click();
-    await vscode.waitForDialog(/Stop the applications of consumer LOG > billing/);
+    await vscode.waitForDialog(/Stop the applications of consumers LOG > audit and LOG > billing/);
     await vscode.screenshot('lost-consumer-removal');
     await vscode.answerDialog('Remove Peer…');
     await vscode.typeInput('n3');
-    await vscode.waitForNotification(/n3 was removed. Restore the position of consumer LOG > billing/);
-    await expectInRunbook(/The lost peer of LOG > billing was removed/);
-    await vscode.screenshot('lost-consumer-removed');
+    await vscode.waitForDialog(
+      /Restore 2 consumers of LOG[^]*audit: moves from sequence 1 to 6[^]*billing: moves from sequence 1 to 6/,
+    );
+    await vscode.screenshot('lost-consumer-offer');
+    await vscode.answerDialog('Cancel');
+    await vscode.waitForNotification(/position of consumers LOG > audit and LOG > billing still needs to be restored/);
+    const step = await eventually(
+      async () => /[\d.]+ Restore the position/.exec(await vscode.editorText())?.[0] ?? assert.fail(),
+    );
 
-    await vscode.clickRowButton('Recovery', /^prod/, 'Open Runbook');
+    await vscode.reloadWithoutShutdown();
+    await vscode.runCommand('Open Runbook');
+    await vscode.pickQuickPick('prod');
+    await expectInRunbook(new RegExp(`✓[^]*${step}[^]*billing is at sequence 1, and its recorded position is 6`));
+    await vscode.screenshot('lost-consumer-removed');
     await locatePageButton(vscode, 'Restore Consumer billing of LOG…').click();
     await vscode.answerDialog('Restore');
     await vscode.waitForNotification(/billing continues at sequence 6/);
     assert.equal((await readConsumer(cluster.url, 'LOG', 'billing')).ack_floor.stream_seq, 5);
+
+    await expectInRunbook(/Done: LOG > billing/);
+    await locatePageButton(vscode, 'Keep Current Positions…').click();
+    await vscode.waitForDialog(/Keep the current position of consumer LOG > audit\?/);
+    await vscode.screenshot('lost-consumer-dismissal');
+    await vscode.answerDialog('Keep Current Positions');
+    await expectInRunbook(/✓ [\d.]+ No position of LOG > audit and LOG > billing is left to restore/);
   });
 });

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { readConsumerRecords } from '../../../src/engine/catalog/logs/consumerLog';
 import { InterestCluster } from '../../support/application/interestCluster';
 import { answerOnTerminal } from '../../support/cli/answerOnTerminal';
 import { useCleanUp } from '../../support/disk/cleanUp';
@@ -89,6 +91,13 @@ describe('the steps of an assessment @quick', () => {
     const out = await readShortForm();
     assert.match(out, /raise the account's limit/);
     assert.doesNotMatch(out, /--assume-lost|--consumer/);
+
+    // The assessment has recorded both consumers, and no other.
+    assert.match(
+      (await run(2, ...assess, '--dismiss-consumer', 'LOG/other')).log,
+      /no recorded position of consumer LOG > other/,
+    );
+    assert.equal((await readConsumerRecords(join(tool.folder(), 'jetstream-backups', 'prod'))).length, 2);
 
     // The lost bytes count even if no stream has a replica on that server anymore.
     await deleteStreams();

@@ -75,7 +75,7 @@ export class LostServerSite {
   /** Runs a verbose assessment that must exit with 8, and returns its steps. */
   async readSteps(context = 'prod', flags: readonly string[] = withSystemContext): Promise<PrintedStep[]> {
     const { out } = await this.tool.run(8, 'assess', '--context', context, ...flags, '--verbose');
-    return [...out.matchAll(/^\d+\. .*(\n {3}.*)*/gm)].map(([text]) => ({
+    return [...out.matchAll(/^[\d.]+\. .*(\n {3}.*)*/gm)].map(([text]) => ({
       text,
       commands: [...text.matchAll(/^ {5,}((?:nats|jetstream-backup) .*)/gm)].map(([, line = '']) => line),
     }));

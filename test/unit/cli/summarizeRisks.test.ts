@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { summarizeRisks } from '../../../src/cli/brief/summarizeRisks';
-import { assessRisks, buildRunbook } from '../../../src/engine';
+import { assessRisks } from '../../../src/engine';
+import { buildRunbook } from '../../../src/engine/jobs/recovery/runbook/runbook';
 import type { MetaQuorum } from '../../../src/engine/results/recoveryResults';
 import { createStream, createTopology } from '../jobs/recovery/pictures';
 import { buildReport } from '../jobs/recovery/runbooks';

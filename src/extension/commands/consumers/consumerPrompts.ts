@@ -14,12 +14,13 @@ import {
   type ConsumerInfo,
   type ConsumerMove,
   type ConsumerRestorePlan,
+  type LostStreamConsumer,
   type RestoreConsumersResult,
 } from '../../../engine';
 import { escapeInvisible, withOptionNames } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import { summarizeJudgement } from '../../ui/describeFindings';
-import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
+import { countOf, describeAge, describeTime, formatStreamNameOrCount, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createStepActions } from '../../ui/notify';
 import { confirm, pickOne, runPromptSteps, type Choice } from '../../ui/questions/ask';
@@ -31,7 +32,7 @@ import { getSingleContext, type Selection } from '../options/selection';
 import { promptForPoint } from '../rollBack/rollbackPrompts';
 import type { ConsumerChoice, ConsumerRestores } from './consumerRestores';
 
-export type ConsumerServices = Pick<Services, 'access' | 'backupSets' | 'notifier'>;
+type ConsumerServices = Pick<Services, 'access' | 'backupSets' | 'notifier'>;
 
 /** Number of consumers that the confirmation describes. */
 const maxDescribedConsumers = 8;
@@ -66,6 +67,19 @@ export class ConsumerPrompts {
     const hasBackup = sources.length > 0 && (contexts.length === 0 || paths.length === 0);
     const choice = hasBackup ? await this.chooseForBackup(selection) : await this.chooseForServer(selection);
     if (choice !== undefined) await this.confirmAndRun(choice);
+  }
+
+  /**
+   * Offers to return consumers to their recorded positions. Each confirmation names all the moves that it allows, so many
+   * consumers need several. Consumers without a known position are left out.
+   */
+  async restorePositions(context: string, consumers: readonly LostStreamConsumer[]): Promise<void> {
+    const choices = consumers.flatMap(({ stream, name, source, until }): ConsumerChoice[] => {
+      const position = until === undefined ? source && { source } : { until: { seq: BigInt(until) } };
+      return position ? [{ context, stream, consumers: [name], ...position }] : [];
+    });
+    for (let start = 0; start < choices.length; start += maxDescribedConsumers)
+      if (!(await this.confirmAndRun(...choices.slice(start, start + maxDescribedConsumers)))) return;
   }
 
   /** A row of the Backups view names the consumer and its position, so only the server is left to choose. */
@@ -141,26 +155,39 @@ export class ConsumerPrompts {
     );
   }
 
-  private async confirmAndRun(choice: ConsumerChoice): Promise<void> {
-    const { context } = choice;
-    const plan = await withOptionNames(optionLabels, () => this.createPlan(choice));
-    const { preview } = plan;
-    const { count, destroyed: confirmed } = assessConsumerPlan(plan);
-    if (count === 0) return this.report(choice, preview);
-    const stream = escapeInvisible(preview.stream);
-    const [first, second] = preview.consumers;
+  /** Restores choices of one context after a single confirmation. Returns false if the user cancels. */
+  private async confirmAndRun(...choices: ConsumerChoice[]): Promise<boolean> {
+    const context = choices[0]?.context ?? '';
+    const plans: ConsumerRestorePlan[] = [];
+    for (const choice of choices) {
+      const plan = await withOptionNames(optionLabels, () => this.createPlan(choice));
+      if (assessConsumerPlan(plan).count > 0) plans.push(plan);
+      else this.report(context, plan.preview);
+    }
+    if (plans.length === 0) return true;
+    const assessments = plans.map(assessConsumerPlan);
+    const count = assessments.reduce((sum, each) => sum + each.count, 0);
+    const confirmed = [...new Set(assessments.flatMap(({ destroyed }) => destroyed))];
+    const streams = escapeInvisible(formatStreamNameOrCount([...new Set(plans.map(({ preview }) => preview.stream))]));
+    const moves = plans.flatMap(({ preview }) => preview.consumers);
+    const [first, second] = moves;
     const subject =
       first !== undefined && second === undefined ? escapeInvisible(first.name) : countOf(count, 'consumer');
-    const changesConfiguration = preview.consumers.some(({ action }) => action.endsWith('WithStart'));
+    const changesConfiguration = moves.some(({ action }) => action.endsWith('WithStart'));
     const button = changesConfiguration ? t('Use a Start Sequence') : t('Restore');
-    if (!(await confirm(t('Restore {0} of {1} in {2}?', subject, stream, context), describePlan(plan), button))) return;
+    const question = t('Restore {0} of {1} in {2}?', subject, streams, context);
+    if (!(await confirm(question, describePlans(plans), button))) return false;
     const title = t('Restore Consumer');
     const permit = await this.writes.requestPermit(context, title);
-    if (permit === undefined) return;
-    const prompt = t('{0} can delete the skipped messages. Type its name to confirm.', stream);
-    if (!(await runPromptSteps(title, () => confirmed.map((name) => createTypedConfirmationStep(name, prompt)))))
-      return;
-    this.report(choice, await this.restores.run(permit, plan, confirmed));
+    if (permit === undefined) return false;
+    const toTypedStep = (name: string) =>
+      createTypedConfirmationStep(
+        name,
+        t('{0} can delete the skipped messages. Type its name to confirm.', escapeInvisible(name)),
+      );
+    if (!(await runPromptSteps(title, () => confirmed.map(toTypedStep)))) return false;
+    for (const plan of plans) this.report(context, await this.restores.run(permit, plan, confirmed));
+    return true;
   }
 
   /** Offers a start sequence only if nothing else can be done. The confirmation then has the reason and the warning. */
@@ -172,7 +199,7 @@ export class ConsumerPrompts {
     return needsStart ? await this.restores.plan({ ...choice, startSequence: true }) : plan;
   }
 
-  private report({ context }: ConsumerChoice, result: RestoreConsumersResult): void {
+  private report(context: string, result: RestoreConsumersResult): void {
     const { notifier } = this.services;
     const assessment = assessConsumerRestore(result);
     const changed = result.consumers.filter(({ action, error }) => action !== 'unchanged' && error === undefined);
@@ -188,8 +215,9 @@ export class ConsumerPrompts {
     const done = t('{0} continues at sequence {1} of {2}.', name, nextSeq, result.stream);
     if (previousSeq === undefined || wasAhead) return notifier.report(summarizeJudgement(assessment, done), ...steps);
     const until = { seq: BigInt(previousSeq) - 1n };
-    const undo = () =>
-      withBackNavigation(() => this.confirmAndRun({ context, stream: result.stream, consumers: [name], until }));
+    const undo = async () => {
+      await withBackNavigation(() => this.confirmAndRun({ context, stream: result.stream, consumers: [name], until }));
+    };
     const previous = t('It was at sequence {0}.', previousSeq);
     notifier.report(summarizeJudgement(assessment, done, previous), { title: t('Undo…'), run: undo });
   }
@@ -245,7 +273,11 @@ function listPositionChoices({ backups }: Candidates, consumer: string): Choice<
   });
 }
 
-function describePlan({ preview: { consumers, notes }, server }: ConsumerRestorePlan): string {
+function describePlans(plans: readonly ConsumerRestorePlan[]): string {
+  const hasSeveralStreams = new Set(plans.map(({ preview }) => preview.stream)).size > 1;
+  const consumers = plans.flatMap(({ preview: { stream, consumers: moves } }) =>
+    hasSeveralStreams ? moves.map((move) => ({ ...move, name: `${stream} > ${move.name}` })) : moves,
+  );
   // The moves that can lose messages must be among the described ones.
   const rank = ({ deletesMessages, action }: ConsumerMove) => (deletesMessages ? 0 : action === 'unchanged' ? 2 : 1);
   const shown = consumers.toSorted((a, b) => rank(a) - rank(b)).slice(0, maxDescribedConsumers);
@@ -253,7 +285,7 @@ function describePlan({ preview: { consumers, notes }, server }: ConsumerRestore
   return [
     ...shown.map((move) => escapeInvisible(describeConsumerMove(move).join(' '))),
     ...(rest > 0 ? [t('Not shown: {0}.', countOf(rest, 'more consumer'))] : []),
-    ...notes.map(escapeInvisible),
-    t('Target: {0}.', escapeInvisible(describeKnownServer(server))),
+    ...new Set(plans.flatMap(({ preview }) => preview.notes.map(escapeInvisible))),
+    ...plans.slice(0, 1).map(({ server }) => t('Target: {0}.', escapeInvisible(describeKnownServer(server)))),
   ].join('\n\n');
 }

@@ -1,5 +1,6 @@
 import type { CancellationToken } from 'vscode';
 import {
+  forgetRestoredConsumers,
   planConsumerRestore,
   restoreConsumers,
   type ConsumerRestorePlan,
@@ -12,7 +13,7 @@ import { t } from '../../ui/l10n';
 
 export type ConsumerChoice = Omit<ConsumerRestoreRequest, 'settings' | 'backups'> & { context: string };
 
-export type RestoreServices = Pick<Services, 'transfers' | 'backupSets' | 'undoFolders' | 'requests'>;
+type RestoreServices = Pick<Services, 'transfers' | 'backupSets' | 'undoFolders' | 'requests' | 'recoveries'>;
 
 /** Plans and runs restores of consumers, and shows their progress. */
 export class ConsumerRestores {
@@ -34,13 +35,15 @@ export class ConsumerRestores {
     confirmed: string[],
     token?: CancellationToken,
   ): Promise<RestoreConsumersResult> {
-    const { transfers, undoFolders, requests } = this.services;
+    const { transfers, undoFolders, requests, recoveries } = this.services;
     const undoFolder = await undoFolders.findOrDefault(context, []);
     const title = t('Restoring the consumers of {0} in {1}', plan.preview.stream, context);
     return await transfers
-      .run(context, { title, token }, ({ settings }, ctx) =>
-        restoreConsumers({ settings, confirmed, undoFolder }, plan, ctx),
-      )
+      .run(context, { title, token }, async ({ settings }, ctx) => {
+        const result = await restoreConsumers({ settings, confirmed, undoFolder }, plan, ctx);
+        await forgetRestoredConsumers(recoveries.recordLocationsOf(context), result);
+        return result;
+      })
       .finally(() => requests.request({ context, hasChangedMessages: true }));
   }
 }

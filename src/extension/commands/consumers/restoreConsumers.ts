@@ -1,7 +1,5 @@
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import { t } from '../../ui/l10n';
-import type { ContextPrompts } from '../contexts/contextPrompts';
-import type { WritePrompts } from '../contexts/writePrompts';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { resolveBackupPath } from '../options/pathOptions';
@@ -16,17 +14,15 @@ import {
   type RawOptions,
 } from '../options/readOptions';
 import { readFilterOptions } from '../options/restoreOptions';
-import { ConsumerPrompts, type ConsumerServices } from './consumerPrompts';
-import { ConsumerRestores, type ConsumerChoice, type RestoreServices } from './consumerRestores';
+import type { ConsumerPrompts } from './consumerPrompts';
+import type { ConsumerChoice, ConsumerRestores } from './consumerRestores';
 
 /** Creates the command that puts consumers at a position without changing their stream. */
 export function createRestoreConsumersCommand(
-  services: ConsumerServices & RestoreServices & { guard: ContextGuard },
-  contexts: ContextPrompts,
-  writes: WritePrompts,
+  guard: ContextGuard,
+  restores: ConsumerRestores,
+  prompts: ConsumerPrompts,
 ): Command<'restoreConsumers'> {
-  const restores = new ConsumerRestores(services);
-  const prompts = new ConsumerPrompts(services, restores, contexts, writes);
   return {
     run: async (options) => {
       const raw = checkOptionNames(options, [
@@ -43,7 +39,7 @@ export function createRestoreConsumersCommand(
       ]);
       const choice = readChoice(raw);
       const confirmed = readOptionalStrings(raw, 'confirm') ?? [];
-      const permit = readBooleanOption(raw, 'dryRun', false) ? undefined : readPermit(services.guard, options);
+      const permit = readBooleanOption(raw, 'dryRun', false) ? undefined : readPermit(guard, options);
       const plan = await restores.plan(choice, readToken(options));
       return permit === undefined ? plan.preview : await restores.run(permit, plan, confirmed, readToken(options));
     },

@@ -1,11 +1,10 @@
 import {
   BackupError,
-  createPositionStep,
   formatConsumerNames,
   listLostConsumers,
   listOtherContextsAtRisk,
+  listResetConsumers,
   planStreamRemoval,
-  type LostStreamConsumer,
   type RecoveryReport,
   type ReplicaOutcome,
   type ServerRemovalPlan,
@@ -16,11 +15,12 @@ import { viewIds } from '../../ids';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createStepActions } from '../../ui/notify';
+import { createCommandAction } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
 import { confirm, pickOne, runPromptSteps, type Choice, type TextStep } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
+import type { ConsumerPrompts } from '../consumers/consumerPrompts';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { getSingleContext, type Selection } from '../options/selection';
@@ -38,6 +38,7 @@ export class PeerRemovalPrompts {
     private readonly systemContexts: SystemContexts,
     private readonly writes: WritePrompts,
     private readonly restores: RestorePrompts,
+    private readonly consumers: ConsumerPrompts,
   ) {}
 
   async remove(selection: Selection): Promise<undefined> {
@@ -61,13 +62,12 @@ export class PeerRemovalPrompts {
    * system account can see a server that hosts none of the context's streams. Returns undefined if the user cancels.
    */
   private async assess(context: string, server: string | undefined): Promise<RecoveryReport | undefined> {
-    const inspect = () => withViewProgress(viewIds.recovery, () => this.services.recoveries.assess(context));
-    const report = await inspect();
+    const report = await this.inspect(context);
     if (!report.clustered)
       throw new BackupError('notSupported', t('{0} is a standalone server, so it has no peers to remove.', context));
     const isTargetServerKnown = server !== undefined || report.servers.some(({ online }) => !online);
     if (isTargetServerKnown || report.allServers) return report;
-    return (await this.systemContexts.find(context)) === undefined ? undefined : await inspect();
+    return (await this.systemContexts.find(context)) === undefined ? undefined : await this.inspect(context);
   }
 
   private async removeFromStreams(report: RecoveryReport, peer: string, names: readonly string[]): Promise<void> {
@@ -96,25 +96,30 @@ export class PeerRemovalPrompts {
     if (!(await runPromptSteps(t('Remove {0} from {1}', peer, streamsLabel), () => [step]))) return;
     const permit = await this.writes.requestPermit(context, t('Remove {0} from {1}', peer, streamsLabel));
     if (permit === undefined) return;
-    const consumers = await this.readLostConsumers(report, peer);
+    const lost = listLostConsumers(report.streams, peer);
+    // Running consumers are recorded again, because their applications were stopped only after the first assessment.
+    if (lost.some(({ until }) => until !== undefined)) await this.inspect(context);
     const outcomes = (await this.services.peers.removeFromStreams(permit, { peer, streams })).streams;
-    const changed = new Set(outcomes.flatMap(({ name, outcome }) => (outcome === 'failed' ? [] : name)));
-    const lost = consumers.filter(({ stream }) => changed.has(stream));
-    this.reportResult(
-      context,
-      outcomes,
-      peer,
-      lost.map((consumer) => ({ ...consumer, context })),
+    this.reportResult(context, outcomes, peer);
+    if (lost.length > 0) await this.offerPositions(context);
+  }
+
+  /** Offers to restore the consumers that the removal has reset. The runbook keeps those that remain. */
+  private async offerPositions(context: string): Promise<void> {
+    const listReset = async () => listResetConsumers((await this.inspect(context)).streams);
+    const reset = await listReset();
+    if (reset.length === 0) return;
+    await this.consumers.restorePositions(context, reset);
+    const remaining = await listReset();
+    if (remaining.length === 0) return;
+    this.services.notifier.warn(
+      t('The position of {0} still needs to be restored.', formatConsumerNames(remaining)),
+      createCommandAction(t('Open Runbook'), 'openRunbook', { context }),
     );
   }
 
-  /** Reads the positions of running consumers again, because their applications were stopped only after the first assessment. */
-  private async readLostConsumers(report: RecoveryReport, peer: string): Promise<LostStreamConsumer[]> {
-    const earlier = listLostConsumers(report.streams, peer);
-    if (earlier.every(({ until }) => until === undefined)) return earlier;
-    const { streams } = await withViewProgress(viewIds.recovery, () => this.services.recoveries.assess(report.context));
-    const current = listLostConsumers(streams, peer);
-    return earlier.map((old) => current.find(({ stream, name }) => stream === old.stream && name === old.name) ?? old);
+  private async inspect(context: string): Promise<RecoveryReport> {
+    return await withViewProgress(viewIds.recovery, () => this.services.recoveries.assess(context));
   }
 
   private async removeServer(context: string, peer: string): Promise<void> {
@@ -152,25 +157,14 @@ export class PeerRemovalPrompts {
       context,
       (await this.services.peers.removeServer(contextPermit, systemPermit, otherPermits, currentPlan)).streams,
       peer,
-      currentPlan.lostConsumers,
     );
+    for (const each of new Set(currentPlan.lostConsumers?.map((consumer) => consumer.context)))
+      await this.offerPositions(each);
   }
 
-  private reportResult(
-    context: string,
-    outcomes: readonly ReplicaOutcome[],
-    peer: string,
-    lostConsumers: ServerRemovalPlan['lostConsumers'] = [],
-  ): void {
+  private reportResult(context: string, outcomes: readonly ReplicaOutcome[], peer: string): void {
     const wasRemoved = outcomes.length === 0 || outcomes.some(({ outcome }) => outcome !== 'failed');
-    const actions = createStepActions(
-      lostConsumers.map((each) => ({ context: each.context, steps: [createPositionStep(each)] })),
-    );
-    const removed =
-      lostConsumers.length === 0
-        ? t('{0} was removed.', peer)
-        : t('{0} was removed. Restore the position of {1}.', peer, formatConsumerNames(lostConsumers));
-    reportReplicaOutcomes(this.services.notifier, context, outcomes, wasRemoved ? removed : '', actions);
+    reportReplicaOutcomes(this.services.notifier, context, outcomes, wasRemoved ? t('{0} was removed.', peer) : '');
   }
 }
 

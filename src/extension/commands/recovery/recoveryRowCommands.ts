@@ -9,12 +9,13 @@ import { t } from '../../ui/l10n';
 import { pickMany, pickOne } from '../../ui/questions/ask';
 import type { RowCommand } from '../options/command';
 import { getSingleContext } from '../options/selection';
+import { dismissConsumers } from './dismissConsumers';
 import { formatRecoveryMarkdown } from './formatRecoveryMarkdown';
 import type { SystemContexts } from './systemContexts';
 
 /** Creates the commands that act on the account shown in the Recovery view. */
 export function createRecoveryRowCommands(
-  { recoveries, reports }: Pick<Services, 'recoveries' | 'reports'>,
+  { recoveries, reports, requests, notifier }: Pick<Services, 'recoveries' | 'reports' | 'requests' | 'notifier'>,
   systemContexts: SystemContexts,
 ): Readonly<Record<CommandNameIn<'recovery'>, RowCommand>> {
   return {
@@ -24,6 +25,7 @@ export function createRecoveryRowCommands(
       if ((await systemContexts.choose(context)) === undefined) return;
       await recoveries.show(context);
     },
+    dismissConsumers: (selection) => dismissConsumers({ recoveries, requests, notifier }, selection),
     supposeLoss: async () => {
       const { recovery, report } = getShownRecovery(recoveries);
       if (report.servers.length === 1) return await recovery.simulateLoss(report.servers.map(({ name }) => name));

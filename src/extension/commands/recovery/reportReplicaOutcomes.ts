@@ -2,7 +2,7 @@ import { assessReplicas, type ReplicaOutcome } from '../../../engine';
 import { summarizeJudgement } from '../../ui/describeFindings';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createCommandAction, type NotificationAction, type Notifier } from '../../ui/notify';
+import { createCommandAction, type Notifier } from '../../ui/notify';
 
 /** Reports a replica change. Counts the streams whose replicas are current, and names the others with the reason. */
 export function reportReplicaOutcomes(
@@ -10,7 +10,6 @@ export function reportReplicaOutcomes(
   context: string,
   outcomes: readonly ReplicaOutcome[],
   before = '',
-  actions: readonly NotificationAction[] = [],
 ): void {
   const current = outcomes.filter(({ outcome }) => outcome === 'current');
   const [first] = current;
@@ -20,5 +19,5 @@ export function reportReplicaOutcomes(
       : first && t('{0} has {1} and is fully up to date.', first.name, countOf(first.replicas, 'replica'));
   const summary = summarizeJudgement(assessReplicas(outcomes), before, success);
   const openRunbook = createCommandAction(t('Open Runbook'), 'openRunbook', { context });
-  notifier.report(summary, ...actions, ...(summary.needsAttention ? [openRunbook] : []));
+  notifier.report(summary, ...(summary.needsAttention ? [openRunbook] : []));
 }

@@ -162,10 +162,13 @@ async function buildFingerprint({ report, supposed, error }: ShownRecovery): Pro
     ]),
     servers.map(({ name, online }) => [name, online]),
   ]);
-  const lines = await mapYielding(streams, ({ name, verdict, current, leader, lastVerifiedBackup: backup }) => {
-    const { directory, takenAt, isDamaged, reset } = backup ?? {};
-    const backupFields = [directory, takenAt, isDamaged, reset?.count, formatBackupAge(takenAt)];
-    return JSON.stringify([name, verdict, current, leader, backupFields]);
-  });
+  const lines = await mapYielding(
+    streams,
+    ({ name, verdict, current, leader, resetConsumers, lastVerifiedBackup: backup }) => {
+      const { directory, takenAt, isDamaged, reset } = backup ?? {};
+      const backupFields = [directory, takenAt, isDamaged, reset?.count, formatBackupAge(takenAt)];
+      return JSON.stringify([name, verdict, current, leader, resetConsumers?.length, backupFields]);
+    },
+  );
   return account + lines.join();
 }

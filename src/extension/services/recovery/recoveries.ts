@@ -3,6 +3,7 @@ import {
   assessRecovery,
   toPlainError,
   type ConnectionSettings,
+  type RecordLocations,
   type RecoveryReport,
   type RecoveryRequest,
   type VerifiedBackup,
@@ -14,6 +15,7 @@ import { signalOf } from '../runs/cancellation';
 import type { FailedRestores } from '../runs/failedRestores';
 import type { Runner } from '../runs/runner';
 import type { Transfers } from '../runs/transfers';
+import type { BackupDestinations } from '../runs/undoFolders';
 import type { Settings } from '../settings';
 import { ContextRecovery, type ShownRecovery } from './contextRecovery';
 
@@ -44,6 +46,7 @@ export class Recoveries implements Disposable {
     private readonly settings: Settings,
     private readonly failedRestores: FailedRestores,
     private readonly transfers: Transfers,
+    private readonly destinations: BackupDestinations,
   ) {}
 
   /** The state of the context in the Recovery view. */
@@ -78,6 +81,12 @@ export class Recoveries implements Disposable {
   ): Promise<{ request: RecoveryRequest; notes: string[] }> {
     const { request, unread } = await this.readInputs(context, token);
     return { request, notes: unread.map(describeUnreadLocation) };
+  }
+
+  /** Returns the local folders that can have the records of a recovery. New records go to the folder for safety backups. */
+  recordLocationsOf(context: string): RecordLocations {
+    const folders = this.sets.folders().map(({ path }) => path);
+    return { context, locations: [...this.destinations.operationLocations(), ...folders] };
   }
 
   /** Makes the next assessment read the remote locations again. Periodic assessments use their last listing. */
@@ -149,7 +158,11 @@ export class Recoveries implements Disposable {
       this.sets.readCatalog(context, signalOf(token)),
     ]);
     const { manifests } = this.sets.catalog;
-    return { request: { settings, catalog, manifests, failures: this.failedRestores.of(context) }, unread };
+    const recordLocations = this.recordLocationsOf(context).locations;
+    return {
+      request: { settings, catalog, manifests, recordLocations, failures: this.failedRestores.of(context) },
+      unread,
+    };
   }
 }
 

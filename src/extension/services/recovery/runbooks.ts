@@ -13,7 +13,7 @@ import {
 } from 'vscode';
 import {
   buildOfflineSteps,
-  buildRunbook,
+  followRunbook,
   toBackupError,
   type BackupError,
   type Runbook,
@@ -127,7 +127,8 @@ export class Runbooks implements Disposable {
     try {
       const report = await this.recoveries.assess(context, undefined, token);
       await this.recoveries.find(context)?.update(report);
-      return { runbook: await buildRunbook(report, runbook), missed: undefined, offline: undefined };
+      const next = await followRunbook(report, this.recoveries.recordLocationsOf(context), runbook);
+      return { runbook: next, missed: undefined, offline: undefined };
     } catch (thrown) {
       const since = missed ?? new Date();
       // Do not report the first failure as an outage, because a single assessment can fail during a leader election.
@@ -147,12 +148,10 @@ function isResolved({ uri, runbook, offline }: RunbookPage): boolean {
   const hasTab = window.tabGroups.all
     .flatMap(({ tabs }) => tabs)
     .some(({ input }) => input instanceof TabInputText && input.uri.toString() === uri.toString());
-  // An assessment cannot always show that these steps are done, and a new runbook would lack them, so they end with the tab.
-  const dismissed = hasTab ? [] : ['restorePositions', 'removeServer'];
-  const isSettled = runbook?.steps.every(
-    ({ kind, state, phase }) => state === 'done' || phase === 'afterwards' || dismissed.includes(kind),
-  );
-  return offline === undefined && isSettled === true;
+  // An assessment cannot always show that a server was removed, and a new runbook would lack that step, so it ends with the tab.
+  const isRemovalShown =
+    hasTab && runbook?.steps.some(({ kind, state }) => kind === 'removeServer' && state !== 'done');
+  return offline === undefined && runbook?.memory.isRecovering === false && isRemovalShown !== true;
 }
 
 function createRunbookUri(context: string): Uri {

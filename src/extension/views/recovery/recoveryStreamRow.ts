@@ -1,5 +1,6 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import {
+  describeResetConsumers,
   hasLostData,
   riskOf,
   type ConsumerAhead,
@@ -68,6 +69,10 @@ export class RecoveryStreamRow extends Row {
     item.description =
       riskOf(this.recovery) === undefined ? backupText : (briefLabel ?? formatRecoveryStatus(this.recovery));
     item.iconPath = recoveryStatusIconOf(this.recovery);
+    if (this.recovery.resetConsumers !== undefined && (riskOf(this.recovery) ?? 'note') === 'note') {
+      item.description = t('positions to restore');
+      item.iconPath = recoveryStatusIcons.consumerAhead;
+    }
     if (this.report.closedStreams?.some((closed) => closed.name === name)) {
       item.description = t('rejects publishers');
       item.iconPath = new ThemeIcon('warning', new ThemeColor('list.warningForeground'));
@@ -103,11 +108,20 @@ export class RecoveryStreamRow extends Row {
   }
 
   protected override load(): Promise<readonly Row[]> {
-    const { why, conditions, peers, consumersAhead = [], shortReplicas = [] } = this.recovery;
+    const { why, conditions, peers, consumersAhead = [], resetConsumers = [], shortReplicas = [] } = this.recovery;
     const opens = createCommandTarget({ context: this.context, stream: this.stream });
     const rows = [
       new DetailRow(this, { label: t('Show in Recovery Map'), icon: new ThemeIcon('table'), sentences: [why], opens }),
       ...consumersAhead.map((consumer) => new ConsumerAheadRow(this, consumer)),
+      ...resetConsumers.map(
+        (consumer) =>
+          new DetailRow(this, {
+            label: consumer.name,
+            description: t('position to restore'),
+            icon: recoveryStatusIcons.consumerAhead,
+            sentences: describeResetConsumers([{ ...consumer, stream: this.stream }]),
+          }),
+      ),
     ];
     if (!this.report.clustered) return Promise.resolve(rows);
     return Promise.resolve([

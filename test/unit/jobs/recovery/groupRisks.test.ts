@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { buildRunbook, groupRisks, listImmediateSteps } from '../../../../src/engine';
+import { groupRisks, listImmediateSteps } from '../../../../src/engine';
 import { assessStreams } from '../../../../src/engine/jobs/recovery/risks/assessStreams';
+import { buildRunbook } from '../../../../src/engine/jobs/recovery/runbook/runbook';
 import type { RecoveryReport, SeenStream } from '../../../../src/engine/results/recoveryResults';
 import { createRepair, createStream, createTopology, sampleBackup } from './pictures';
 

@@ -4,9 +4,14 @@ import { addDoubtfulReplicas } from '../../../../src/engine/jobs/recovery/risks/
 import { planCliRemoval } from '../../../../src/engine/jobs/recovery/risks/planCliRemoval';
 import { buildRunbook } from '../../../../src/engine/jobs/recovery/runbook/runbook';
 import { toNextSteps } from '../../../../src/engine/jobs/recovery/runbook/toNextSteps';
-import type { MetaQuorum, RecoveryReport, SeenStream } from '../../../../src/engine/results/recoveryResults';
+import type {
+  LostConsumer,
+  MetaQuorum,
+  RecoveryReport,
+  SeenStream,
+} from '../../../../src/engine/results/recoveryResults';
 import { createStream, createTopology, sampleBackup } from './pictures';
-import { buildReport, summarizeSteps } from './runbooks';
+import { buildReport } from './runbooks';
 
 describe('the steps for a lost server', () => {
   const saved = (peers: string, fields: Partial<SeenStream> = {}) =>
@@ -30,17 +35,16 @@ describe('the steps for a lost server', () => {
     assert.deepEqual(await listAssumed(buildReport(leaderless, saved('n3-'))), []);
   });
 
-  it('keep offering the position of a lost consumer after the removal, but not after a restart', async () => {
-    const lost = saved('n1 n2 n3-', { lostConsumers: [{ name: 'C', source: '/backups/earlier' }] });
-    const before = await buildRunbook(buildReport(createTopology('n1 n2 n3- n4'), lost));
-    assert.match(summarizeSteps(before).join(), /stopConsumers S > C,.*removePeer.*restorePositions S > C \(waits/);
-    const unchecked = await buildRunbook(buildReport(createTopology('n1 n2 n3- n4'), saved('n1 n2 n3-')), before);
-    assert.deepEqual(summarizeSteps(unchecked), summarizeSteps(before));
-    const removed = await buildRunbook(buildReport(createTopology('n1 n2 n4'), saved('n1 n2 n4')), before);
-    const step = removed.steps.find(({ kind }) => kind === 'restorePositions');
-    assert.deepEqual([step?.state, step?.commands?.[0]?.lostConsumer?.source], ['open', '/backups/earlier']);
-    const restarted = await buildRunbook(buildReport(createTopology('n1 n2 n3 n4'), saved('n1 n2 n3')), before);
-    assert.doesNotMatch(summarizeSteps(restarted).join(), /S > C/);
+  it('name a consumer that may be ephemeral, but print no restore that could fail', async () => {
+    const lostConsumers: LostConsumer[] = [{ name: 'EmailJob', mayBeEphemeral: true }, { name: 'billing' }];
+    const { steps } = await buildRunbook(
+      buildReport(createTopology('n1 n2 n3- n4'), saved('n1 n2 n3-', { lostConsumers })),
+    );
+    const [stop, restore] = ['stopConsumers', 'restorePositions'].map((kind) =>
+      steps.find((step) => step.kind === kind),
+    );
+    assert.deepEqual([stop?.open, restore?.open], [['S > EmailJob', 'S > billing'], ['S > billing']]);
+    assert.match(stop?.why ?? '', /ephemeral consumer needs no action, and that may apply to consumer S > EmailJob\./);
   });
 
   it('show a server as removed only if a system context can see that', async () => {

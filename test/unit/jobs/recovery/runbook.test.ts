@@ -136,7 +136,7 @@ describe('buildRunbook', () => {
     const lost = await buildRunbook(buildReport(cluster(), saved('n3-')));
     const restored = await buildRunbook(buildReport(cluster(), saved('n1')), lost);
     const replaced = await buildRunbook(buildReport(cluster('n1 n2 n3'), saved('n1')), restored);
-    assert.equal(summarizeSteps(replaced).at(-1), '3 compare SAVED');
+    assert.equal(summarizeSteps(replaced).at(-1), '4 compare SAVED');
   });
 
   it('marks steps as done when the cluster state shows that they are complete', async () => {
@@ -150,22 +150,40 @@ describe('buildRunbook', () => {
     const later = await buildRunbook(buildReport(removed, ...recoveredStreams), first);
     assert.deepEqual(summarizeSteps(later), [
       // These streams were deleted and are not yet restored, so only the runbook still tracks them.
-      '1 restore SAVED',
-      '2 fromMirror COPIED',
-      '3 keepDisks +UNSAVED',
-      '4 replaceServer +n3',
-      '5 goOnWithRest +PAIR',
-      '6 removeServer +n3',
-      '7 compare SAVED COPIED (waits for 1, 2)',
+      '3 restore SAVED',
+      '4 fromMirror COPIED',
+      '5 keepDisks +UNSAVED',
+      '6 replaceServer +n3',
+      '7 goOnWithRest +PAIR',
+      '8 removeServer +n3',
+      '9 compare SAVED COPIED (waits for 3, 4)',
     ]);
     const restoredStreams = [
       createStream('n1', { name: 'SAVED', ...withBackup }),
       createStream('n2', { name: 'COPIED', ...withBackup }),
     ];
     const last = await buildRunbook(buildReport(removed, ...recoveredStreams, ...restoredStreams), later);
-    assert.deepEqual(summarizeSteps(last).slice(0, 2), ['1 restore +SAVED', '2 fromMirror +COPIED']);
-    assert.deepEqual(summarizeSteps(last).slice(6), ['7 compare SAVED COPIED']);
+    assert.deepEqual(summarizeSteps(last).slice(0, 2), ['3 restore +SAVED', '4 fromMirror +COPIED']);
+    assert.deepEqual(summarizeSteps(last).slice(6), ['9 compare SAVED COPIED']);
     assert.ok(last.steps.slice(0, 6).every(({ state }) => state === 'done'));
+  });
+
+  it('keeps the numbers of the other steps if a step is added between them', async () => {
+    const seen = createStream('n1 n2 n3-', withBackup);
+    const first = await buildRunbook(buildReport(cluster(), seen));
+    assert.deepEqual(summarizeSteps(await buildRunbook(buildReport(cluster('n1 n2 n3- n4'), seen), first)), [
+      '1 startServers n3',
+      '2 replaceServer +n3',
+      '2.1 removePeer S',
+      '3 removeServer n3 (waits for 2.1)',
+    ]);
+  });
+
+  it('numbers the steps from 1 if a server is lost while only routine work is open', async () => {
+    const routine = await buildRunbook(buildReport(cluster('n1 n2 n3'), createStream('n1 n2 n3')));
+    assert.deepEqual(summarizeSteps(routine), ['1 backUp S']);
+    const lost = await buildRunbook(buildReport(cluster(), createStream('n1 n2 n3-')), routine);
+    assert.deepEqual(summarizeSteps(lost).slice(0, 2), ['1 startServers n3', '2 saveFirst S']);
   });
 
   it('marks the steps as done and adds none if the lost server comes back', async () => {
@@ -269,9 +287,9 @@ describe('buildRunbook', () => {
     }
     assert.deepEqual(summaries, [
       '1 restoreAnew S',
-      '1 replaceEmptied S',
+      '0.1 replaceEmptied S',
       '1 restoreAnew S',
-      '1 replaceEmptied +S, 2 restoreAnew +S',
+      '0.1 replaceEmptied +S, 1 restoreAnew +S',
     ]);
   });
 

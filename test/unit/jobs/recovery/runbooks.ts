@@ -9,9 +9,9 @@ export const buildReport = (topology: RecoveryPicture, ...streams: SeenStream[])
 
 /** Formats each step as one line, such as `2 restore SAVED` or `3 removeServer n3 (waits for 2)`. */
 export const summarizeSteps = ({ steps }: Pick<Runbook, 'steps'>) =>
-  steps.map(({ kind, state, open, underWay, done, after }, index) => {
+  steps.map(({ number, kind, state, open, underWay, done, after }) => {
     const names = [...open, ...underWay.map((name) => `~${name}`), ...done.map((name) => `+${name}`)].join(' ');
-    return `${index + 1} ${kind} ${names}${state === 'waits' ? ` (waits for ${after.join(', ')})` : ''}`;
+    return `${number} ${kind} ${names}${state === 'waits' ? ` (waits for ${after.join(', ')})` : ''}`;
   });
 
 export const commandsOf = ({ steps }: Pick<Runbook, 'steps'>) =>

@@ -37,6 +37,7 @@ import type { RecoveryRequest } from './recoveryRequest';
 import { findRestoreLeftovers, type AccountObservation } from './restoreLeftovers';
 import { ServerStatusTracker } from './serverStatusTracker';
 import { querySystemAccount, type SystemAccount } from './systemAccount';
+import { trackLostConsumers } from './trackLostConsumers';
 import { addressedDomainOf, domainInPrefixOf } from './verifyPairing';
 
 interface AssessmentRun {
@@ -72,7 +73,8 @@ interface Observation {
 }
 
 /**
- * Determines for each stream of an account whether it would survive a failure and how to recover it. Changes nothing.
+ * Determines for each stream of an account whether it would survive a failure and how to recover it. Changes nothing on
+ * the servers, and records the consumers that the loss of a server can reset.
  * Sends only a few requests regardless of the number of streams, plus individual queries for the streams that
  * have consumers or cannot be listed.
  *
@@ -251,8 +253,10 @@ async function buildReport(
   const limitsInReach = live.isComplete ? await findLimitsInReach(api, observedStreams, clusterState) : [];
   if (limitsInReach.length > 0) clusterState.limitsInReach = limitsInReach;
   const checked = await checkConsumers(run, observedStreams, reports.suspects);
-  clusterState.notKnown.push(...checked.notKnown);
-  return { ...clusterState, streams: await assessStreams(checked.streams, clusterState) };
+  const clusters = new Map(listed.streams.map(({ config, cluster }) => [config.name, cluster?.name]));
+  const tracked = await trackLostConsumers(run.request, clusterState, { ...checked, clusters });
+  clusterState.notKnown.push(...checked.notKnown, ...tracked.notKnown);
+  return { ...clusterState, streams: await assessStreams(tracked.streams, clusterState) };
 }
 
 /** Returns a function that adds its part of the repair plan to a stream. */

@@ -11,6 +11,7 @@ import { countOf } from '../../../util/text/format';
 import { listPartialLossSteps } from '../../repairPlan/listRepairSteps';
 import { createAssessment, type Assessment, type Finding, type Severity } from '../../run/assessment';
 import { describeReset } from './describeResetBackups';
+import { formatConsumerNames, listResetConsumers } from './lostConsumers';
 
 const severityByVerdict: Readonly<Record<RecoveryVerdict, Severity | undefined>> = {
   noWayBack: 'error',
@@ -47,7 +48,8 @@ export function listStreamsNeedingAction({
   closedStreams = [],
 }: RecoveryReport): string[] {
   const atRisk = [...streams, ...onlyInBackups].filter((stream) => (riskOf(stream) ?? 'note') !== 'note');
-  return [...new Set([...atRisk, ...closedStreams].map(({ name }) => name))];
+  const withResetConsumers = streams.filter(({ resetConsumers }) => resetConsumers !== undefined);
+  return [...new Set([...atRisk, ...closedStreams, ...withResetConsumers].map(({ name }) => name))];
 }
 
 /** Returns whether a stream has a loss that does not affect its verdict: a partial one, or the backlog of a fresh queue. */
@@ -78,6 +80,11 @@ export function assessRisks(report: RecoveryReport, hasSystemContext = false): A
         text: `${stream}: ${repair.why}`,
         ...(repair.reason === 'partialLoss' && { steps: listPartialLossSteps([stream]) }),
       });
+  for (const stream of report.streams.filter(({ resetConsumers }) => resetConsumers !== undefined)) {
+    const names = formatConsumerNames(listResetConsumers([stream]));
+    const text = `${stream.name}: The loss of a server may have reset ${names}, which can repeat or skip messages.`;
+    findings.push({ severity: 'warning', stream: stream.name, text });
+  }
   const { limitsInReach } = report;
   if (limitsInReach)
     findings.push({

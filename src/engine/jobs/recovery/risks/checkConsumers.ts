@@ -1,5 +1,5 @@
 import { isBackupError, isCancelled } from '../../../errors';
-import type { ConsumerInfo, StreamInfo, StreamListing } from '../../../model';
+import type { ConsumerListing, StreamInfo, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { SeenStream } from '../../../results/recoveryResults';
 import { throwIfAborted } from '../../../util/async/abort';
@@ -27,9 +27,11 @@ interface ConsumerCheckRun {
   signal: AbortSignal;
 }
 
-interface CheckedStream {
-  findings: Pick<SeenStream, 'consumersAhead' | 'shortReplicas'>;
-  consumers: ConsumerInfo[];
+interface CheckedConsumers {
+  streams: SeenStream[];
+  /** The consumers of the streams that were checked, by stream. */
+  listings: Map<string, ConsumerListing>;
+  notKnown: string[];
 }
 
 /**
@@ -44,8 +46,9 @@ export async function checkConsumers(
   { api, request, listing, signal }: ConsumerCheckRun,
   observed: readonly SeenStream[],
   suspects: ReadonlyMap<string, SuspectReplica[]>,
-): Promise<{ streams: SeenStream[]; notKnown: string[] }> {
-  if (listing === undefined) return { streams: [...observed], notKnown: [] };
+): Promise<CheckedConsumers> {
+  const listings = new Map<string, ConsumerListing>();
+  if (listing === undefined) return { streams: [...observed], listings, notKnown: [] };
   const listed = listing.streams;
   const online = new Set(observed.flatMap(({ name, peers }) => (peers.some(isOffline) ? [] : name)));
   const isSuspect = ({ config }: StreamInfo) => suspects.has(config.name);
@@ -58,7 +61,7 @@ export async function checkConsumers(
   const checkEach = async <Item extends { name: string }, Found>(
     items: readonly Item[],
     { parallel, timeoutMs }: typeof limits.online,
-    check: (item: Item) => Promise<Found>,
+    check: (item: Item, consumers: ConsumerListing) => Promise<Found>,
   ): Promise<Map<string, Found>> => {
     const deadline = performance.now() + timeoutMs;
     const found = new Map<string, Found>();
@@ -66,7 +69,9 @@ export async function checkConsumers(
       throwIfAborted(signal, 'The assessment');
       if (performance.now() > deadline) return void unchecked.set(item.name, 'Listing them took too long.');
       try {
-        found.set(item.name, await check(item));
+        const consumers = await api.readConsumerListing(item.name);
+        listings.set(item.name, consumers);
+        found.set(item.name, await check(item, consumers));
       } catch (error) {
         if (!isBackupError(error) || isCancelled(error)) throw error;
         unchecked.set(item.name, error.message);
@@ -75,16 +80,19 @@ export async function checkConsumers(
     return found;
   };
   const [checked, lost] = await Promise.all([
-    checkEach(candidates, limits.online, ({ name, info }) => checkStream(api, info, suspects.get(name))),
+    checkEach(candidates, limits.online, ({ name, info }, consumers) =>
+      checkStream(api, info, consumers, suspects.get(name)),
+    ),
     checkEach(degraded, limits.degraded, createLostConsumerFinder(api, request, signal)),
   ]);
   const streams = observed.map((stream): SeenStream => {
     const lostConsumers = lost.get(stream.name) ?? [];
-    return { ...stream, ...checked.get(stream.name)?.findings, ...(lostConsumers.length > 0 && { lostConsumers }) };
+    return { ...stream, ...checked.get(stream.name), ...(lostConsumers.length > 0 && { lostConsumers }) };
   });
   const [reason] = unchecked.values();
   return {
-    streams: addDoubtfulReplicas(streams, (name) => checked.get(name)?.consumers ?? []),
+    streams: addDoubtfulReplicas(streams, (name) => listings.get(name)?.consumers ?? []),
+    listings,
     notKnown:
       reason === undefined ? [] : [`The consumers of ${countOf(unchecked.size, 'stream')} were not checked. ${reason}`],
   };
@@ -93,15 +101,14 @@ export async function checkConsumers(
 async function checkStream(
   api: JetStreamApi,
   info: StreamInfo,
+  { consumers }: ConsumerListing,
   suspects: readonly SuspectReplica[] | undefined,
-): Promise<CheckedStream> {
+): Promise<Pick<SeenStream, 'consumersAhead' | 'shortReplicas'>> {
   const { name } = info.config;
-  const { consumers } = await api.readConsumerListing(name);
   const shortReplicas = suspects ? confirmShortReplicas(suspects, consumers, await api.streamInfo(name)) : [];
   const consumersAhead = await findConsumersAhead(api, info, consumers);
-  const findings = {
+  return {
     ...(consumersAhead.length > 0 && { consumersAhead }),
     ...(shortReplicas.length > 0 && { shortReplicas }),
   };
-  return { findings, consumers };
 }

@@ -12,7 +12,7 @@ import type { ConsumerInfo, ConsumerListing } from '../../../model';
 import { apiRequest, serverCodes } from '../../../nats/api/apiRequest';
 import { compareNames, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { NextStep } from '../../../nextStep';
-import type { LostConsumer, SeenStream } from '../../../results/recoveryResults';
+import type { LostConsumer, ResetConsumer, SeenStream } from '../../../results/recoveryResults';
 import { raceWithAbort } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
 import { joinFirstNames } from '../../../util/text/format';
@@ -26,11 +26,12 @@ const maxNamedConsumers = 20;
 
 /**
  * Matches the names that servers and clients give to ephemeral consumers: eight random characters, or a NUID. Until the cluster
- * reports a server as offline, it lists only the names of its consumers.
+ * reports a server as offline, it lists only the names of its consumers. Names such as `EmailJob` match too.
  */
 const generatedNamePattern = /^(?=.+[A-Z])(?=.*[a-z])[A-Za-z\d]{8}$|(?=[a-z]*[A-Z\d])[A-Za-z\d]{22}/;
 
 export type LostStreamConsumer = LostConsumer & { stream: string };
+type ResetStreamConsumer = ResetConsumer & { stream: string };
 
 /** Returns whether a stream has both offline and running replicas. */
 export function mayHaveLostConsumers({ peers }: SeenStream): boolean {
@@ -45,36 +46,37 @@ export function createLostConsumerFinder(
   api: JetStreamApi,
   { catalog, manifests = new ManifestCache() }: RecoveryRequest,
   signal: AbortSignal,
-): (stream: SeenStream) => Promise<LostConsumer[]> {
+): (stream: SeenStream, listing: ConsumerListing) => Promise<LostConsumer[]> {
   const startTime = Date.now();
-  const findSources = async (stream: string, names: readonly string[]): Promise<Map<string, string>> => {
-    const sources = new Map<string, string>();
-    if (catalog === undefined || names.length === 0) return sources;
+  const findSaved = async (stream: string, names: readonly string[]): Promise<Map<string, LostConsumer>> => {
+    const saved = new Map<string, LostConsumer>();
+    if (catalog === undefined || names.length === 0) return saved;
     for await (const { point, consumers } of findConsumerBackups(catalog, manifests, stream)) {
-      for (const name of names) if (consumers.has(name) && !sources.has(name)) sources.set(name, point.set.directory);
-      if (sources.size === names.length) break;
+      for (const name of names.filter((each) => consumers.has(each) && !saved.has(each))) {
+        const nextSeq = consumers.get(name);
+        saved.set(name, { name, source: point.set.directory, ...(nextSeq !== undefined && { nextSeq }) });
+      }
+      if (saved.size === names.length) break;
     }
-    return sources;
+    return saved;
   };
   const findOffline = async ({ name: stream, peers }: SeenStream, { missing, areMissingOffline }: ConsumerListing) => {
-    const sources = await findSources(stream, missing);
-    const durable = missing
-      .filter((name) => areMissingOffline === true || sources.has(name) || !generatedNamePattern.test(name))
-      .map((name): LostConsumer => {
-        const source = sources.get(name);
-        return { name, ...(source !== undefined && { source }) };
-      });
-    if (areMissingOffline || durable.length === 0) return durable;
+    const saved = await findSaved(stream, missing);
+    const silent = missing.map(
+      (name): LostConsumer =>
+        saved.get(name) ?? {
+          name,
+          ...(!areMissingOffline && generatedNamePattern.test(name) && { mayBeEphemeral: true }),
+        },
+    );
+    if (areMissingOffline || silent.length === 0) return silent;
     const lossTimes = peers.filter(isOffline).map(({ offlineSince = '' }) => Date.parse(offlineSince) || startTime);
     const delayMs = Math.max(0, Math.max(...lossTimes) + electionStartMs - Date.now());
     await raceWithAbort(delay(delayMs, undefined, { ref: false }), signal, 'The assessment');
-    const isRunning = await inParallel(durable, maxConcurrentProbes, ({ name }) =>
-      hasRunningReplica(api, stream, name),
-    );
-    return durable.filter((_, index) => !isRunning[index]);
+    const isRunning = await inParallel(silent, maxConcurrentProbes, ({ name }) => hasRunningReplica(api, stream, name));
+    return silent.filter((_, index) => !isRunning[index]);
   };
-  return async (stream) => {
-    const listing = await api.readConsumerListing(stream.name);
+  return async (stream, listing) => {
     const running = api.rules.removalResetsSingleReplicaConsumers
       ? listing.consumers.flatMap(toSingleReplicaConsumer)
       : [];
@@ -86,7 +88,8 @@ export function createLostConsumerFinder(
 function toSingleReplicaConsumer(consumer: ConsumerInfo): LostConsumer[] {
   const { name, config, cluster, position } = consumer;
   if (!isUsersDurableConsumer(config) || cluster?.replicas.length !== 0) return [];
-  return [{ name, until: String(firstUnacknowledgedSequence(consumer, position.delivered.stream) - 1n) }];
+  const nextSeq = firstUnacknowledgedSequence(consumer, position.delivered.stream);
+  return [{ name, until: String(nextSeq - 1n), nextSeq: String(nextSeq) }];
 }
 
 /**
@@ -118,8 +121,14 @@ export function listLostConsumers(streams: readonly SeenStream[], peer?: string)
     .flatMap(({ name: stream, lostConsumers = [] }) => lostConsumers.map((consumer) => ({ ...consumer, stream })));
 }
 
+export function listResetConsumers(streams: readonly SeenStream[]): ResetStreamConsumer[] {
+  return streams.flatMap(({ name: stream, resetConsumers = [] }) =>
+    resetConsumers.map((each) => ({ ...each, stream })),
+  );
+}
+
 /** Returns a consumer's name as the NATS CLI shows it: `ORDERS > billing`. */
-export function consumerLabelOf({ stream, name }: LostStreamConsumer): string {
+export function consumerLabelOf({ stream, name }: Pick<LostStreamConsumer, 'stream' | 'name'>): string {
   return `${stream} > ${name}`;
 }
 
@@ -136,10 +145,23 @@ export function warnOfLostConsumers(consumers: readonly LostStreamConsumer[]): s
 
 export function describePositionLoss(consumers: readonly LostStreamConsumer[]): string {
   const unsaved = consumers.filter(({ source, until }) => (source ?? until) === undefined);
+  const doubtful = consumers.filter(({ mayBeEphemeral }) => mayBeEphemeral);
   return (
     'The removal can make a consumer with one replica start again as if it were new, so that it repeats finished messages or skips waiting ones.' +
-    (unsaved.length === 0 ? '' : ` No backup has the position of ${formatConsumerNames(unsaved)}.`)
+    (unsaved.length === 0 ? '' : ` No backup has the position of ${formatConsumerNames(unsaved)}.`) +
+    (doubtful.length === 0
+      ? ''
+      : ` An ephemeral consumer needs no action, and that may apply to ${formatConsumerNames(doubtful)}.`)
   );
+}
+
+/** Returns a sentence with the current and the recorded position for each of the first few consumers. */
+export function describeResetConsumers(consumers: readonly ResetStreamConsumer[]): string[] {
+  return consumers.slice(0, maxNamedConsumers).map(({ currentSeq, nextSeq, ...consumer }) => {
+    const current = currentSeq === undefined ? 'does not respond yet' : `is at sequence ${currentSeq}`;
+    const recorded = nextSeq === undefined ? 'its earlier position is unknown' : `its recorded position is ${nextSeq}`;
+    return `Consumer ${consumerLabelOf(consumer)} ${current}, and ${recorded}.`;
+  });
 }
 
 /** Returns the step that puts a consumer back at its position. Some deliver policies allow that only with a start sequence. */

@@ -12,7 +12,8 @@ interface ImmediateSteps {
 }
 
 /** Returns the part of a runbook that the user should act on now. */
-export function listImmediateSteps(report: RecoveryReport, runbook: readonly RunbookStep[]): ImmediateSteps {
+export function listImmediateSteps(report: RecoveryReport, allSteps: readonly RunbookStep[]): ImmediateSteps {
+  const runbook = allSteps.filter(({ open }) => open.length > 0);
   const { streams, onlyInBackups = [] } = report;
   const awaitsServers =
     runbook.some(({ kind }) => kind === 'startServers') || streams.some(({ isOffline }) => isOffline);
@@ -21,7 +22,9 @@ export function listImmediateSteps(report: RecoveryReport, runbook: readonly Run
     verdict === 'restoreFromMirror' && !isOffline ? name : [],
   );
   const isDeferred = ({ kind, phase }: RunbookStep) =>
-    awaitsServers && phase === 'ifGone' && !(kind === 'fromMirror' && promoted.length > 0);
+    kind === 'restorePositions'
+      ? streams.every(({ resetConsumers }) => resetConsumers === undefined)
+      : awaitsServers && phase === 'ifGone' && !(kind === 'fromMirror' && promoted.length > 0);
   const instructions = runbook.filter(
     (step) => step.kind !== 'compare' && step.kind !== 'evacuate' && !isDeferred(step),
   );

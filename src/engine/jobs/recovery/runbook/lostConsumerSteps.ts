@@ -1,66 +1,74 @@
 import {
   consumerLabelOf,
   describePositionLoss,
+  describeResetConsumers,
   formatConsumerNames,
   listLostConsumers,
+  listResetConsumers,
   type LostStreamConsumer,
 } from '../risks/lostConsumers';
-import { formatNamesOrCount, type RunbookCommand, type RunbookState, type StepRule } from './step';
+import { formatNamesOrCount, singularOrPlural, type RunbookCommand, type RunbookState, type StepRule } from './step';
 
-/** Returns the lost consumers whose removal is still ahead. An assessment omits those that it could not check. */
-function listBeforeRemoval({ lostConsumers, report, streams, deadServers }: RunbookState): LostStreamConsumer[] {
-  const found = new Set(listLostConsumers(report.streams).map(consumerLabelOf));
-  const hasLostPeer = (stream: string) => {
-    const peers = streams.get(stream)?.peers;
-    return peers?.length === 0 || peers?.some(({ server }) => deadServers.includes(server));
-  };
-  return lostConsumers.filter((each) => found.has(consumerLabelOf(each)) || hasLostPeer(each.stream));
+/** Returns the consumers that were reset or are about to be. The removal deletes those that are ephemeral. */
+function listConsumersToRestore({ report: { streams } }: RunbookState): LostStreamConsumer[] {
+  const durable = listLostConsumers(streams).filter(({ mayBeEphemeral }) => !mayBeEphemeral);
+  return [
+    ...new Map([...durable, ...listResetConsumers(streams)].map((each) => [consumerLabelOf(each), each])).values(),
+  ];
 }
+
+/** Without a quorum, an assessment cannot list the streams and their consumers. */
+const settleWithQuorum: StepRule['getSettledState'] = (_, { hasMetaQuorum }) => (hasMetaQuorum ? 'done' : undefined);
 
 export const stopConsumersRule: StepRule = {
   kind: 'stopConsumers',
   phase: 'ifGone',
-  findAffected: (runbookState) => listBeforeRemoval(runbookState).map(consumerLabelOf),
-  getSettledState: (name, { lostConsumers }) =>
-    lostConsumers.some((each) => consumerLabelOf(each) === name) ? 'done' : undefined,
-  describe: (_, runbookState) => {
-    const consumers = listBeforeRemoval(runbookState);
-    const keepAdvice = consumers.some(({ until }) => until !== undefined)
-      ? 'Assess again once the applications have stopped, or the commands below return to earlier positions. Keep the steps of that assessment'
-      : 'Keep these steps';
+  findAffected: ({ report }) => listLostConsumers(report.streams).map(consumerLabelOf),
+  getSettledState: settleWithQuorum,
+  describe: (_, { report }) => {
+    const consumers = listLostConsumers(report.streams);
+    const runningAdvice = consumers.some(({ until }) => until !== undefined)
+      ? ' Assess again once the applications have stopped, to record their final positions.'
+      : '';
     return {
       text: `Stop the applications of ${formatConsumerNames(consumers)} before you remove or replace a server.`,
-      why: `${describePositionLoss(consumers)} ${keepAdvice}, because a new assessment cannot identify such a consumer after the removal.`,
+      why: describePositionLoss(consumers) + runningAdvice,
     };
   },
-  describeDone: (names) => `The lost peer of ${formatNamesOrCount(names, 'consumers')} was removed.`,
+  describeDone: (names) =>
+    `${formatNamesOrCount(names, 'consumers')} no longer ${singularOrPlural(names, 'depends', 'depend')} on a lost peer.`,
 };
 
-/** This step stays open, because a cluster does not show whether a consumer has its earlier position. */
 export const restorePositionsRule: StepRule = {
   kind: 'restorePositions',
-  phase: 'ifGone',
-  findAffected: ({ lostConsumers }) => lostConsumers.map(consumerLabelOf),
-  getSettledState: () => undefined,
-  describe: (_, { lostConsumers }) => {
-    const commands = lostConsumers.map((lostConsumer): RunbookCommand => ({
+  phase: 'afterwards',
+  findAffected: (runbookState) => listConsumersToRestore(runbookState).map(consumerLabelOf),
+  getSettledState: settleWithQuorum,
+  describe: (_, runbookState) => {
+    const consumers = listConsumersToRestore(runbookState);
+    const reset = listResetConsumers(runbookState.report.streams);
+    const restores = consumers.map((lostConsumer): RunbookCommand => ({
       id: 'restoreConsumers',
       targets: [{ stream: lostConsumer.stream, consumer: lostConsumer.name }],
       lostConsumer,
     }));
-    const hasUnknown = lostConsumers.some(({ source, until }) => (source ?? until) === undefined);
+    const dismissal: RunbookCommand = {
+      id: 'dismissConsumers',
+      targets: reset.map(({ stream, name: consumer }) => ({ stream, consumer })),
+    };
+    const hasUnknown = consumers.some(({ source, until }) => (source ?? until) === undefined);
     return {
-      text: `After the removal, restore the position of ${formatConsumerNames(lostConsumers)}, and start the applications again.`,
-      why:
-        'Messages that were finished after that position was read are delivered again. ' +
-        'A consumer gets a start sequence only if it cannot be moved otherwise, and the plan shows that.' +
-        (hasUnknown
-          ? ' Without a backup, specify the last sequence or time that was processed. Skip a consumer that is not durable.'
-          : ''),
-      commands,
+      text: `${reset.length < consumers.length ? 'After the removal, restore' : 'Restore'} the position of ${formatConsumerNames(consumers)}, and start the applications again.`,
+      why: [
+        ...describeResetConsumers(reset),
+        'Messages that were finished after the recorded position are delivered again.',
+        'A consumer gets a start sequence only if it cannot be moved otherwise, and the plan shows that.',
+        ...(hasUnknown ? ['Without a backup, specify the last sequence or time that was processed.'] : []),
+      ].join(' '),
+      commands: reset.length === 0 ? restores : [...restores, dismissal],
     };
   },
-  describeDone: () => '',
-  after: (runbookState) =>
-    listBeforeRemoval(runbookState).length > 0 ? ['goOnWithRest', 'removePeer', 'removeServer'] : [],
+  describeDone: (names) => `No position of ${formatNamesOrCount(names, 'consumers')} is left to restore.`,
+  after: ({ report }) =>
+    listResetConsumers(report.streams).length > 0 ? [] : ['goOnWithRest', 'removePeer', 'removeServer'],
 };

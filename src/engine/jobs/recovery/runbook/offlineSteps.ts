@@ -12,6 +12,7 @@ import {
   type RunbookStep,
   type RunbookStepKind,
   type RunbookText,
+  type UnnumberedStep,
 } from './step';
 
 /** Information available while no server responds. */
@@ -56,7 +57,7 @@ export function buildOfflineSteps(offline: OfflineState): RunbookStep[] {
     ...(backedUpStreams.length === 0
       ? []
       : [createOpenStep('extract', 'ifGone', backedUpStreams, describeExtractStep(backedUpStreams, backups))]),
-  ];
+  ].map((step, index) => ({ ...step, number: index + 1 }));
 }
 
 function describeStartServersStep(servers: readonly string[], last: RecoveryReport | undefined): RunbookText {
@@ -82,7 +83,7 @@ function buildRestoreStep(
   backedUpStreams: string[],
   backups: OfflineState['backups'],
   recorded: OfflineState['backups'],
-): RunbookStep {
+): UnnumberedStep {
   const streams = [...recorded].map(([name, lastVerifiedBackup]) => ({ name, lastVerifiedBackup }));
   const caveats = describeResetCaveats(streams) + describeSalvagedSets(streams);
   return createOpenStep('restoreAnew', 'ifGone', backedUpStreams, {
@@ -113,6 +114,6 @@ function buildBackupTargets(
   return backedUpStreams.map((stream) => ({ stream, source: backups.get(stream)?.directory ?? '' }));
 }
 
-function createOpenStep(kind: RunbookStepKind, phase: RunbookPhase, open: string[], text: RunbookText): RunbookStep {
+function createOpenStep(kind: RunbookStepKind, phase: RunbookPhase, open: string[], text: RunbookText): UnnumberedStep {
   return { ...text, kind, phase, state: 'open', after: [], open, underWay: [], done: [] };
 }

@@ -1,3 +1,4 @@
+import type { RecordedStep } from '../../../catalog/logs/runbookLog';
 import { findOpenResets } from '../../../catalog/queries/recoveryBackups';
 import { serverRules } from '../../../nats/api/serverRules';
 import type { RecoveryReport, RecoveryServer, StreamRecovery } from '../../../results/recoveryResults';
@@ -6,7 +7,6 @@ import { groupBy } from '../../../util/groupBy';
 import { clientRestartAdvice } from '../../server/clientRestart';
 import { describeConsumersAhead } from '../../server/consumersAhead';
 import { describeLimitsInReach, explainLostBytes, limitLabelOf } from '../risks/limitsInReach';
-import { consumerLabelOf, listLostConsumers, type LostStreamConsumer } from '../risks/lostConsumers';
 import { isOffline } from '../risks/peerStates';
 import { restorePositionsRule, stopConsumersRule } from './lostConsumerSteps';
 import {
@@ -44,6 +44,7 @@ import {
   type RunbookStep,
   type RunbookStepKind,
   type StepRule,
+  type UnnumberedStep,
 } from './step';
 
 /** Maximum number of consumers that the step handles. The next assessment shows more. */
@@ -97,14 +98,14 @@ export interface Runbook {
 }
 
 interface RunbookMemory {
-  /** Names of all streams or servers that each step has ever applied to. */
-  namesByStepKind: Partial<Record<RunbookStepKind, string[]>>;
+  /** Every step that was shown, including those that no longer apply. */
+  steps: RecordedStep[];
+  /** Whether a step is unfinished, other than routine work and a removal that the assessment cannot see. */
+  isRecovering: boolean;
   /** Unhealthy streams, including those that are missing from the account and still need to be recovered. */
   streams: StreamRecovery[];
   /** Names of the lost streams that were restored, as opposed to returning with their servers. */
   restored: string[];
-  /** The lost consumers, with the servers that were offline when they were last found. */
-  lostConsumers: (LostStreamConsumer & { servers: readonly string[] })[];
 }
 
 /**
@@ -139,9 +140,8 @@ const rules: readonly StepRule[] = [
     addServerRule,
     removePeerRule,
     removeServerRule,
-    restorePositionsRule,
   ],
-  ...[compareConfigurationRule, backUpHealthyStreamsRule],
+  ...[restorePositionsRule, compareConfigurationRule, backUpHealthyStreamsRule],
 ];
 
 /** Steps that require a meta leader. */
@@ -165,47 +165,65 @@ const recoverableStatuses: readonly StreamRecovery['verdict'][] = [
  *
  * @param before The previous runbook. Its steps that have since been resolved are shown as done.
  */
-export async function buildRunbook(report: RecoveryReport, before?: Runbook): Promise<Runbook> {
-  const memory = before?.memory ?? { namesByStepKind: {}, streams: [], restored: [], lostConsumers: [] };
-  const lostConsumers = trackLostConsumers(report, memory);
-  const runbookState = { ...buildRunbookState(report, memory), lostConsumers };
-  const named: RunbookMemory['namesByStepKind'] = {};
-  const steps: RunbookStep[] = [];
+export async function buildRunbook(report: RecoveryReport, before?: Pick<Runbook, 'memory'>): Promise<Runbook> {
+  const memory = before?.memory ?? { steps: [], isRecovering: false, streams: [], restored: [] };
+  const runbookState = buildRunbookState(report, memory);
+  const named = new Map<string, string[]>();
+  const unnumbered: UnnumberedStep[] = [];
   const yielder = new EventLoopYielder();
   for (const rule of rules) {
     await yielder.yieldIfDue();
     const open = rule.findAffected(runbookState);
-    const allNames = [...new Set([...(memory.namesByStepKind[rule.kind] ?? []), ...open])];
-    named[rule.kind] = allNames;
+    const allNames = [...new Set([...listEarlierNames(memory, rule.kind), ...open])];
+    named.set(rule.kind, allNames);
     await yielder.yieldIfDue();
     const step = buildStep(rule, open, allNames, runbookState);
-    if (step !== undefined) steps.push(step);
+    if (step !== undefined) unnumbered.push(step);
   }
+  const isRecovering = unnumbered.some((step) => isRecoveryStep(step, runbookState) && step.state !== 'done');
+  const isNewIncident =
+    isRecovering && !memory.isRecovering && unnumbered.some(({ kind }) => listEarlierNames(memory, kind).length === 0);
+  const numbers = numberSteps(unnumbered, isNewIncident ? [] : memory.steps);
+  const steps = unnumbered.map((step) => ({ ...step, number: numbers.get(step.kind) ?? 0 }));
+  const shown = [...numbers].map(([kind, number]) => ({ kind, number, names: named.get(kind) ?? [] }));
   const unhealthy = [...runbookState.streams.values()].filter(({ verdict }) => verdict !== 'healthy');
   const lost = new Set(runbookState.streamsWithVerdict(...recoverableStatuses).map(({ name }) => name));
   const restored = runbookState.restoredStreams.filter((name) => !lost.has(name));
   return {
     report,
     steps: withRestartAdvice(withDependencies(steps, runbookState)),
-    memory: { namesByStepKind: named, streams: unhealthy, restored, lostConsumers },
+    memory: { steps: shown, isRecovering, streams: unhealthy, restored },
   };
 }
 
-/** Returns the consumers that are lost now, and the earlier ones whose servers have not returned. */
-function trackLostConsumers(
-  { streams, servers }: RecoveryReport,
-  memory: RunbookMemory,
-): RunbookMemory['lostConsumers'] {
-  const isOnline = (name: string) => servers.some((each) => each.name === name && each.online);
-  const earlier = memory.lostConsumers.filter((each) => !each.servers.every(isOnline));
-  const current = streams.flatMap((stream) => {
-    const offline = stream.peers.filter(isOffline).map(({ server }) => server);
-    return listLostConsumers([stream]).map((consumer) => ({ ...consumer, servers: offline }));
-  });
-  return [...new Map([...earlier, ...current].map((each) => [consumerLabelOf(each), each])).values()];
+function listEarlierNames({ steps }: RunbookMemory, kind: RunbookStepKind): string[] {
+  return steps.find((step) => step.kind === kind)?.names ?? [];
 }
 
-function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): Omit<RunbookState, 'lostConsumers'> {
+function isRecoveryStep({ kind, phase }: UnnumberedStep, { deadServers }: RunbookState): boolean {
+  if (kind === 'removeServer') return deadServers.length > 0;
+  return phase !== 'afterwards' || kind === 'restorePositions';
+}
+
+/** Returns the number of each kind of step. Earlier steps keep theirs, and no number is used twice. */
+function numberSteps(steps: readonly UnnumberedStep[], earlier: readonly RecordedStep[]): Map<string, number> {
+  const numbers = new Map(earlier.map(({ kind, number }) => [kind, number]));
+  const current = new Set(steps.map(({ kind }) => kind));
+  let previous = 0;
+  for (const { kind } of rules) {
+    if (current.has(kind) && !numbers.has(kind)) {
+      const used = [...numbers.values()];
+      const base = Math.floor(previous);
+      const insertions = used.filter((number) => number > base && number < base + 1).length;
+      const isLast = used.every((number) => number <= previous);
+      numbers.set(kind, isLast ? base + 1 : Number(`${base}.${insertions < 9 ? '' : '9'}${(insertions % 9) + 1}`));
+    }
+    previous = numbers.get(kind) ?? previous;
+  }
+  return numbers;
+}
+
+function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): RunbookState {
   const { quorumOfMeta: meta, servers } = report;
   const hasMetaQuorum = meta?.held !== false;
   const streams = new Map(report.streams.map((stream) => [stream.name, stream]));
@@ -237,7 +255,7 @@ function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): Omit<
     deadServers,
     unseenServers: report.allServers
       ? []
-      : (memory.namesByStepKind.removeServer ?? []).filter((name) => !servers.some((each) => each.name === name)),
+      : listEarlierNames(memory, 'removeServer').filter((name) => !servers.some((each) => each.name === name)),
     // A rescue lasts only a few minutes, in which the dead servers must be removed.
     serversToReplace: hasMetaQuorum && !meta?.isRescued ? deadServers.filter(hasStrandedReplica) : [],
     needsOldNames: stranded.some(({ conditions }) => conditions.quorum.state === 'notMet'),
@@ -254,16 +272,18 @@ function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): Omit<
 function findRestoredStreams(
   lost: readonly StreamRecovery[],
   servers: readonly RecoveryServer[],
-  { namesByStepKind: named, restored }: RunbookMemory,
+  memory: RunbookMemory,
 ): string[] {
   const isOnline = (name: string) => servers.some((each) => each.name === name && each.online);
-  const areServersBackOnline = (named.startServers ?? []).every(
+  const areServersBackOnline = listEarlierNames(memory, 'startServers').every(
     (name) => name === unknownServersPlaceholder || isOnline(name),
   );
   const before = [
-    ...restored,
-    ...(named.replaceEmptied ?? []),
-    ...(areServersBackOnline ? [] : [...(named.restore ?? []), ...(named.fromMirror ?? [])]),
+    ...memory.restored,
+    ...listEarlierNames(memory, 'replaceEmptied'),
+    ...(areServersBackOnline
+      ? []
+      : [...listEarlierNames(memory, 'restore'), ...listEarlierNames(memory, 'fromMirror')]),
   ];
   return [...new Set([...lost.map(({ name }) => name), ...before])];
 }
@@ -273,7 +293,7 @@ function buildStep(
   open: string[],
   allNames: readonly string[],
   runbookState: RunbookState,
-): RunbookStep | undefined {
+): UnnumberedStep | undefined {
   const { kind, phase } = rule;
   const openNames = new Set(open);
   const settled = allNames
@@ -305,8 +325,8 @@ function withDependencies(steps: readonly RunbookStep[], runbookState: RunbookSt
       ...(after.get(step.kind) ?? []),
       ...(stepsRequiringQuorum.includes(step.kind) ? ['regainMajority'] : []),
     ];
-    const blockingStepNumbers = steps.flatMap(({ kind, state }, index) =>
-      before.includes(kind) && state !== 'done' ? [index + 1] : [],
+    const blockingStepNumbers = steps.flatMap(({ kind, state, number }) =>
+      before.includes(kind) && state !== 'done' ? [number] : [],
     );
     return blockingStepNumbers.length === 0 ? step : { ...step, state: 'waits', after: blockingStepNumbers };
   });

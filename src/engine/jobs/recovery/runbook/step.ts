@@ -67,6 +67,7 @@ export interface RunbookCommand {
     | 'chooseSystemContext'
     | 'cleanUpRestore'
     | 'compareWithLive'
+    | 'dismissConsumers'
     | 'extractToStore'
     | 'openBackupFolder'
     | 'promoteMirror'
@@ -98,13 +99,15 @@ export interface RunbookText {
 
 export interface RunbookStep extends RunbookText {
   kind: RunbookStepKind;
+  /** Number that the step keeps during a recovery. A step that is added later after step 3 gets 3.1, unless it is the last. */
+  number: number;
   phase: RunbookPhase;
   /**
    * Progress of the step. `waits` means that it is blocked by the steps listed in `after`. `underWay` means that it was
    * performed and is still taking effect.
    */
   state: 'open' | 'waits' | 'underWay' | 'done';
-  /** Numbers of the steps that must come first, starting at 1. */
+  /** Numbers of the steps that must come first. */
   after: number[];
   /** Streams or servers that still need this step. */
   open: string[];
@@ -113,6 +116,8 @@ export interface RunbookStep extends RunbookText {
   /** Streams or servers for which the cluster shows this step as completed. */
   done: string[];
 }
+
+export type UnnumberedStep = Omit<RunbookStep, 'number'>;
 
 /** Observed state from which the steps are built. */
 export interface RunbookState {
@@ -132,8 +137,6 @@ export interface RunbookState {
   hasMetaQuorum: boolean;
   /** Streams that are lost or have lost messages, and those that have since been restored. */
   restoredStreams: readonly string[];
-  /** Consumers that can lose their positions in a peer removal, or may have lost them in one. */
-  lostConsumers: readonly LostStreamConsumer[];
   rules: ServerRules;
 }
 

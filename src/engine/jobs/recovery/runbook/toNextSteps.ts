@@ -53,6 +53,13 @@ export function toNextSteps(command: RunbookCommand, report: RecoveryReport): Ne
           needsStartSequence: remedy === 'startSequence',
         };
       });
+    case 'dismissConsumers':
+      return [
+        {
+          kind: 'dismissConsumers',
+          consumers: targets.map(({ stream = '', consumer: name = '' }) => ({ stream, name })),
+        },
+      ];
     case 'promoteMirror':
       return namesOf(first).flatMap((stream) => {
         const { command: advised, mirrors = [] } = findStream(stream) ?? {};

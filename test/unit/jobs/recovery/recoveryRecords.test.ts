@@ -1,0 +1,124 @@
+import assert from 'node:assert/strict';
+import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { mock } from 'node:test';
+import { trackLostConsumers } from '../../../../src/engine/jobs/recovery/risks/trackLostConsumers';
+import { followRunbook } from '../../../../src/engine/jobs/recovery/runbook/followRunbook';
+import type { ConsumerInfo } from '../../../../src/engine/model';
+import type { LostConsumer, SeenStream } from '../../../../src/engine/results/recoveryResults';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { plainSettings } from '../../../support/engine/engineRun';
+import { repositoryRoot } from '../../../support/servers/tools';
+import { createStream, createTopology, noon, sampleBackup, sampleStreamState } from './pictures';
+import { buildReport, summarizeSteps } from './runbooks';
+
+describe('the records of a recovery', () => {
+  const temp = useTempDir();
+  const holds = { ...sampleStreamState, lastSeq: '120' };
+  const at41: LostConsumer = { name: 'billing', until: '40', nextSeq: '41' };
+  afterEach(() => mock.restoreAll());
+
+  /** Returns a consumer that has acknowledged a number of deliveries, the last of which had the sequence `seq`. */
+  function createConsumer(seq: number, deliveries = seq, policy = 'all'): ConsumerInfo {
+    const delivered = { stream: BigInt(seq), consumer: BigInt(deliveries) };
+    const position = { delivered, ackFloor: delivered, ackPending: 0, redelivered: 0 };
+    return { stream: 'S', name: 'billing', created: noon, config: { deliver_policy: policy }, position };
+  }
+
+  async function assess(
+    peers: string,
+    live: ConsumerInfo | 'silent' | 'deleted' | 'unchecked',
+    fields: Partial<SeenStream> = {},
+    cluster = 'east',
+  ) {
+    const request = { settings: plainSettings('nats://unused.invalid', 'prod'), recordLocations: [temp()] };
+    const listing = {
+      consumers: typeof live === 'object' ? [live] : [],
+      missing: live === 'silent' ? ['billing'] : [],
+    };
+    const picture = createTopology(peers);
+    const observed = [createStream(peers, { holds, lastVerifiedBackup: sampleBackup, ...fields })];
+    const listings = new Map(live === 'unchecked' ? [] : [['S', listing]]);
+    const { streams, notKnown } = await trackLostConsumers(request, picture, {
+      streams: observed,
+      listings,
+      clusters: new Map([['S', cluster]]),
+    });
+    const [{ lostConsumers: lost, resetConsumers: reset } = {}] = streams;
+    return { lost, reset, notKnown, report: buildReport(picture, ...streams) };
+  }
+
+  const loseServer = (consumer = at41) => assess('n1 n2 n3-', 'silent', { lostConsumers: [consumer] });
+  const follow = async ({ report }: Awaited<ReturnType<typeof assess>>) =>
+    summarizeSteps(await followRunbook(report, { context: 'prod', locations: [temp()] }));
+
+  it('keep a consumer that an assessment could not check', async () => {
+    await loseServer();
+    assert.deepEqual((await assess('n1 n2 n3-', 'unchecked')).lost, [at41]);
+  });
+
+  it('follow a running consumer forward, but not back', async () => {
+    const at51 = { name: 'billing', until: '50', nextSeq: '51' };
+    for (const consumer of [at41, at51]) await loseServer(consumer);
+    assert.deepEqual((await loseServer({ name: 'billing', until: '0', nextSeq: '1' })).lost, [at51]);
+  });
+
+  it('keep the position of a reset consumer if a second server is lost', async () => {
+    await loseServer();
+    const jumped = [{ name: 'billing', until: '120', nextSeq: '121' }];
+    const { reset } = await assess('n1 n2- n4', createConsumer(120, 0, 'new'), { lostConsumers: jumped });
+    assert.deepEqual(reset, [{ ...at41, currentSeq: '121' }]);
+  });
+
+  const returns: [string, ConsumerInfo, string?][] = [
+    ['has continued', createConsumer(60)],
+    ['has the policy new and has continued', createConsumer(130, 110, 'new')],
+    ['starts again', createConsumer(0), '1'],
+    ['has the policy new and has jumped ahead', createConsumer(125, 5, 'new'), '126'],
+  ];
+  for (const [title, consumer, currentSeq] of returns)
+    it(`${currentSeq ? 'keep' : 'drop'} a consumer whose server has returned if it ${title}`, async () => {
+      await loseServer();
+      assert.equal((await assess('n1 n2 n3', consumer)).reset?.[0]?.currentSeq, currentSeq);
+      assert.equal((await assess('n1 n2 n4', createConsumer(200))).reset !== undefined, currentSeq !== undefined);
+    });
+
+  for (const live of ['deleted', createConsumer(40)] as const)
+    it(`drop a consumer that is ${live === 'deleted' ? live : 'at its position'} after the removal`, async () => {
+      await loseServer();
+      await assess('n1 n2 n4', live);
+      assert.equal((await assess('n1 n2 n4', createConsumer(0))).reset, undefined);
+    });
+
+  it('apply neither to a standby nor to a later stream of the same name', async () => {
+    await loseServer();
+    const created = new Date(Date.now() + 3_600_000).toISOString();
+    assert.equal((await assess('n1 n2 n4', createConsumer(0), { created })).reset, undefined);
+    assert.equal((await assess('n1 n2 n4', createConsumer(0), {}, 'west')).reset, undefined);
+    assert.equal((await assess('n1 n2 n4', createConsumer(0))).reset?.length, 1);
+  });
+
+  it('do not fail an assessment if they cannot be written', async () => {
+    writeFileSync(temp('prod'), '');
+    const { lost, notKnown } = await loseServer();
+    assert.deepEqual(lost, [at41]);
+    assert.match(notKnown.join(), /Could not record the consumers with one replica\. Keep these steps/);
+  });
+
+  it('show the finished steps once, and then end the runbook', async () => {
+    mkdirSync(temp('prod'));
+    await follow(await assess('n1 n2 n3-', 'deleted'));
+    assert.equal((await follow(await assess('n1 n2 n3', 'deleted')))[0], '1 startServers +n3');
+    assert.equal(existsSync(temp('prod', '.catalog', 'runbook.json')), false);
+  });
+
+  it('are read in their first format, and keep a consumer longer than the numbers', async () => {
+    cpSync(join(repositoryRoot, 'test', 'fixtures', 'recoveryRecords'), temp(), { recursive: true });
+    const now = mock.method(Date, 'now', () => Date.parse(noon));
+    const assessed = await assess('n1 n2 n4', createConsumer(0));
+    assert.deepEqual(assessed.reset, [{ ...at41, currentSeq: '1' }]);
+    assert.deepEqual(await follow(assessed), ['2.1 removePeer +S', '4 restorePositions S > billing']);
+    now.mock.mockImplementation(() => Date.parse(noon) + 2 * 24 * 3_600_000);
+    assert.deepEqual(await follow(await assess('n1 n2 n4', createConsumer(0))), ['1 restorePositions S > billing']);
+  });
+});
