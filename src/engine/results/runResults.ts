@@ -88,6 +88,8 @@ export interface ShortLeader {
   awaited: number;
   /** The other consumers that await more than `messages`, and can move to `consumerLeader`. */
   otherConsumers?: string[];
+  /** The other consumers that await more than `messages`, but have no replica on `consumerLeader`. */
+  unmovableConsumers?: string[];
 }
 
 /** Outcome for one account in a backup of several accounts. */

@@ -30,8 +30,10 @@ import type { Relay } from '../../support/servers/network/relay';
 import {
   createConsumer,
   createNumberedStream,
+  deleteConsumer,
   publishNumbered,
   readConsumer,
+  requestApi,
 } from '../../support/streams/consumerClients';
 import { backlogs, createSplitQueue, startShortLeaderRelay } from '../../support/streams/imitateShortLeader';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -101,11 +103,12 @@ eachCluster('an interest stream whose consumer awaits more messages than its lea
     assert.equal((await remove(relay.url, name))?.outcome, 'removed');
   });
 
-  it('is deleted after the advised moves if two narrowed consumers have different leaders @full', async () => {
+  it('is replaced after the advised moves if two narrowed consumers have different leaders @full', async () => {
     const { url } = cluster();
     const name = 'NARROWED';
     const { leader, consumerLeader } = await createSplitQueue(url, name);
     await createConsumer(url, name, 'second');
+    const folders = { source: await backUpStream(url, name, temp('sets')), safetyFolder: temp('safe') };
     const move = (target: { consumer?: string; preferred?: string }) =>
       stepDown({ settings: plainSettings(url), stream: name, ...target }, createContext().signal);
     await eventually(async () => {
@@ -123,10 +126,46 @@ eachCluster('an interest stream whose consumer awaits more messages than its lea
         await jsm.consumers.update(name, consumer, { filter_subject: `${name}.odd` });
     });
 
-    const steps = (await remove(url, name))?.error?.steps?.filter((step) => step.kind === 'stepDown') ?? [];
+    const replace = () => planReplace(url, name, folders).then(runReplace);
+    const steps = (await replace())?.error?.steps?.filter((step) => step.kind === 'stepDown') ?? [];
     assert.equal(steps[0]?.preferred, consumerLeader);
     for (const step of steps) await move(step);
-    assert.equal((await remove(url, name))?.outcome, 'removed');
+    assert.equal((await replace())?.outcome, 'restored');
+  });
+
+  it('advises more replicas instead of endless moves if two consumers have one replica on different servers @full @versions', async function () {
+    if (serverRules(version).retentionUpdateScalesConsumers) this.skip();
+    const { url } = cluster();
+    const name = 'UNMOVABLE';
+    const consumers = ['first', 'second'];
+    const config = { name, subjects: [`${name}.*`], num_replicas: 3 };
+    await withClient(url, (_, jsm) => jsm.streams.add(config));
+    await createConsumer(url, name, 'first', { num_replicas: 1 });
+    await eventually(async () => {
+      await createConsumer(url, name, 'second', { num_replicas: 1 });
+      const [first, second] = await Promise.all(consumers.map((each) => readConsumer(url, name, each)));
+      if (first?.cluster?.leader !== second?.cluster?.leader) return;
+      await deleteConsumer(url, name, 'second');
+      assert.fail('both consumers are on one server');
+    });
+    await eventually(() => publishNumbered(url, name, backlogs.real));
+    // The server reports an error for this update, but stores the new retention.
+    const update = { ...config, retention: 'interest' };
+    await assert.rejects(withClient(url, (nc) => requestApi(nc, `STREAM.UPDATE.${name}`, update)));
+    const relay = await startRelay();
+
+    const { message = '', steps } = (await remove(relay.url, name))?.error ?? {};
+    const [, consumer = ''] =
+      /Set num_replicas of consumer (\w+) to that of the stream/.exec(message) ?? assert.fail(message);
+    assert.deepEqual(steps ?? [], []);
+    await withClient(url, (_, jsm) => jsm.consumers.update(name, consumer, { num_replicas: 3 }));
+    await eventually(async () => {
+      const { replicas = [] } = (await readConsumer(url, name, consumer)).cluster ?? {};
+      assert.equal(replicas.filter(({ current }) => current).length, 2);
+    });
+    const moves = (await remove(relay.url, name))?.error?.steps?.filter((step) => step.kind === 'stepDown') ?? [];
+    for (const move of moves) await stepDown({ settings: plainSettings(url), ...move }, createContext().signal);
+    assert.equal((await remove(relay.url, name))?.outcome, 'removed');
   });
 
   it('is backed up with a warning instead of a repair, and keeps its earlier backup until the sign has ended', async () => {

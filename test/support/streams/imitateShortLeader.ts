@@ -55,9 +55,9 @@ export function startShortLeaderRelay(
     target: new URL(url).host,
     hold: (bytes) => {
       const traffic = bytes.toString('latin1');
-      const found = new RegExp(`"num_pending": ?${backlogs.real}\\b`).exec(traffic);
-      if (found && traffic.includes('consumer_list_response') && isChanged())
-        bytes.write(found[0].replace(String(backlogs.real), String(backlogs.reported)), found.index);
+      const found = [...traffic.matchAll(new RegExp(`(?<="num_pending": ?)${backlogs.real}\\b`, 'g'))];
+      if (found.length > 0 && traffic.includes('consumer_list_response') && isChanged())
+        for (const { index } of found) bytes.write(String(backlogs.reported), index);
       return hold?.(traffic);
     },
   });

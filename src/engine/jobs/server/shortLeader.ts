@@ -44,11 +44,17 @@ export async function findShortLeader(
   const [sign] = second.filter(({ consumer }) => shown.has(consumer)).sort((a, b) => b.awaited - a.awaited);
   if (sign === undefined) return undefined;
   // If the counts are outdated, each of these would show the sign after the move, even one on the present leader.
-  const otherConsumers = current
-    .filter((each) => countAwaited(each) > sign.messages)
-    .filter(({ cluster }) => cluster?.replicas.some((replica) => replica.name === sign.consumerLeader))
-    .map((each) => each.name);
-  return { ...sign, ...(otherConsumers.length > 0 && { otherConsumers }) };
+  const suspects = current.filter(
+    (each) => countAwaited(each) > sign.messages && each.cluster?.leader && each.cluster.leader !== sign.consumerLeader,
+  );
+  const canMove = ({ cluster }: ConsumerInfo) => cluster?.replicas.some((each) => each.name === sign.consumerLeader);
+  const otherConsumers = suspects.filter(canMove).map((each) => each.name);
+  const unmovableConsumers = suspects.filter((each) => !canMove(each)).map((each) => each.name);
+  return {
+    ...sign,
+    ...(otherConsumers.length > 0 && { otherConsumers }),
+    ...(unmovableConsumers.length > 0 && { unmovableConsumers }),
+  };
 }
 
 function countAwaited({ position: { pending = 0, ackPending } }: ConsumerInfo): number {
@@ -104,7 +110,10 @@ export function shortLeaderError(stream: string, sign: ShortLeader): BackupError
 /** Returns one warning for the backed-up streams whose leaders should make the same move. */
 export function adviseOnShortLeaders(streams: readonly StreamBackupResult[]): Advice[] {
   const found = streams.flatMap(({ name, shortLeader }) => (shortLeader ? { ...shortLeader, name } : []));
-  return [...groupBy(found, ({ leader, consumerLeader }) => `${leader} ${consumerLeader}`).values()].map((group) => {
+  const groups = groupBy(found, (each) =>
+    each.unmovableConsumers ? each.name : `${each.leader} ${each.consumerLeader}`,
+  );
+  return [...groups.values()].map((group) => {
     const sign = group[0]!;
     const { leader, consumerLeader } = sign;
     const names = joinFirstNames(
@@ -126,13 +135,21 @@ function describeEvidence({ leader, messages, consumer, consumerLeader, awaited 
   return `its leader ${leader} has ${countOf(messages, 'message')}, but consumer ${consumer} on ${consumerLeader} awaits ${groupDigits(awaited)}`;
 }
 
-function describeMoves({ consumerLeader, otherConsumers = [] }: ShortLeader): string {
+function describeMoves({ consumerLeader, otherConsumers = [], unmovableConsumers }: ShortLeader): string {
+  if (unmovableConsumers !== undefined)
+    return `Set num_replicas of ${formatConsumers(unmovableConsumers)} to that of the stream, so that every leader can move to ${consumerLeader}`;
   if (otherConsumers.length === 0) return `Move the stream's leader to ${consumerLeader}`;
-  const names = `${otherConsumers.length === 1 ? 'consumer' : 'consumers'} ${joinFirstNames(otherConsumers, maxNames)}`;
-  return `Move the leaders of the stream and of its ${names} to ${consumerLeader}`;
+  return `Move the leaders of the stream and of its ${formatConsumers(otherConsumers)} to ${consumerLeader}`;
 }
 
-function listMoveSteps(stream: string, { consumerLeader: preferred, otherConsumers = [] }: ShortLeader): NextStep[] {
+function formatConsumers(names: readonly string[]): string {
+  return `${names.length === 1 ? 'consumer' : 'consumers'} ${joinFirstNames(names, maxNames)}`;
+}
+
+/** Returns no step if a consumer cannot follow the stream's leader, because it could then send that leader back. */
+function listMoveSteps(stream: string, sign: ShortLeader): NextStep[] {
+  const { consumerLeader: preferred, otherConsumers = [], unmovableConsumers } = sign;
+  if (unmovableConsumers !== undefined) return [];
   const step = { kind: 'stepDown', stream, preferred, goal: `make ${preferred} the leader` } as const;
   return [step, ...otherConsumers.map((consumer) => ({ ...step, consumer }))];
 }
