@@ -180,7 +180,12 @@ export { findBucketByName } from './jobs/entries/bucketRun';
 export { mergeRevisions, type KnownRevision } from './jobs/entries/mergeRevisions';
 export { planSelectedEntries } from './jobs/entries/planSelectedEntries';
 export { findOperations, type FoundOperations, type UnfinishedOperation } from './jobs/journal/findOperations';
-export { listClosedStreams, listFences, listUploadsOfPlainRestores } from './jobs/journal/closedStreams';
+export {
+  createRestoreAgainStep,
+  listClosedStreams,
+  listFences,
+  listUploadsOfPlainRestores,
+} from './jobs/journal/closedStreams';
 export { findFence, heartbeatOf, isKnownAbandoned, type FoundFence } from './jobs/journal/fenceState';
 export { restoredNamesOf, type RunStep } from './jobs/journal/runSteps';
 export {

@@ -1,5 +1,6 @@
 import {
   assessResolution,
+  createRestoreAgainStep,
   describeOperation,
   describeResolution,
   dismissOperation,
@@ -14,6 +15,7 @@ import {
   messageOf,
   collectSteps,
   type ConnectionSettings,
+  type NextStep,
   type UnfinishedOperation,
   type OperationContext,
   type Resolution,
@@ -111,6 +113,10 @@ async function reopenWithoutRecord(
     isResolved: outcome === 'reopened' || outcome === 'discarded',
   }));
   const reserved = found.flatMap(({ stream, outcome }) => (outcome === 'reserved' ? stream : []));
+  const discarded = found.flatMap(({ stream, outcome }) => (outcome === 'discarded' ? stream : []));
+  const steps: NextStep[] = [];
+  if (discarded.length > 0) steps.push(createRestoreAgainStep(discarded));
+  if (reserved.length > 0) steps.push({ kind: 'repair', streams: reserved });
   const resolvedCount = operations.filter(({ isResolved }) => isResolved).length;
   const isComplete = resolvedCount === operations.length && !found.some(({ isIncomplete }) => isIncomplete);
   return {
@@ -120,7 +126,7 @@ async function reopenWithoutRecord(
       resolvedCount + reserved.length === 0
         ? 'Nothing was changed.'
         : `Ended ${resolvedCount} of ${countOf(found.length, 'operation')}.`,
-    ...(reserved.length > 0 && { steps: [{ kind: 'repair', streams: reserved }] }),
+    steps,
     result: { operations },
   };
 }

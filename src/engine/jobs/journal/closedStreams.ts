@@ -5,6 +5,7 @@ import { BackupError, skipUnlessCanceled } from '../../errors';
 import type { StreamConfig, StreamInfo, StreamListing } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { NextStep } from '../../nextStep';
+import { joinFirstNames } from '../../util/text/format';
 import {
   describeSafetyBackup,
   findFence,
@@ -65,18 +66,39 @@ export function createFenceError(fence: FoundFence, live: StreamConfig | undefin
   const text = isKnownAbandoned(fence)
     ? `${subject} did not finish.${describeSafetyBackup(fence)} Resolve it first.`
     : `${subject} is in progress or did not finish.${describeSafetyBackup(fence)} Wait for it, or resolve it.`;
-  return new BackupError('changedMeanwhile', text, { steps: listResolutions(fence, live) });
+  if (!guardsPlainRestore(fence) || isIntact(fence, live))
+    return new BackupError('changedMeanwhile', text, { steps: listResolutions(fence, live) });
+  // A plain restore has no record of its backup, so a resolution cannot repeat it.
+  const steps: NextStep[] = [
+    { kind: 'resolve', stream, resolution: 'finish', goal: `discard the upload of ${stream}, which leaves no stream` },
+    createRestoreAgainStep([stream]),
+  ];
+  const effect = 'Resolving it discards its upload, so restore the stream again afterward.';
+  return new BackupError('changedMeanwhile', `${text} ${effect}`, { steps });
+}
+
+/** Returns the step that restores streams whose interrupted upload is discarded. */
+export function createRestoreAgainStep(streams: string[]): NextStep {
+  return {
+    kind: 'restore',
+    streams,
+    goal: `restore ${joinFirstNames(streams, 3)} again before you start the publishers`,
+  };
+}
+
+/** Returns whether the live stream is the paused original or the verified upload that its fence names. */
+function isIntact({ state: { closed } }: FoundFence, live: StreamConfig | undefined): boolean {
+  return closed !== undefined && live?.subjects?.includes(closed.pausedSubject) === true;
 }
 
 function mayBeClosed(live: StreamInfo | undefined): boolean {
   return live === undefined || hasPlaceholderSubject(live.config);
 }
 
-function listResolutions({ state }: FoundFence, live: StreamConfig | undefined): NextStep[] {
-  const { stream, phase, closed, safetyBackup } = state;
-  const isIntact = closed !== undefined && live?.subjects?.includes(closed.pausedSubject) === true;
+function listResolutions(fence: FoundFence, live: StreamConfig | undefined): NextStep[] {
+  const { stream, phase, safetyBackup } = fence.state;
   // Any machine can resolve these, because no message is only in the safety backup.
-  if (isIntact || safetyBackup === undefined)
+  if (isIntact(fence, live) || safetyBackup === undefined)
     return [{ kind: 'resolve', stream, resolution: live && phase === 'original' ? 'roll-back' : 'finish' }];
   // The path ends with the folders of the context and the set, and may be that of another operating system.
   const location = safetyBackup.path.replace(/([\\/][^\\/]+){2}$/, '');

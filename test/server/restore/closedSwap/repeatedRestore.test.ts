@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { RetentionPolicy } from 'nats';
+import type { BackupResult } from '../../../../src/engine';
 import { useFollowedStream } from '../../../support/application/useFollowedStream';
-import { mergeCommand, useSwapSite } from '../../../support/application/useSwapSite';
-import { newestVersion } from '../../../support/servers/tools';
-import { deleteStream } from '../../../support/streams/sampleStreams';
+import { backlog, mergeCommand, useSwapSite } from '../../../support/application/useSwapSite';
+import { newestV1Version, newestVersion } from '../../../support/servers/tools';
+import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 describe(`a repeated restore of a sourced stream that was killed on a cluster of nats-server ${newestVersion}`, () => {
   const site = useFollowedStream(newestVersion, 3);
@@ -54,6 +55,31 @@ describe(`a repeated restore of a sourced stream that was killed on a cluster of
     const { out, log } = await competitor!;
     assert.match(out + log, /still in progress/);
     assert.deepEqual([child.exitCode, (await site.readInfo()).created], [0, created]);
+  });
+});
+
+describe(`a merge after a killed plain restore of another backup on nats-server ${newestV1Version}`, () => {
+  const site = useSwapSite(newestV1Version, 1);
+
+  it('is refused with steps that announce the discarded upload, and that restore the stream', async () => {
+    await site.createBacklog({ retention: RetentionPolicy.Interest });
+    const { result: older } = await site.tool.runWithJson<BackupResult>(0, 'backup', ...site.target());
+    await withClient(site.url(), (nc) => nc.jetstream().publish('ORDERS.new', 'newer'));
+    await site.tool.run(0, 'backup', ...site.target());
+    await deleteStream(site.url(), 'ORDERS');
+    await site.kill(['restore'], 'directly after the upload');
+
+    const { out } = await site.run(1, ...mergeCommand, older.directory ?? '');
+    assert.match(out, /To discard the upload of ORDERS, which leaves no stream, run:/);
+    const [resolve = [], restore = []] = [...out.matchAll(/^ {2}jetstream-backup (.*)/gm)].map(([, line = '']) =>
+      line.split(' '),
+    );
+    const { out: resolved } = await site.tool.run(0, ...resolve, '--yes');
+    assert.deepEqual(await site.listStreams(), []);
+    assert.ok(resolved.includes(restore.join(' ')), resolved);
+    await site.tool.run(0, ...restore, '--yes');
+    await site.assertOpen();
+    assert.equal((await site.readInfo()).state.messages, backlog.length + 1);
   });
 });
 
