@@ -72,15 +72,16 @@ describe('a stream whose only server is lost', () => {
         withoutReplace.plan.streams[0]?.error?.message ?? '',
         /LOST exists, but none of its servers replied/,
       );
-      assert.match(
-        withOriginalPlacement.plan.streams[0]?.error?.message ?? '',
-        /not be deleted, because the restore may fail.*tags n3/,
+      const replaceOptions = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };
+      const { result: refused } = await finishRun((ctx) =>
+        restore({ ...withOriginalPlacement.request, ...replaceOptions }, withOriginalPlacement.plan, ctx),
       );
+      assert.match(refused.streams[0]?.error?.message ?? '', /will not be deleted.* with tags n3/);
+      assert.deepEqual((await listStreamsByStatus(settings)).missing, ['LOST']);
       assert.match(
         accepted.streams[0]?.warnings.map(textOfWarning)[0] ?? '',
         /will be deleted without a safety backup/,
       );
-      const replaceOptions = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };
       const { result } = await finishRun((ctx) => restore({ ...request, ...replaceOptions }, accepted, ctx));
       const [stream] = result.streams;
       assert.deepEqual([stream?.outcome, stream?.compared], ['restored', 'equal'], stream?.error?.message);

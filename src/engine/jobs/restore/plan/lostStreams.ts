@@ -1,5 +1,4 @@
 import { BackupError } from '../../../errors';
-import { serverCodes } from '../../../nats/api/apiRequest';
 import { describeLossEvidence, keptOfflineError, notKnownLostError } from '../../safety/deletionErrors';
 import { checkPlacement } from '../checks/checkPlacement';
 import type { TargetServer } from '../checks/targetServer';
@@ -25,11 +24,6 @@ export function planRestoreOverMissingStream(
   if (found === undefined || existing !== 'replace') return reject(nameTakenError(name));
   if (planned.action !== 'restore' || upload === undefined) return { ...planned, exists: true };
   if (found.kind !== 'peersOffline' && !assumeLost.includes(name)) return reject(notKnownLostError(name, found));
-  const [placementWarning] = checkPlacement(upload.config, server);
-  if (placementWarning !== undefined) {
-    const text = `Stream ${name} will not be deleted, because the restore may fail. ${placementWarning}`;
-    return reject(new BackupError('serverError', text, { option: 'tags', serverCode: serverCodes.noPeers }));
-  }
   const lossWarning =
     `The existing stream will be deleted without a safety backup. ${describeLossEvidence(found)} ` +
     `Messages that are not in the backup are lost permanently, even if its servers return.`;
@@ -41,6 +35,7 @@ export function planRestoreOverMissingStream(
     consumersInUse: [],
     lossEvidence: found.kind,
     ...((upload.config.num_replicas ?? 1) > 1 ? { needsPlacementProbe: true } : {}),
+    ...(checkPlacement(upload.config, server).length > 0 && { needsPlacementProof: true }),
     warnings: [lossWarning, ...planned.warnings],
   };
 }

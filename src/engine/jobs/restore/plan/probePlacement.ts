@@ -1,12 +1,14 @@
-import { BackupError, toBackupError, type PlainError } from '../../../errors';
+import { BackupError, isBackupError, toBackupError, type PlainError } from '../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import { assertMayDelete } from '../../../nats/api/dryRun';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { isAtAssetLimit, isExcludedByTags, isTooLargeToPlace } from '../../../nats/api/serverTexts';
+import type { NextStep } from '../../../nextStep';
 import type { Emit } from '../../../progress';
 import { retry } from '../../../util/async/retry';
 import { countOf } from '../../../util/text/format';
+import { describeStreamPlacement } from '../checks/checkPlacement';
 import { deleteProbe } from './space/deleteProbe';
 import { buildProbeStream, storageReportDelayMs } from './space/spaceProbe';
 
@@ -23,7 +25,30 @@ const maxStorageAttempts = 3;
  * @throws BackupError `serverError` with code 10005 if the cluster has too few suitable servers.
  */
 export async function probePlacement(api: JetStreamApi, config: StreamConfig, emit: Emit): Promise<void> {
-  await placeProbe(api, config, ({ serverCode }) => serverCode === serverCodes.noPeers, emit);
+  const result = await placeProbe(api, config, emit);
+  if (isBackupError(result) && result.serverCode === serverCodes.noPeers) throw placementError(config, result);
+}
+
+/**
+ * Checks that a running server matches the placement of a lost stream, whose deletion cannot be rolled back. Every failure
+ * counts, because a cluster still assigns streams to a crashed server, and then sends no reply.
+ *
+ * @param steps The steps for the error.
+ * @throws BackupError `serverError`
+ */
+export async function provePlacement(
+  api: JetStreamApi,
+  config: StreamConfig,
+  steps: NextStep[],
+  emit: Emit,
+): Promise<void> {
+  const cause = await placeProbe(api, config, emit);
+  if (!isBackupError(cause)) return;
+  const reason = cause.serverText === undefined ? cause.message : `${cause.serverText} (${cause.serverCode}).`;
+  const text =
+    `Stream ${config.name} will not be deleted, because the cluster did not create a test stream${describeStreamPlacement(config)}: ` +
+    `${reason} Start a server that matches, or restore the stream with other tags or without its placement.`;
+  throw new BackupError('serverError', text, { option: 'tags', serverCode: serverCodes.noPeers, steps, cause });
 }
 
 /**
@@ -38,7 +63,10 @@ export async function probeServerRules(
   config: StreamConfig,
   emit: Emit,
 ): Promise<string | undefined> {
-  return await placeProbe(api, config, (error) => isExcludedByTags(error) || mayAwaitAssetReport(api, error), emit);
+  const result = await placeProbe(api, config, emit);
+  if (!isBackupError(result)) return result?.cluster?.name;
+  if (isExcludedByTags(result) || mayAwaitAssetReport(api, result)) throw placementError(config, result);
+  return undefined;
 }
 
 /**
@@ -58,32 +86,31 @@ function mayAwaitAssetReport({ rules }: JetStreamApi, error: Pick<PlainError, 's
   return !rules.deletionFreesHaAssets && isAtAssetLimit(error);
 }
 
+/** Creates and deletes an empty stream. Returns that stream or the error, and undefined on a standalone server. */
 async function placeProbe(
   api: JetStreamApi,
   config: StreamConfig,
-  isObstacle: (error: BackupError) => boolean,
   emit: Emit,
-): Promise<string | undefined> {
+): Promise<StreamInfo | BackupError | undefined> {
   if (!api.clustered) return undefined;
   // Some accounts require `max_bytes`. Use a small value, because the existing stream still reserves its own.
   const probe = buildProbeStream(config, 1024);
   let wasRequested = false;
-  let created: StreamInfo | undefined;
+  let result: StreamInfo | BackupError;
   try {
     await assertMayDelete(api, probe.name);
     wasRequested = true;
     // A server's last report can still count an earlier probe or fence.
-    created = await retry(() => api.createStream(probe), {
+    result = await retry(() => api.createStream(probe), {
       delayMs: storageReportDelayMs,
       shouldRetry: (error, attempts) => mayAwaitAssetReport(api, toBackupError(error)) && attempts < maxAssetAttempts,
     });
   } catch (thrown) {
-    const error = toBackupError(thrown);
-    if (isObstacle(error)) throw placementError(config, error);
-    if (!wasRequested || error.serverCode !== undefined || error.code === 'permissionDenied') return undefined;
+    result = toBackupError(thrown);
+    if (!wasRequested || result.serverCode !== undefined || result.code === 'permissionDenied') return result;
   }
   await deleteProbe(api, probe.name, emit);
-  return created?.cluster?.name;
+  return result;
 }
 
 function placementError({ name, num_replicas: replicas = 1 }: StreamConfig, cause: BackupError): BackupError {

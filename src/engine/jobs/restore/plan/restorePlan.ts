@@ -183,6 +183,8 @@ export interface PlannedStream extends WarningFields {
    * Set if it is unknown whether the cluster can place the stream. `probePlacement` must then run before the deletion.
    */
   needsPlacementProbe?: true;
+  /** Set if the existing stream is lost, and no other stream has its placement. `provePlacement` must run before the deletion. */
+  needsPlacementProof?: true;
   /** Set if the cluster may put this interest stream on a server that is down. See `omitDownReplicas`. */
   mayLackServer?: true;
   /** The replicas that the stream should have, if its upload has fewer for that reason. */

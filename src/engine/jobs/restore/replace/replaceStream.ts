@@ -1,7 +1,7 @@
 import { createChangeObservations } from '../../../catalog/recordObservations';
 import { BackupError, toBackupError, toPlainError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
-import { stepsFieldOf, type Advice } from '../../../nextStep';
+import { createCorrectedStep, stepsFieldOf, type Advice, type NextStep } from '../../../nextStep';
 import type { Emit } from '../../../progress';
 import type { ReplacedStream, StreamRestoreResult } from '../../../results/runResults';
 import { optionName } from '../../../util/userTerms';
@@ -16,7 +16,7 @@ import { withApi } from '../../server/withApi';
 import { withConnectionReserve } from '../../server/withConnectionReserve';
 import { hasEquivalentV1 } from '../plan/copyUpload';
 import { mayDropByTtl } from '../plan/effects/describeUploadLoss';
-import { probePlacement } from '../plan/probePlacement';
+import { probePlacement, provePlacement } from '../plan/probePlacement';
 import {
   createFailedResult,
   createRejectedStream,
@@ -122,10 +122,15 @@ async function swap(
   const deletion = new SafeDeletion(target, stream, kind, ctx, successor);
   const awaitStableCluster = createStabilityCheck(target, ctx);
   const space = new ReplacementSpace(target, stream, ctx);
-  const checkPlacement = async ({ needsPlacementProbe, upload }: PlannedStream) => {
-    if (!needsPlacementProbe || upload === undefined) return;
+  const checkPlacement = async (planned: PlannedStream) => {
+    const { needsPlacementProbe, needsPlacementProof, upload } = planned;
+    if (!(needsPlacementProbe || needsPlacementProof) || upload === undefined) return;
     const config = withHomePlacement(upload.config, space.home);
-    await withApi(target, ctx.signal, (api) => probePlacement(api, config, ctx.emit));
+    await withApi(target, ctx.signal, (api) =>
+      needsPlacementProof
+        ? provePlacement(api, config, listUnplacedRestores(planned, target), ctx.emit)
+        : probePlacement(api, config, ctx.emit),
+    );
   };
   const checkPublishers = async (planned: PlannedStream) => {
     const obstacle = await findPublisherObstacle(target, planned, ctx);
@@ -179,6 +184,22 @@ async function swap(
   if (archive === undefined) throw new BackupError('internal', `Stream ${stream} was deleted without a plan.`);
   const plan = { ...archive.plan, server: target.server };
   return await restoreDeletedStream({ ...target, source: plan.source }, plan, archive.planned, deletion, ctx);
+}
+
+/** Returns the step that replaces a lost stream without its placement, unless the user has chosen that placement. */
+function listUnplacedRestores(
+  { name, lossEvidence }: PlannedStream,
+  { overrides }: Pick<RestoreRequest, 'overrides'>,
+): NextStep[] {
+  if (overrides.tags !== undefined || overrides.cluster !== undefined) return [];
+  return [
+    {
+      ...createCorrectedStep(name, '{"placement":null}'),
+      existing: 'replace',
+      ...(lossEvidence !== 'peersOffline' && { assumeLost: [name] }),
+      goal: `restore ${name} on any server, without its placement`,
+    },
+  ];
 }
 
 async function isDamageAccepted(request: ReplaceRequest, stream: string, copy: string): Promise<boolean> {
