@@ -259,6 +259,7 @@ export { toNextSteps } from './jobs/recovery/runbook/toNextSteps';
 export { assessSalvage } from './jobs/recovery/salvage/assessSalvage';
 export type { SalvageRequest } from './jobs/recovery/salvage/selectStoredStreams';
 export { simulateServerLoss } from './jobs/recovery/risks/simulateServerLoss';
+export { isUnavailable, lossStatusOf, statusOf, type StreamStatus } from './jobs/recovery/risks/streamStatus';
 export { planRepair } from './jobs/repairPlan/planRepair';
 export { findSetBeforeLoss } from './jobs/repairPlan/findSetBeforeLoss';
 export { isOvertaken, listSecondAttempts } from './jobs/repairPlan/isOvertaken';

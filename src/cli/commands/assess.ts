@@ -3,15 +3,17 @@ import {
   assessRisks,
   dismissResetConsumers,
   followRunbook,
-  hasLostData,
+  lossStatusOf,
   readCatalog,
   restorableBackupOf,
   riskOf,
+  statusOf,
   toNextSteps,
   type OperationContext,
   type RecoveryReport,
   type RunbookStep,
   type StreamRecovery,
+  type StreamStatus,
   type VerifiedBackup,
 } from '../../engine';
 import { summarizeRisks } from '../brief/summarizeRisks';
@@ -21,6 +23,29 @@ import { formatNextSteps, type FormattedStep } from '../formatNextStep';
 import { formatTable, isBrief, type Outcome } from '../output';
 import { usageError, type Invocation } from '../readArguments';
 import { resolveOtherContext, resolveReadOnlySettings } from '../resolveConnection';
+
+const statusLabels: Readonly<Record<StreamStatus, string>> = {
+  noWayBack: 'unrecoverable',
+  offlineWithoutBackup: 'offline, no backup',
+  behindBackup: 'data loss',
+  backupMismatch: 'backup mismatch',
+  leftByRestore: 'possibly left by a failed restore',
+  restoreFromBackup: 'restore from backup',
+  restoreFromMirror: 'restore from a mirror',
+  offline: 'offline',
+  noQuorum: 'unavailable, no quorum',
+  noLeader: 'unavailable, no leader',
+  shortReplica: 'short replica',
+  paused: 'rejects publishers',
+  consumerAhead: 'consumer skips messages',
+  noFreeServer: 'available, no spare server',
+  waitsForPeerRemoval: 'available, waiting for peer removal',
+  unknown: 'not checked',
+  needsNewerServer: 'needs a newer server',
+  healsByItself: 'recovering',
+  singleCopy: 'single copy',
+  healthy: 'healthy',
+};
 
 export async function runAssess(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const settings = await resolveReadOnlySettings(invocation, ctx.signal);
@@ -73,31 +98,19 @@ function parseConsumerPath(path: string): { stream: string; name: string } {
 function formatStreamTable({ streams, onlyInBackups = [] }: RecoveryReport): string[] {
   const formatTime = (backup: VerifiedBackup | undefined) =>
     restorableBackupOf(backup)?.startedAt.replace(/\.\d+Z$/, 'Z') ?? 'none';
-  const toRow = ({ name, current, replicas, lastVerifiedBackup, repair, ...status }: StreamRecovery) => [
-    name,
-    formatStatus(status, repair),
-    `${current} of ${replicas}`,
-    formatTime((repair?.loss && repair.backup) ?? lastVerifiedBackup),
+  const toRow = (stream: StreamRecovery) => [
+    stream.name,
+    statusLabels[statusOf(stream)],
+    `${stream.current} of ${stream.replicas}`,
+    formatTime((stream.repair?.loss && stream.repair.backup) ?? stream.lastVerifiedBackup),
   ];
   const savedRows = onlyInBackups.map((stream) => [
     stream.name,
-    riskOf(stream) === undefined ? 'only in backups' : formatLossStatus(stream.repair),
+    riskOf(stream) === undefined ? 'only in backups' : statusLabels[lossStatusOf(stream.repair)],
     '0',
     formatTime(stream.repair?.backup ?? stream.lastVerifiedBackup),
   ]);
   return formatTable([['STREAM', 'STATUS', 'REPLICAS', 'LAST GOOD BACKUP'], ...streams.map(toRow), ...savedRows]);
-}
-
-function formatStatus(
-  { verdict, hasSingleCopy, isOffline }: Pick<StreamRecovery, 'verdict' | 'hasSingleCopy' | 'isOffline'>,
-  repair: StreamRecovery['repair'],
-): string {
-  if (isOffline) return 'offline';
-  return hasSingleCopy ? `${verdict} (single copy)` : hasLostData({ verdict }) ? formatLossStatus(repair) : verdict;
-}
-
-function formatLossStatus(repair: StreamRecovery['repair']): string {
-  return repair?.mismatch ? 'backup mismatch' : 'data loss';
 }
 
 function describeServers({ servers }: RecoveryReport): string[] {

@@ -1,10 +1,11 @@
 import {
   findDataLosses,
   hasLostData,
+  isUnavailable,
+  riskOf,
   toNextSteps,
   unknownServersPlaceholder,
   type RecoveryReport,
-  type RecoveryVerdict,
   type RunbookPhase,
   type RunbookStep,
 } from '../../engine';
@@ -26,8 +27,6 @@ const stepIndent = 5;
 const phases: readonly RunbookPhase[] = ['first', 'ifGone', 'afterwards'];
 /** The steps whose streams have no messages left on any server that responds, so that a restore must replace them. */
 const replacingStepKinds: readonly RunbookStep['kind'][] = ['restore', 'redoRestore', 'fromMirror'];
-/** Recovery statuses of streams that no server can provide. */
-const lostStatuses: readonly RecoveryVerdict[] = ['noWayBack', 'restoreFromBackup', 'restoreFromMirror'];
 
 /** Renders a runbook: the lost streams, the streams that are still available, and the recovery steps in order. */
 export function renderRunbook(page: RunbookPage): PageLine[] {
@@ -147,7 +146,9 @@ function renderStatus(report: RecoveryReport): PageLine[] {
   const lost = findDataLosses(report);
   const streams = report.streams.filter((stream) => !hasLostData(stream));
   const renderGroup = (title: string, isLost: boolean) => {
-    const groups = groupByRecoveryStatus(streams.filter(({ verdict }) => lostStatuses.includes(verdict) === isLost));
+    const groups = groupByRecoveryStatus(
+      streams.filter((each) => (isUnavailable(each) || riskOf(each) === 'error') === isLost),
+    );
     const lines = [...groups].map(([label, group]) => `  ${label}: ${formatNames(group.map(({ name }) => name))}`);
     return lines.length === 0
       ? []
@@ -165,7 +166,7 @@ function renderStatus(report: RecoveryReport): PageLine[] {
           styled('heading', formatLossHeading(lost)),
           styled('error', `  ${formatNames(lost.map(({ name }) => name))}`),
         ]),
-    ...renderGroup(t('Lost or unreachable'), true),
+    ...renderGroup(t('Lost or unavailable'), true),
     ...renderGroup(t('Other streams'), false),
     styled('heading', t('Servers')),
     ...offlineServers.map(({ name, offlineSince }) => styled('warning', `  ${describeOffline(name, offlineSince)}`)),

@@ -93,7 +93,7 @@ describe('Recovery view in the workbench', () => {
       assert.match((await vscode.treeRows('Recovery'))[1] ?? '', /^UNSAVED \| offline, no backup/),
     );
     await vscode.treeRow('Recovery', /^SAVEDoffline/);
-    await vscode.treeRow('Recovery', /^ORDERSno spare server/);
+    await vscode.treeRow('Recovery', /^ORDERSavailable, no spare server/);
     await vscode.treeRow('Recovery', /^shop3 at risk/);
     await vscode.screenshotInBothThemes('recovery-lost');
 

@@ -62,7 +62,11 @@ describe('the Recovery map', () => {
   }
 
   const healthyRows = [`${markupStream}: single copy`, 'ORDERS: healthy', 'SAVED: healthy'];
-  const degradedRows = [`${markupStream}: unrecoverable`, 'SAVED: restore from backup', 'ORDERS: no spare server'];
+  const degradedRows = [
+    `${markupStream}: unrecoverable`,
+    'SAVED: restore from backup',
+    'ORDERS: available, no spare server',
+  ];
 
   it('simulates a server loss together with the view, and shows names that contain HTML as text', async () => {
     const { cluster, contexts } = await startShop();
@@ -82,7 +86,7 @@ describe('the Recovery map', () => {
     await map.waitForRows(degradedRows);
     await map.waitFor(`If ${markupServer} were lost. Nothing changes on the servers.`);
     await page.getByRole('tab', { name: /^Recovery: shop \(simulation\)/ }).waitFor();
-    await vscode.treeRow('Recovery', /^shopsimulation · 3 at risk/);
+    await vscode.treeRow('Recovery', /^shopsimulation · 2 unavailable/);
     await map.button(markupStream).press('ArrowDown');
     await page.keyboard.press('Enter');
     await map.waitFor(`In this simulation: No replica can be reached. Start ${markupServer} if the data is intact.`);
@@ -122,7 +126,11 @@ describe('the Recovery map', () => {
     await map.waitForRows(healthyRows);
 
     await cluster.servers[2]?.end();
-    await map.waitForRows([`${markupStream}: offline, no backup`, 'SAVED: offline', 'ORDERS: no spare server']);
+    await map.waitForRows([
+      `${markupStream}: offline, no backup`,
+      'SAVED: offline',
+      'ORDERS: available, no spare server',
+    ]);
     await eventually(async () => assert.equal((await map.readReplicas('ORDERS'))[2], 'offline'));
     assert.equal(await map.server(markupServer).isDisabled(), true);
     await map.button('SAVED').click();

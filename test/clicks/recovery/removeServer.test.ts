@@ -37,7 +37,7 @@ describe('Removing a lost server in the workbench', () => {
     await vscode.runContextMenuEntry('Recovery', /^shop/, 'Choose System Context…');
     await vscode.pickQuickPick('system');
     await vscode.clickRowButton('Recovery', /^shop/, 'Assess Recovery…');
-    await vscode.treeRow('Recovery', /^PAIRlost a peer/);
+    await vscode.treeRow('Recovery', /^PAIRunavailable, no quorum/);
     await vscode.clickRowButton('Recovery', /^PAIR/, 'Remove Peer…');
     await vscode.waitForDialog(/Remove n3 from PAIR\?/);
     await vscode.screenshot('remove-peer');

@@ -4,6 +4,7 @@ import type { StreamOrder } from '../../../src/extension/ui/texts/recoveryStatus
 import { buildRecoveryRows } from '../../../src/extension/views/recovery/recoveryRows';
 import type { Row } from '../../../src/extension/views/row';
 import { tooltipOf } from '../../support/vscode/trees/rowText';
+import { createStream } from '../../unit/jobs/recovery/pictures';
 
 describe('the rows of the Recovery view', () => {
   it('provide the restore target and source of a stream that exists only in backups', async () => {
@@ -31,7 +32,7 @@ describe('the rows of the Recovery view', () => {
       { name: 'ORDERS', verdict: 'waitsForPeerRemoval' },
       { name: 'SAVED', verdict: 'restoreFromBackup', lastVerifiedBackup },
       { name: 'UNSAVED', verdict: 'noWayBack' },
-    ].map((stream) => ({ replicas: 1, current: 1, ...(stream as object) }) as StreamRecovery);
+    ].map((stream) => ({ ...createStream('n1'), current: 1, ...(stream as object) }) as StreamRecovery);
     const report = { context: 'shop', streams, notKnown: [] as string[] } as RecoveryReport;
     const buildRows = (order: StreamOrder) => buildRecoveryRows({ context: 'shop', report, supposed: [] }, order);
 
@@ -41,7 +42,7 @@ describe('the rows of the Recovery view', () => {
       assert.equal(
         /Streams: (.*)/.exec(account?.tooltip()?.value.replaceAll('&nbsp;', ' ') ?? '')?.[1]?.trim(),
         'unrecoverable: 1 · possibly left by a failed restore: 1 · restore from backup: 1 · restore from a mirror: 1 · ' +
-          'waiting for peer removal: 1 · single copy: 1 · healthy: 1',
+          'available, waiting for peer removal: 1 · single copy: 1 · healthy: 1',
       );
     });
 

@@ -80,7 +80,7 @@ describe('the export, apply and assess commands', () => {
   });
 
   it('reports a single copy, and a stream that lost its messages', async () => {
-    assert.match((await run(0, 'assess')).out, /ORDERS +healthy \(single copy\)[^]*Back up ORDERS/);
+    assert.match((await run(0, 'assess')).out, /ORDERS +single copy[^]*Back up ORDERS/);
     await run(0, 'backup');
     await withClient(server.url, async (_, jsm) => {
       await jsm.streams.delete('ORDERS');

@@ -82,7 +82,7 @@ for (const version of [...natsServerVersions, ...intermediateServerVersions]) {
       it(`is reported by assess with a command that keeps its configuration, with ${retention} retention`, async () => {
         const url = await createIncident(retention);
         const { out } = await run(8, 'assess', ...prod);
-        assert.match(out, /^JOBS +consumerAhead/m);
+        assert.match(out, /^JOBS +consumer skips messages/m);
         assert.match(out, /Move back the consumers.*\n.*\n +jetstream-backup restore /);
         assert.doesNotMatch(await followAdvice(url, out), /To return to the previous position/);
         await createConsumer(url, 'JOBS', 'worker');

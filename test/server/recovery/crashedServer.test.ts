@@ -113,6 +113,7 @@ for (const version of natsServerVersions.slice(-2)) {
       const { out } = await run(8, 'assess', ...prod, '--verbose');
       assert.doesNotMatch(out, /No replica can be reached|--assume-lost|nats stream rm/);
       assert.doesNotMatch(out, /n3 is online|servers are online/);
+      assert.match(out, /^OTHER +available, no spare server[^]*^SCALED +unavailable, no quorum/m);
       assert.match(out, /SCALED: The stream has lost its quorum. Start n3/);
     });
 

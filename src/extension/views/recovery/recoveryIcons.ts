@@ -1,5 +1,5 @@
 import { ThemeColor, ThemeIcon } from 'vscode';
-import type { RecoveryCondition, RecoveryVerdict, StreamRecovery } from '../../../engine';
+import type { RecoveryCondition, StreamStatus } from '../../../engine';
 
 /** @param icon Codicon name. Default: the symbol of the state. */
 export function createStateIcon(
@@ -13,12 +13,16 @@ export function createStateIcon(
 const errorColor = new ThemeColor('list.errorForeground');
 const warningColor = new ThemeColor('list.warningForeground');
 
-export const recoveryStatusIcons: Readonly<Record<RecoveryVerdict, ThemeIcon>> = {
+export const recoveryStatusIcons: Readonly<Record<StreamStatus, ThemeIcon>> = {
   noWayBack: new ThemeIcon('error', errorColor),
+  offlineWithoutBackup: new ThemeIcon('error', errorColor),
   behindBackup: new ThemeIcon('error', errorColor),
+  backupMismatch: new ThemeIcon('error', errorColor),
   leftByRestore: new ThemeIcon('debug-disconnect', errorColor),
   restoreFromBackup: new ThemeIcon('history', errorColor),
   restoreFromMirror: new ThemeIcon('history', errorColor),
+  offline: new ThemeIcon('history', errorColor),
+  noQuorum: new ThemeIcon('error', errorColor),
   noLeader: new ThemeIcon('error', errorColor),
   shortReplica: new ThemeIcon('warning', warningColor),
   paused: new ThemeIcon('warning', warningColor),
@@ -28,11 +32,6 @@ export const recoveryStatusIcons: Readonly<Record<RecoveryVerdict, ThemeIcon>> =
   unknown: new ThemeIcon('question', warningColor),
   needsNewerServer: new ThemeIcon('warning', warningColor),
   healsByItself: new ThemeIcon('sync', warningColor),
+  singleCopy: new ThemeIcon('warning', warningColor),
   healthy: new ThemeIcon('pass', new ThemeColor('testing.iconPassed')),
 };
-
-const singleCopyIcon = new ThemeIcon('warning', warningColor);
-
-export function recoveryStatusIconOf({ verdict, hasSingleCopy }: StreamRecovery): ThemeIcon {
-  return hasSingleCopy ? singleCopyIcon : recoveryStatusIcons[verdict];
-}

@@ -3,6 +3,7 @@ import {
   findDataLosses,
   fromPlainError,
   restorableBackupOf,
+  isUnavailable,
   riskOf,
   type RecoveryReport,
   type RecoveryServer,
@@ -91,7 +92,9 @@ class AccountRow extends Row {
     const caveat = this.isSimulated ? t('simulation') : this.shown.error && t('outdated');
     const healthy = streams.length === 0 ? t('no streams') : t('{0} healthy', groupDigits(streams.length));
     const totals = atRiskCount === 0 ? healthy : t('{0} at risk', groupDigits(atRiskCount));
-    item.description = joinWithDots(caveat, lacksQuorum ? t('no quorum') : totals);
+    const stoppedCount = this.isSimulated ? streams.filter(isUnavailable).length : 0;
+    const summary = stoppedCount === 0 ? totals : t('{0} unavailable', groupDigits(stoppedCount));
+    item.description = joinWithDots(caveat, lacksQuorum ? t('no quorum') : summary);
     item.iconPath = this.isSimulated
       ? new ThemeIcon('beaker', new ThemeColor('charts.purple'))
       : new ThemeIcon('table');

@@ -3,10 +3,12 @@ import {
   describeResetConsumers,
   hasLostData,
   riskOf,
+  statusOf,
   type ConsumerAhead,
   type RecoveryPeer,
   type RecoveryReport,
   type StreamRecovery,
+  type StreamStatus,
 } from '../../../engine';
 import { createCommandTarget } from '../../ui/commandTarget';
 import { countOf, joinWithDots } from '../../ui/format';
@@ -24,15 +26,15 @@ import {
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
 import { DetailRow } from './detailRow';
-import { createStateIcon, recoveryStatusIconOf, recoveryStatusIcons } from './recoveryIcons';
+import { createStateIcon, recoveryStatusIcons } from './recoveryIcons';
 
 /** Short forms of the recovery statuses that do not fit next to a stream's name. */
-const briefStatusLabels: Partial<Record<StreamRecovery['verdict'], string>> = {
+const briefStatusLabels: Partial<Record<StreamStatus, string>> = {
   leftByRestore: t('possible leftover'),
   restoreFromBackup: t('needs a restore'),
   restoreFromMirror: t('needs its mirror'),
   consumerAhead: t('consumer skips'),
-  waitsForPeerRemoval: t('lost a peer'),
+  waitsForPeerRemoval: t('available, lost a peer'),
   needsNewerServer: t('server too old'),
 };
 
@@ -59,16 +61,18 @@ export class RecoveryStreamRow extends Row {
   }
 
   override item(): TreeItem {
-    const { name, verdict, lastVerifiedBackup, command, isOffline } = this.recovery;
+    const { name, verdict, lastVerifiedBackup, command } = this.recovery;
     const item = new TreeItem(name, TreeItemCollapsibleState.Collapsed);
     const backupText =
       (lastVerifiedBackup?.safety === 'salvage' && t('salvaged')) ||
       formatBackupAge(newestBackupOf(lastVerifiedBackup)?.takenAt) ||
       (this.report.unreadLocations === undefined ? t('no backup') : t('backup unknown'));
-    const briefLabel = isOffline ? undefined : briefStatusLabels[verdict];
+    const status = statusOf(this.recovery);
     item.description =
-      riskOf(this.recovery) === undefined ? backupText : (briefLabel ?? formatRecoveryStatus(this.recovery));
-    item.iconPath = recoveryStatusIconOf(this.recovery);
+      riskOf(this.recovery) === undefined
+        ? backupText
+        : (briefStatusLabels[status] ?? formatRecoveryStatus(this.recovery));
+    item.iconPath = recoveryStatusIcons[status];
     if (this.recovery.resetConsumers !== undefined && (riskOf(this.recovery) ?? 'note') === 'note') {
       item.description = t('positions to restore');
       item.iconPath = recoveryStatusIcons.consumerAhead;

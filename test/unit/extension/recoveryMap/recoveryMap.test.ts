@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { BackupError, toPlainError } from '../../../../src/engine';
+import type { SeenStream } from '../../../../src/engine/results/recoveryResults';
 import { assertNonBlocking } from '../../../support/vscode/threadLoad';
 import { createStream, createTopology, sampleBackup } from '../../jobs/recovery/pictures';
 import { buildLargeReport, buildReport, openMap } from './openMap';
@@ -19,7 +20,7 @@ function buildShop(n3: 'n3' | 'n3-', overrides = {}) {
 const rowsWithoutN3 = [
   'UNSAVED: unrecoverable',
   'SAVED: restore from backup',
-  'ORDERS: no spare server',
+  'ORDERS: available, no spare server',
   'AUDIT: healthy',
 ];
 const rowsWithN3Offline = ['UNSAVED: offline, no backup', 'SAVED: offline', ...rowsWithoutN3.slice(2)];
@@ -157,7 +158,12 @@ describe('the Recovery map', () => {
       const { headline, simulation, notes } = map.buildView();
       assert.deepEqual(
         [headline.text, simulation?.text, notes, readStream('SAVED').replicas[0]?.text],
-        ['3 of 4 streams would be at risk', 'If n3 were lost. Nothing changes on the servers.', [], 'simulated loss'],
+        [
+          '2 of 4 streams would be unavailable',
+          'If n3 were lost. Nothing changes on the servers.',
+          [],
+          'simulated loss',
+        ],
       );
       for (const action of ['restoreStream', 'backupStream'])
         await map.handleMessage({ kind: 'action', action, id: 'SAVED' });
@@ -165,6 +171,24 @@ describe('the Recovery map', () => {
         actions.map(({ name }) => name),
         ['backupStream'],
       );
+    });
+
+    it('counts a stream that would lose its quorum as unavailable, but not one that would keep it', async () => {
+      const simulate = async (...streams: SeenStream[]) => {
+        const { map, readRows } = await openMap(() => buildReport(createTopology('n1 n2 n3'), streams));
+        await map.handleMessage(loseN3);
+        return [map.buildView().headline, ...readRows()];
+      };
+      const three = createStream('n1 n2 n3', { name: 'ORDERS' });
+      assert.deepEqual(await simulate(three, createStream('n1 n3', { name: 'PAIR' })), [
+        { shape: 'error', text: '1 of 2 streams would be unavailable' },
+        'PAIR: unavailable, no quorum',
+        'ORDERS: available, no spare server',
+      ]);
+      assert.deepEqual((await simulate(three))[0], {
+        shape: 'warning',
+        text: 'No stream would stop, but 1 of 1 stream would be at risk',
+      });
     });
 
     it('ends with the last of several rapid changes', async () => {

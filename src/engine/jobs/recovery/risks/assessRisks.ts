@@ -1,24 +1,23 @@
 import { createPlaceholderSubjectError } from '../../../config/names/pausedSubject';
 import { stepsFieldOf } from '../../../nextStep';
-import type {
-  RecoveryReport,
-  RecoveryVerdict,
-  SavedStream,
-  StreamRecovery,
-  StreamRepair,
-} from '../../../results/recoveryResults';
+import type { RecoveryReport, SavedStream, StreamRecovery, StreamRepair } from '../../../results/recoveryResults';
 import { countOf } from '../../../util/text/format';
 import { listPartialLossSteps } from '../../repairPlan/listRepairSteps';
 import { createAssessment, type Assessment, type Finding, type Severity } from '../../run/assessment';
 import { describeReset } from './describeResetBackups';
 import { formatConsumerNames, listResetConsumers } from './lostConsumers';
+import { statusOf, type StreamStatus } from './streamStatus';
 
-const severityByVerdict: Readonly<Record<RecoveryVerdict, Severity | undefined>> = {
+const severityByStatus: Readonly<Record<StreamStatus, Severity | undefined>> = {
   noWayBack: 'error',
+  offlineWithoutBackup: 'error',
   behindBackup: 'error',
+  backupMismatch: 'error',
   leftByRestore: 'error',
   restoreFromBackup: 'error',
   restoreFromMirror: 'error',
+  offline: 'error',
+  noQuorum: 'error',
   noLeader: 'error',
   shortReplica: 'warning',
   paused: 'warning',
@@ -28,6 +27,7 @@ const severityByVerdict: Readonly<Record<RecoveryVerdict, Severity | undefined>>
   unknown: 'warning',
   needsNewerServer: 'warning',
   healsByItself: 'note',
+  singleCopy: 'note',
   healthy: undefined,
 };
 
@@ -35,10 +35,10 @@ const severityByVerdict: Readonly<Record<RecoveryVerdict, Severity | undefined>>
  * Returns how severely a stream is at risk, or undefined if it is not. `error`: its messages are lost or unreachable.
  * `warning`: it is degraded until the user acts. `note`: it is recovering or has a single copy, and needs no action now.
  */
-export function riskOf(stream: Pick<StreamRecovery, 'verdict' | 'hasSingleCopy'> | SavedStream): Severity | undefined {
+export function riskOf(stream: StreamRecovery | SavedStream): Severity | undefined {
   // A stream that exists only in backups and has no reset was deleted on purpose.
   if (!('verdict' in stream)) return stream.lastVerifiedBackup.reset === undefined ? undefined : 'error';
-  return stream.hasSingleCopy ? 'note' : severityByVerdict[stream.verdict];
+  return severityByStatus[statusOf(stream)];
 }
 
 /** Returns the names of the streams at risk that need an action. Only they make the status `degraded`. */

@@ -10,7 +10,8 @@ import { groupBy } from '../../../util/groupBy';
 import { hasQuietLoss } from './assessRisks';
 import { findMirrorAhead } from './assessUnreachable';
 import { describeReset } from './describeResetBackups';
-import { hasQuorum, isOffline } from './peerStates';
+import { isOffline } from './peerStates';
+import { isUnavailable, statusOf } from './streamStatus';
 
 /** The streams of a report by their situation. Every stream is in at least one group. */
 export interface RiskGroups {
@@ -57,8 +58,8 @@ export function groupRisks(report: RecoveryReport): RiskGroups {
     offline: streams
       .filter((each) => each.isOffline)
       .map((each) => ({ stream: each.name, backup: replacementBackupOf(each) })),
-    withoutQuorum: select((each) => lacksServer(each) && !hasQuorum(each)),
-    degraded: select((each) => lacksServer(each) && hasQuorum(each)),
+    withoutQuorum: select((each) => lacksServer(each) && ['noQuorum', 'noLeader'].includes(statusOf(each))),
+    degraded: select((each) => lacksServer(each) && !isUnavailable(each)),
     notes,
     singleCopies: select(({ hasSingleCopy }) => hasSingleCopy),
     unsaved: select(

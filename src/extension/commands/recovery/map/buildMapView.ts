@@ -1,6 +1,7 @@
 import {
   describeLimitsInReach,
   findDataLosses,
+  isUnavailable,
   riskOf,
   serverLabelOf,
   type RecoveryReport,
@@ -162,9 +163,12 @@ function buildHeadline(report: RecoveryReport, isSimulated: boolean): Mark {
       shape: 'error',
       text: t('{0} closed to publishers', countOf(report.closedStreams.length, 'stream')),
     };
+  const stoppedCount = isSimulated ? report.streams.filter(isUnavailable).length : 0;
+  if (stoppedCount > 0)
+    return { shape: 'error', text: t('{0} of {1} would be unavailable', groupDigits(stoppedCount), total) };
   if (atRisk[0] !== undefined) {
     const text = isSimulated
-      ? t('{0} of {1} would be at risk', groupDigits(count), total)
+      ? t('No stream would stop, but {0} of {1} would be at risk', groupDigits(count), total)
       : t('{0} of {1} at risk', groupDigits(count), total);
     return { shape: lacksQuorum ? 'error' : atRisk[0].status.shape, text };
   }

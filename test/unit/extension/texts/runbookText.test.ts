@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import type { Uri } from 'vscode';
+import { buildRunbook } from '../../../../src/engine/jobs/recovery/runbook/runbook';
+import { layOutLine } from '../../../../src/extension/editors/page/pageLine';
+import { renderRunbook } from '../../../../src/extension/editors/runbookText';
+import { createStream, createTopology } from '../../jobs/recovery/pictures';
+import { buildReport } from '../../jobs/recovery/runbooks';
+
+describe('the status in a runbook', () => {
+  it('separates the streams that accept no messages from those that survive the same loss', async () => {
+    const report = buildReport(
+      createTopology('n1 n2 n3-'),
+      createStream('n1 n2 n3-', { name: 'ELECTING', isElectionOverdue: true }),
+      createStream('n1 n2 n3-', { name: 'ORDERS' }),
+      createStream('n1 n3-', { name: 'PAIR' }),
+      createStream('n1 n2 n3-', { name: 'PAUSED', isPaused: true }),
+    );
+    const page = { uri: {} as Uri, context: 'shop', runbook: await buildRunbook(report) };
+    const lines = renderRunbook(page).map((line) => layOutLine(line).text.trim());
+    assert.deepEqual(lines.slice(lines.indexOf('Lost or unavailable'), lines.indexOf('Servers')), [
+      'Lost or unavailable',
+      'unavailable, no quorum: PAIR',
+      'unavailable, no leader: ELECTING',
+      'rejects publishers: PAUSED',
+      'Other streams',
+      'available, no spare server: ORDERS',
+    ]);
+  });
+});
