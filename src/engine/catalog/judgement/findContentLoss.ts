@@ -31,6 +31,8 @@ type Consumers = ReadonlyMap<string, RecordedConsumer>;
 export interface ContentBaseline extends TimedState {
   /** Number of consumers in the backup. */
   consumers: number;
+  /** Whether those consumers are created after this state, and then continue at their stored positions. */
+  awaitsConsumers?: boolean;
   /** Number of messages that confirmed changes have removed since. */
   confirmedRemovals: number;
 }
@@ -136,14 +138,17 @@ function countDisplaced(older: StreamSample, newer: StreamSample): number {
 }
 
 /** Returns how many earlier messages the consumers of a work queue or an interest stream can have acknowledged. */
-function countConsumed({ sample: older, time, consumers }: ContentBaseline, newer: StreamSample): number {
+function countConsumed(
+  { sample: older, time, consumers, awaitsConsumers }: ContentBaseline,
+  newer: StreamSample,
+): number {
   if (hasLimitsRetention(older) || hasLimitsRetention(newer)) return 0;
   const before = decodeConsumers(older);
   const after = decodeConsumers(newer);
   // A live state has no consumers, so the next backup decides.
   if (after === undefined) return Infinity;
   if (before === undefined) {
-    const lasting = [...after.values()].filter(({ created }) => created <= time + clockSkewMs);
+    const lasting = [...after.values()].filter(({ created }) => awaitsConsumers || created <= time + clockSkewMs);
     return consumers > 0 && lasting.length >= consumers
       ? lasting.reduce((sum, { deliveries }) => sum + deliveries, 0)
       : 0;

@@ -37,10 +37,10 @@ export class PartialLossTracker {
   }
 
   /** Compares the next backup with a restore point, or with the state that its restore has left. */
-  startFrom(point: DataRestorePoint | undefined, restored?: TimedState): void {
+  startFrom(point: DataRestorePoint | undefined, restored?: TimedState, awaitsConsumers = false): void {
     if (point === undefined) return (this.baseline = undefined);
     const { sample, time } = restored ?? point;
-    this.baseline = { point, sample, time, consumers: point.consumers ?? 0, confirmedRemovals: 0 };
+    this.baseline = { point, sample, time, consumers: point.consumers ?? 0, awaitsConsumers, confirmedRemovals: 0 };
   }
 
   /** Excuses the messages that a confirmed change has removed. */

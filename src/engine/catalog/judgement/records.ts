@@ -58,6 +58,8 @@ export type StreamObservation = {
   isAccepted?: true;
   /** Present if the state is the result of a restore. */
   isRestored?: true;
+  /** Present with `isRestored` if the restore has loaded the files that the server had skipped. Their consumers return later. */
+  isLoaded?: true;
   /**
    * Present if the state is the result of a merge. `backup` is the state of the merged backup, and is present only if each
    * of its messages is now in the stream, was superseded or had expired. `hasSuperseded` is present if any was superseded.
@@ -153,13 +155,14 @@ export function decodeAcceptances(json: JsonObject): ResetAcceptance[] {
 /** Decodes the member `observations`. */
 export function decodeObservations(json: JsonObject): StreamObservation[] {
   return entriesOf(json, 'observations').map(
-    ({ stream, time, sample, isConfirmed, isAccepted, isRestored, merge, loss, target }) => ({
+    ({ stream, time, sample, isConfirmed, isAccepted, isRestored, isLoaded, merge, loss, target }) => ({
       stream: textOf(stream),
       time: numberOf(time),
       ...(sample !== undefined && { sample: objectOf(sample) }),
       isConfirmed: isConfirmed === true,
       ...(isAccepted === true && { isAccepted }),
       ...(isRestored === true && { isRestored }),
+      ...(isLoaded === true && { isLoaded }),
       ...(merge !== undefined && { merge: decodeMerge(objectOf(merge)) }),
       ...(loss !== undefined && { loss: decodeLoss(objectOf(loss)) }),
       ...(target !== undefined && { target: decodeDeployment(target) }),

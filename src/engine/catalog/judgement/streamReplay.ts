@@ -205,14 +205,14 @@ export class StreamReplay {
   }
 
   private applyObservation(observation: StreamObservation, isJudged: boolean): void {
-    const { time, sample: stored, isConfirmed, isAccepted, isRestored, merge, loss, target } = observation;
+    const { time, sample: stored, isConfirmed, isAccepted, isRestored, isLoaded, merge, loss, target } = observation;
     const state = { sample: decodeSample(stored ?? {}), time };
     const before = this.current;
     if (merge !== undefined) this.applyMerge(isJudged ? {} : merge, state);
     else if (!isJudged) {
       const isMissing = stored === undefined;
       const run = { started: time, deployment: target, expectResets: isMissing ? [] : this.expectResets };
-      this.compare(state, run, { isConfirmed, isRestored, isMissing, loss });
+      this.compare(state, run, { isConfirmed, isRestored, isLoaded, isMissing, loss });
     }
     if (isAccepted) this.current.isWrittenOff ||= stored === undefined || this.hasNoEarlierMessage(state);
     if (isRestored) this.current.isWrittenOff = false;
@@ -268,11 +268,11 @@ export class StreamReplay {
   }
 
   /** Updates the content that the next backup is expected to have. */
-  private trackChange({ sample, isConfirmed, isRestored }: StreamObservation, state: TimedState): void {
+  private trackChange({ sample, isConfirmed, isRestored, isLoaded }: StreamObservation, state: TimedState): void {
     const { tracker, tip } = this;
     if (isRestored) {
       tracker.close(state.sample, state.time);
-      tracker.startFrom(this.findLastDataPoint(), state);
+      tracker.startFrom(this.findLastDataPoint(), state, isLoaded);
     } else if (isConfirmed && tip !== undefined) {
       if (sample === undefined || findRewind(tip.sample, state.sample) !== undefined) tracker.startFrom(undefined);
       else tracker.excuse(tip.sample, state.sample);
@@ -390,12 +390,21 @@ export class StreamReplay {
   }
 
   /** Returns whether a state has the messages from before a reset again. */
-  private isResumedBy(ending: Ending, state: TimedState, find: typeof findLoss, { isRestored }: Change): boolean {
+  private isResumedBy(
+    ending: Ending,
+    state: TimedState,
+    find: typeof findLoss,
+    { isRestored, isLoaded }: Change,
+  ): boolean {
     const original = ending.restoredAt === undefined ? this.findLastGoodPoint(ending.era)?.sample : undefined;
     if (original === undefined || find(this.stream, original, state)?.kind === 'reset') return false;
     const { sample } = state;
     const previous = this.tip?.sample;
     if (isRestored && this.isRestoredBy(ending, sample)) return true;
+    // Loaded files can lack all messages of the backup. They are those of the missing stream, unless they were written later.
+    const { kind, seenAt } = ending.findings[0];
+    const isMissing = kind === 'lost' && this.missingSince !== undefined && ending === this.endings.at(-1);
+    if (isLoaded && isMissing && !(Date.parse(sample.lastTime ?? '') > seenAt)) return true;
     // By accepting the reset, the user has chosen the stream in between, so its messages must not vanish without an alarm.
     if (isSameStreamAgain(original, previous, sample))
       return !this.current.hadMessages || !this.rules.isAccepted(ending);
@@ -480,6 +489,7 @@ export class StreamReplay {
 interface Change {
   isConfirmed?: boolean;
   isRestored?: boolean | undefined;
+  isLoaded?: boolean | undefined;
   isMissing?: boolean;
   loss?: StreamObservation['loss'];
 }

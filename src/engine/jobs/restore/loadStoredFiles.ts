@@ -10,18 +10,15 @@ import { inParallel } from '../../util/async/inParallel';
 import { createLoadingSubject, hasLoadingSubject, isEmptyLoad } from '../../util/loadingSubject';
 import type { OperationContext } from '../run/operationContext';
 import { textOfWarning } from '../run/planNotes';
+import { recordStreamChanges } from '../safety/createSafetyBackup';
 import { createLoadedStreamError } from '../server/loadedStreams';
 import { ServerLock } from '../server/serverLock';
 import { continueAfterOutage, withApi } from '../server/withApi';
 import { findSourcesReadingOrigin } from './plan/effects/restoredReaders';
 import { describeBackup, maxConcurrentLoads, withOverwriteWarning } from './plan/planStoredFiles';
-import {
-  rejectPlannedStream,
-  type PlannedStream,
-  type PlannedUpload,
-  type RestorePlan,
-  type RestoreRequest,
-} from './plan/restorePlan';
+import { rejectPlannedStream, type PlannedStream, type PlannedUpload, type RestorePlan } from './plan/restorePlan';
+import type { ReplaceRequest } from './replace/replaceStream';
+import { buildLoadObservations } from './replace/restoreObservations';
 import { setFollowerStarts, withdrawStart } from './upload/resumeFollowers';
 
 /** The fields that remove no message, and that an update cannot set or cannot apply to the stored messages. */
@@ -35,7 +32,7 @@ const keptFields = ['max_consumers', 'allow_msg_counter', 'persist_mode', 'compr
  * @throws BackupError if the server stays unreachable, or is not the planned one; `cancelled`.
  */
 export async function loadStoredFiles(
-  request: RestoreRequest,
+  request: ReplaceRequest,
   plan: RestorePlan,
   ctx: OperationContext,
 ): Promise<RestorePlan> {
@@ -48,7 +45,7 @@ export async function loadStoredFiles(
     inParallel([...pending], maxConcurrentLoads, async (planned) => {
       // The upload reports the cancellation.
       if (ctx.signal.aborted) return;
-      checked.set(planned, await loadStream(api, plan, planned, ctx));
+      checked.set(planned, await loadStream(api, request, plan, planned, ctx));
       pending.delete(planned);
     });
   await continueAfterOutage(target, ctx.emit, () =>
@@ -65,6 +62,7 @@ export async function loadStoredFiles(
 
 async function loadStream(
   api: JetStreamApi,
+  request: ReplaceRequest,
   plan: RestorePlan,
   planned: PlannedStream,
   { emit }: OperationContext,
@@ -109,6 +107,7 @@ async function loadStream(
   }
   const { shortfall } = await setStarts(loaded.state.lastSeq);
   for (const text of shortfall.nextSteps) emit({ kind: 'message', level: 'warning', text });
+  await recordStreamChanges(request, plan, buildLoadObservations(upload, loaded));
   return rejectPlannedStream(planned, createLoadedStreamError(loaded, describeBackup(plan, planned, upload.config)));
 }
 

@@ -31,6 +31,14 @@ export function buildRestoreObservations(
   });
 }
 
+/** Returns the state of the skipped files that a restore has loaded, unless they end before its backup or an application wrote them. */
+export function buildLoadObservations({ config, summary }: PlannedUpload, loaded: StreamInfo): StreamObservation[] {
+  if (loaded.config.sealed === true || loaded.state.lastSeq < summary.lastSeq) return [];
+  // The stream's own settings, which explain its removed messages, are lost.
+  const sample = encodeLiveSample({ ...loaded, config });
+  return [{ stream: config.name, time: Date.now(), sample, isConfirmed: false, isRestored: true, isLoaded: true }];
+}
+
 export function sampleOfUpload({ config, source, summary }: PlannedUpload): JsonObject {
   return encodeArchiveSample(config, source.state, summary);
 }
