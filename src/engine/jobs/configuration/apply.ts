@@ -122,7 +122,7 @@ function toStaleResult(
   return { ...toDryRunResult(plan), failed };
 }
 
-function rejectionError(item: PlannedConfiguration): BackupError {
+export function rejectionError(item: PlannedConfiguration): BackupError {
   const { error, changes } = item.change;
   if (error !== undefined) return new BackupError(error.code, error.message, error);
   const rejected = changes.filter(({ verdict }) => verdict === 'refused');

@@ -130,6 +130,35 @@ describe('restoring a stream whose files the server may have skipped at startup'
     assert.equal((await readInfo()).state.messages, 50);
   });
 
+  for (const isRecorded of [false, true])
+    it(`reports no loss once a work queue is open and drained${isRecorded ? ', although a backup has missed it' : ''}`, async () => {
+      await start();
+      await backUpAndContinue({ retention: 'workqueue' });
+      // The files then have no message of the backup.
+      await consume(server.url, 'ORDERS', 'billing', 22);
+      await skip();
+      if (isRecorded) await run(1, 'backup');
+      await tool.runInShell(`${findPrintedCommand(await run(3, 'repair', '--yes'))} --yes`);
+      await consume(server.url, 'ORDERS', 'billing', 20);
+
+      assert.doesNotMatch((await run(0, 'backup')) + (await run(0, 'status')), /lost/);
+    });
+
+  it('keeps the loss of an earlier queue open if it loads the files of its successor', async () => {
+    await start();
+    await backUpAndContinue({ retention: 'workqueue' });
+    await withClient(server.url, (_, jsm) => jsm.streams.delete('ORDERS'));
+    await run(1, 'backup');
+    await createNumberedStream(server.url, 'ORDERS', 60, { retention: 'workqueue' });
+    await createConsumer(server.url, 'ORDERS', 'billing');
+    await consume(server.url, 'ORDERS', 'billing', 30);
+    await skip();
+    await tool.runInShell(`${findPrintedCommand(await run(3, 'repair', '--yes'))} --yes`);
+    await tool.start('backup').ended;
+
+    assert.match(await run(7, 'status'), /lost data/);
+  });
+
   it("counts and confirms the messages that the backup's limit would delete", async () => {
     await start();
     await backUpAndContinue({ max_msgs: 25 }, { max_msgs: 100 });
@@ -153,9 +182,8 @@ describe('restoring a stream whose files the server may have skipped at startup'
     assert.match(output, /Restart the server first/);
     const command = `${findPrintedCommand(output)} --yes --confirm ORDERS`;
 
-    await assert.rejects(tool.runInShell(command), ({ stdout, stderr }: Record<'stdout' | 'stderr', string>) =>
-      (stdout + stderr).includes('cannot get interest retention yet'),
-    );
+    const refusal = await run(3, 'restore', '--existing', 'update');
+    assert.equal(refusal.match(/cannot get interest retention yet/g)?.length, 1, refusal);
     await restart();
     await tool.runInShell(command);
     for (const name of ['billing', 'audit'])

@@ -91,6 +91,8 @@ export function rejectLoadedStreams(plan: RestorePlan, { streams }: StreamListin
     const { name, action, upload, merge } = planned;
     const live = loaded.get(name);
     if (live === undefined || action === 'update' || action === 'replace') return planned;
+    // A rejected update has its own reason.
+    if (action === 'refused' && plan.configuration !== undefined) return planned;
     const backup = describeBackup(plan, planned, (merge ?? upload)?.source.config);
     return rejectPlannedStream(planned, createLoadedStreamError(live, backup));
   };
