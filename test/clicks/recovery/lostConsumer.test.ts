@@ -72,10 +72,12 @@ describe('A consumer whose only replica is lost, by clicks', () => {
       async () => /[\d.]+ Restore the position/.exec(await vscode.editorText())?.[0] ?? assert.fail(),
     );
 
-    await vscode.reloadWithoutShutdown();
-    await vscode.runCommand('Open Runbook');
+    await vscode.shutDown();
+    await vscode.open();
+    await vscode.runCommand('NATS JetStream: Open Runbook');
     await vscode.pickQuickPick('prod');
-    await expectInRunbook(new RegExp(`✓[^]*${step}[^]*billing is at sequence 1, and its recorded position is 6`));
+    for (const text of [new RegExp(step), /✓ \d\. LOG is fully replicated/, /audit is at sequence 1/])
+      await expectInRunbook(text);
     await vscode.screenshot('lost-consumer-removed');
     await locatePageButton(vscode, 'Restore Consumer billing of LOG…').click();
     await vscode.answerDialog('Restore');

@@ -66,7 +66,7 @@ export class ConsumerPrompts {
     // The source of a row in the Contexts view is a configuration file, which has no position.
     const hasBackup = sources.length > 0 && (contexts.length === 0 || paths.length === 0);
     const choice = hasBackup ? await this.chooseForBackup(selection) : await this.chooseForServer(selection);
-    if (choice !== undefined) await this.confirmAndRun(choice);
+    if (choice !== undefined) await this.confirmAndRun([choice]);
   }
 
   /**
@@ -78,8 +78,11 @@ export class ConsumerPrompts {
       const position = until === undefined ? source && { source } : { until: { seq: BigInt(until) } };
       return position ? [{ context, stream, consumers: [name], ...position }] : [];
     });
+    const reason = t(
+      'The removal can reset consumers with one replica. This returns them to their recorded positions.',
+    );
     for (let start = 0; start < choices.length; start += maxDescribedConsumers)
-      if (!(await this.confirmAndRun(...choices.slice(start, start + maxDescribedConsumers)))) return;
+      if (!(await this.confirmAndRun(choices.slice(start, start + maxDescribedConsumers), reason))) return;
   }
 
   /** A row of the Backups view names the consumer and its position, so only the server is left to choose. */
@@ -156,7 +159,7 @@ export class ConsumerPrompts {
   }
 
   /** Restores choices of one context after a single confirmation. Returns false if the user cancels. */
-  private async confirmAndRun(...choices: ConsumerChoice[]): Promise<boolean> {
+  private async confirmAndRun(choices: readonly ConsumerChoice[], reason = ''): Promise<boolean> {
     const context = choices[0]?.context ?? '';
     const plans: ConsumerRestorePlan[] = [];
     for (const choice of choices) {
@@ -176,7 +179,7 @@ export class ConsumerPrompts {
     const changesConfiguration = moves.some(({ action }) => action.endsWith('WithStart'));
     const button = changesConfiguration ? t('Use a Start Sequence') : t('Restore');
     const question = t('Restore {0} of {1} in {2}?', subject, streams, context);
-    if (!(await confirm(question, describePlans(plans), button))) return false;
+    if (!(await confirm(question, `${reason}\n\n${describePlans(plans)}`.trim(), button))) return false;
     const title = t('Restore Consumer');
     const permit = await this.writes.requestPermit(context, title);
     if (permit === undefined) return false;
@@ -216,7 +219,9 @@ export class ConsumerPrompts {
     if (previousSeq === undefined || wasAhead) return notifier.report(summarizeJudgement(assessment, done), ...steps);
     const until = { seq: BigInt(previousSeq) - 1n };
     const undo = async () => {
-      await withBackNavigation(() => this.confirmAndRun({ context, stream: result.stream, consumers: [name], until }));
+      await withBackNavigation(() =>
+        this.confirmAndRun([{ context, stream: result.stream, consumers: [name], until }]),
+      );
     };
     const previous = t('It was at sequence {0}.', previousSeq);
     notifier.report(summarizeJudgement(assessment, done, previous), { title: t('Undo…'), run: undo });

@@ -22,7 +22,14 @@ describe('the records of a recovery', () => {
   function createConsumer(seq: number, deliveries = seq, policy = 'all'): ConsumerInfo {
     const delivered = { stream: BigInt(seq), consumer: BigInt(deliveries) };
     const position = { delivered, ackFloor: delivered, ackPending: 0, redelivered: 0 };
-    return { stream: 'S', name: 'billing', created: noon, config: { deliver_policy: policy }, position };
+    return {
+      stream: 'S',
+      name: 'billing',
+      created: noon,
+      config: { deliver_policy: policy },
+      position,
+      cluster: { name: 'east', leader: 'n1', replicas: [] },
+    };
   }
 
   async function assess(
@@ -89,6 +96,14 @@ describe('the records of a recovery', () => {
       await assess('n1 n2 n4', live);
       assert.equal((await assess('n1 n2 n4', createConsumer(0))).reset, undefined);
     });
+
+  it('keep a consumer that is at its position, but has no leader yet', async () => {
+    await loseServer();
+    assert.equal(
+      (await assess('n1 n2 n4', { ...createConsumer(40), cluster: { name: 'east', replicas: [] } })).reset?.length,
+      1,
+    );
+  });
 
   it('apply neither to a standby nor to a later stream of the same name', async () => {
     await loseServer();

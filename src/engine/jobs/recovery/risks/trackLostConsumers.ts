@@ -178,8 +178,9 @@ function trackConsumer(
     if (live === undefined) return { record: earlier, ...(found && { lost: position }) };
     if (!hasRestarted(live, earlier)) return { record: found && createRecord(found, observation) };
   }
-  const isInPosition = currentSeq !== undefined && currentSeq === earlier.nextSeq && found === undefined;
-  if (isInPosition) return { record: undefined };
+  // Before 2.15, a new replica without the position can still win the election.
+  const isSettled = live?.cluster?.leader !== undefined && live.cluster.replicas.every(({ current }) => current);
+  if (isSettled && currentSeq === earlier.nextSeq && found === undefined) return { record: undefined };
   return {
     record: earlier.isReset ? earlier : { ...earlier, isReset: true },
     ...(found && { lost: position }),
