@@ -48,6 +48,7 @@ describe('the Command Palette', () => {
       .flatMap(({ command, group }) => (group?.startsWith('inline') ? [] : (command ?? [])))
       .map((command) => command.split('.')[1]);
     const planButtons = ['applyPlanCreations', 'planDeletions', 'planRecreation', 'togglePlanUpdates', 'undoPlan'];
+    const runbookButtons = ['dismissConsumers'];
     const rowClicks = ['showMoreEntries'];
     // Without options, this is Restore Lost Streams.
     const apiAliases = ['repair'];
@@ -57,7 +58,7 @@ describe('the Command Palette', () => {
         .map(({ name }) => name.replace('.inTitle', ''))
         .filter((name) => !inMenus.includes(name))
         .sort(),
-      [...planButtons, ...rowClicks, ...apiAliases].sort(),
+      [...planButtons, ...runbookButtons, ...rowClicks, ...apiAliases].sort(),
     );
   });
 
