@@ -6,6 +6,8 @@ export interface CommandMode {
   description: string;
   /** Whether the mode accepts the command's positional argument. */
   acceptsSource: boolean;
+  /** A flag with which `flag` is an option of the default operation instead. */
+  unless?: FlagName;
   /** The flags that only this mode accepts. */
   ownFlags?: readonly FlagName[];
   /** The flags of the command's default operation that this mode accepts too. */
@@ -82,10 +84,15 @@ const restoreModes: readonly CommandMode[] = [
   },
   {
     flag: 'from-mirror',
-    description: "Replaces a lost stream with a copy of its mirror. The copy has the mirror's limits and consumers.",
+    description:
+      "Replaces a lost stream with a copy of its mirror, which has the mirror's limits and consumers. With --existing merge, merges a backup and the mirror's later messages into the stream instead.",
     acceptsSource: false,
+    unless: 'existing',
     flags: ['until', 'subject', 'keep-outputs', ...placement, ...replacement, 'parallel', ...everyRestoreMode],
-    examples: ['restore --from-mirror ORDERS_MIRROR'],
+    examples: [
+      'restore --from-mirror ORDERS_MIRROR',
+      'restore --stream ORDERS --existing merge --from-mirror ORDERS_MIRROR',
+    ],
   },
 ];
 

@@ -170,7 +170,9 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
   // These runs take their stream from a backup of their own.
   if (
     'replicas' in step &&
-    (invocation.command === 'apply' || invocation.flags['from-mirror'] || invocation.flags.resolve)
+    (invocation.command === 'apply' ||
+      (invocation.flags['from-mirror'] && !invocation.flags.existing) ||
+      invocation.flags.resolve)
   )
     return undefined;
   switch (step.kind) {

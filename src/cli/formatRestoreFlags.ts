@@ -53,6 +53,7 @@ export function formatRestoreFlags(step: RestoreStep, invocation: Invocation): s
   // The step's choice is about the original stream, not about a copy.
   const existing = (kept['rename-to'] === undefined ? step.existing : undefined) ?? kept.existing;
   const exclude = [...(step.streams === undefined ? (kept.exclude ?? []) : []), ...(step.exclude ?? [])];
+  const isSameMerge = existing === 'merge' && (step.isAlternative ?? isCorrection(step));
   const options = {
     ...kept,
     ...selectCorrections(step),
@@ -64,6 +65,7 @@ export function formatRestoreFlags(step: RestoreStep, invocation: Invocation): s
     ...formatFlag('stream', isCorrection(step) && kept['rename-to'] ? kept.stream : (step.streams ?? kept.stream)),
     ...formatFlag('exclude', exclude),
     ...formatFlag('existing', existing),
+    ...formatFlag('from-mirror', step.fromMirror ?? (isSameMerge ? invocation.flags['from-mirror'] : undefined)),
     ...formatFlag('assume-lost', step.assumeLost),
     ...formatFlag('next-sequence', kept['next-sequence']),
     ...repeatFlags(options, alternativeFlags),

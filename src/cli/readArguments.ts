@@ -169,7 +169,7 @@ export function readDuration(flag: string, text: string): number {
 export function checkMode({ command, flags, source }: Invocation): void {
   const { flags: declared, modes = [] }: CommandSpec = commandTable[command];
   const specified = declared.filter((name) => name in flags);
-  const mode = modes.find(({ flag }) => flag in flags);
+  const mode = modes.find(({ flag, unless }) => flag in flags && !(unless && unless in flags));
   for (const other of modes.filter((each) => each !== mode && !(each.flag in flags))) {
     const stray = other.ownFlags?.find((name) => name in flags);
     if (stray !== undefined) throw usageError(`--${stray} applies only with --${other.flag}.`);

@@ -474,6 +474,7 @@ export type {
   RecoveryVerdict,
   RepairAction,
   RepairCaution,
+  RepairMirror,
   RepairOffer,
   RepairReason,
   SafetyReason,

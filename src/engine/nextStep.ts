@@ -94,6 +94,8 @@ export interface RestoreStep {
   /** Streams that the replace may delete without a safety backup if they do not respond. */
   assumeLost?: string[];
   renameTo?: string;
+  /** The mirror whose later messages a merge adds. */
+  fromMirror?: string;
   /** True if the user must give the renamed stream other subjects, because its original exists. */
   needsSubjects?: boolean;
   /** JSON text with the stream configuration fields to change. */

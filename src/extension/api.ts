@@ -223,6 +223,8 @@ export interface RestoreStreamOptions extends Cancellable, BackingUpFirst, Savin
    * counts. A stream is deleted and restored as for `replace`, and requires `confirm`. A bucket stays in use.
    */
   existing?: 'fail' | 'skip' | 'update' | 'replace' | 'replace-empty' | 'merge';
+  /** A mirror whose messages from after the backup are merged too. Requires `existing: 'merge'`, and restores only its origin. */
+  fromMirror?: string;
   /**
    * The sequence of each stream's first new message. `auto` continues after the backup, the replaced stream and the followers
    * in the account, so that they and connected clients miss no new message. A sequence as a string serves a lost stream with

@@ -71,8 +71,9 @@ export async function runRestore(invocation: Invocation, ctx: OperationContext):
     ...(filter && { filter }),
     ...(flags['rename-to'] !== undefined && { renameTo: flags['rename-to'] }),
   };
-  if (flags['from-mirror'] !== undefined)
-    return await restoreFromMirror(invocation, flags['from-mirror'], request, ctx);
+  const fromMirror = flags['from-mirror'];
+  if (fromMirror !== undefined && flags.existing === undefined)
+    return await restoreFromMirror(invocation, fromMirror, request, ctx);
   const reader = new CatalogReader();
   const plan = await planSelectedStreams(
     {
@@ -84,7 +85,7 @@ export async function runRestore(invocation: Invocation, ctx: OperationContext):
       readBackups: (options) => readBackups(invocation, options, reader),
       manifests: reader.manifests,
     },
-    request,
+    { ...request, fromMirror },
     ctx,
   );
   return await runRestorePlan(invocation, request, plan, ctx);

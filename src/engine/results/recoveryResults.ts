@@ -298,10 +298,18 @@ export interface StreamRepair {
   usedFollower?: { isReplaceable: boolean; hasSubjects: boolean };
   /** The safety backups that are merged too, oldest first. They have the messages that earlier merges kept. */
   keptBackups?: VerifiedBackup[];
+  /** A mirror that may have messages from after `backup`, which the stream lacks. */
+  mirror?: RepairMirror;
   /** Path of the set with the configuration of a missing stream whose messages were never backed up. */
   configuration?: string;
   cautions: RepairCaution[];
   offers: RepairOffer[];
+}
+
+export interface RepairMirror {
+  name: string;
+  /** Present if its messages stay out: it changes subjects, its origin is a bucket, or a confirmed change may have discarded them. */
+  obstacle?: 'transform' | 'bucket' | 'changed';
 }
 
 export type FollowerRepair = Pick<StreamRepair, 'name' | 'backup' | 'usedFollower'>;

@@ -337,6 +337,8 @@ export interface StreamRestoreResult {
   mayBeLostInCrash?: true;
   /** The effect of a merge. Also present for a skipped stream that had nothing to merge. */
   merged?: MergeReport;
+  /** Present if a mirror was read for a stream that was not merged. `expected` includes its messages. */
+  mirror?: MirrorReport;
   /** Statistics of the restored stream. Absent unless the stream was read back. */
   actual?: StreamFigures;
   /** Outcome of the comparison. `equal` if the only differences are those in `explained`. */
@@ -391,8 +393,10 @@ export interface MergeReport {
   supersededNames?: string[];
   /** Names of the entries that are deleted in the backup, but readable on the server with a value from before that deletion. */
   undeletedNames?: string[];
-  /** The sequences between the end of the backup and the next live message, if neither has them. */
-  gap?: { first: string; last: string };
+  /** The sequences between the end of the backup and the next live message, and the number of them that do not return. */
+  gap?: { first: string; last: string; messages: number };
+  /** Present if a mirror of the stream was read. `returned` includes its messages. */
+  mirror?: MirrorReport;
   /** Absolute path of the folder with the older or damaged values that the merge of a bucket has overwritten. */
   savedIn?: string;
   /** Present if live messages had reused the backup's sequences: their number, and the amount that is added to each. */
@@ -401,6 +405,17 @@ export interface MergeReport {
   appendedAt?: string;
   /** Number of deliveries that consumers are known to repeat. */
   redelivered: number;
+}
+
+/** The part of a mirror in the restore or merge of its origin. */
+export interface MirrorReport {
+  name: string;
+  /** Number of its messages from after the backup that return. */
+  returned: number;
+  /** Present if none returns, because it may have copied another stream of the same name. */
+  doubt?: 'otherStream' | 'noSharedMessage';
+  /** The consumers that get only the messages that they have certainly missed. */
+  uncertainConsumers?: string[];
 }
 
 export interface RestoreResult {
@@ -556,4 +571,6 @@ export interface VerifyResult {
 export interface RestoreAdvice extends Advice {
   /** Present if the plan had the same advice, and no data is missing because of it. */
   isPlanned?: true;
+  /** Present if messages that should have returned have not, which makes the restore incomplete. */
+  isIncomplete?: true;
 }

@@ -6,12 +6,16 @@ import { findSectionsInRange, MessageIndexer } from '../archive/messages/message
 import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
 import { readMessages, readSections } from '../archive/messages/readSections';
 import { findReusableBlocks, type ReusableBlock } from '../archive/messages/reusableBlocks';
+import type { LastMessage } from '../archive/write/streamContent';
 import { readFileIdentity } from '../disk/archiveFile';
+import type { JsonObject } from '../model';
+import { bigintOf, textOf } from '../nats/api/replies';
 import type { TransferProgress } from '../progress';
 import { throwIfAborted } from '../util/async/abort';
 import { EventLoopYielder } from '../util/async/eventLoopYielder';
+import { isServerTime, parseTimeToNanoseconds } from '../util/serverTime';
 import { openArchiveBytes } from './archiveStream';
-import type { IndexedArchive, MergedArchive } from './threads/mergeTask';
+import type { IndexedArchive, MergedArchive } from './threads/mergedArchive';
 import type { VerifyTask } from './threads/transferTasks';
 import { transferVerify } from './transferVerify';
 import { countPasses } from './writeVerifiedArchive';
@@ -119,6 +123,23 @@ export async function openOriginal(
       await readSections(index, archive, index.sections.slice(-1), (record) => (timestamp = record.nanoseconds));
       return timestamp;
     },
+  };
+}
+
+/**
+ * Returns the last sequence and its time. The announced sequence counts if it is higher than the archive's, because
+ * server 2.9 does not save the sequences of messages without consumer interest. If no state has the time, uses that of
+ * the last remaining message.
+ */
+export async function findLastMessage(state: JsonObject | undefined, original: OriginalArchive): Promise<LastMessage> {
+  const { lastSeq, declared = state ?? {} } = original.summary;
+  const announcedSeq = bigintOf(declared['last_seq']);
+  const time = textOf(declared['last_ts']);
+  const isCurrent = announcedSeq >= lastSeq && announcedSeq <= highestSequence;
+  const nanoseconds = isCurrent && isServerTime(time) ? parseTimeToNanoseconds(time) : 0n;
+  return {
+    seq: isCurrent ? announcedSeq : lastSeq,
+    nanoseconds: nanoseconds > 0n ? nanoseconds : await original.readLastTimestamp(),
   };
 }
 

@@ -8,7 +8,8 @@ import { forEachMessage } from '../archive/messages/messageSource';
 import { EntryWriter } from '../archive/write/entryWriter';
 import { readFileIdentity } from '../disk/archiveFile';
 import { stringifyJson } from '../util/json/losslessJson';
-import type { IndexedArchive, MergeBasis, MergeTask } from './threads/mergeTask';
+import type { IndexedArchive } from './threads/mergedArchive';
+import type { MergeBasis, MergeTask } from './threads/mergeTask';
 
 interface LiveInput extends MergeInput {
   archive: IndexedArchive;
@@ -45,7 +46,7 @@ export async function reuseMerge(task: MergeTask, backup: IndexedArchive, live: 
 }
 
 /** Hashes everything about the live stream that a merge uses, except for its messages. */
-function hashState({ created, sent, live: { state } }: MergeTask, live: LiveInput): string {
+function hashState({ created, sent, mirror, live: { state } }: MergeTask, live: LiveInput): string {
   const { config, lastSeq, endTime, archive } = live;
   const { format, messages, uncounted, exact } = archive.summary;
   // A snapshot has its consumers and their entries in no fixed order.
@@ -53,7 +54,19 @@ function hashState({ created, sent, live: { state } }: MergeTask, live: LiveInpu
   const consumers = live.consumers.map(({ state: { pending, redelivered, ...position }, ...consumer }) =>
     stringifyJson([consumer, position, pending.toSorted(bySequence), redelivered.toSorted(bySequence)]),
   );
-  const stream = { created, sent, config, state, lastSeq, endTime, format, messages, uncounted, exact };
+  const stream = {
+    created,
+    sent,
+    mirror: mirror?.archivePath,
+    config,
+    state,
+    lastSeq,
+    endTime,
+    format,
+    messages,
+    uncounted,
+    exact,
+  };
   return hash('sha256', [stringifyJson(stream), ...consumers.sort()].join('\n'));
 }
 

@@ -1,17 +1,15 @@
 import { findSupersededKeys } from '../archive/merge/findSupersededKeys';
 import { createFinishedTest, mergeConsumers } from '../archive/merge/mergeConsumers';
 import type { InputConsumer } from '../archive/merge/mergedConsumer';
-import { mergeRefusedError, type MergeInput } from '../archive/merge/mergeInput';
+import { mergeRefusedError } from '../archive/merge/mergeInput';
 import { layOutMerge, type MergeLayout } from '../archive/merge/mergeLayout';
 import { MergeLimits } from '../archive/merge/mergeLimits';
-import { markFailedJobs } from '../archive/merge/failedJobs';
 import { holdsSchedules } from '../archive/messages/holdsSchedules';
 import { createMessageFilter } from '../archive/messages/messageFilter';
 import { findMessage, withWholeBatches } from '../archive/messages/withWholeBatches';
-import type { MessageBatches, MessageRecord } from '../archive/messages/messageSource';
+import type { MessageRecord } from '../archive/messages/messageSource';
 import type { ReusableBlock } from '../archive/messages/reusableBlocks';
-import type { LastMessage, StreamContent } from '../archive/write/streamContent';
-import { findProcessedSequences } from '../config/fields/consumerSettings';
+import type { StreamContent } from '../archive/write/streamContent';
 import { readFileIdentity } from '../disk/archiveFile';
 import { BackupError } from '../errors';
 import type { ConsumerSnapshot, StreamConfig } from '../model';
@@ -19,23 +17,15 @@ import { numberOf } from '../nats/api/replies';
 import type { TransferProgress } from '../progress';
 import type { MergeReport } from '../results/runResults';
 import { readBatchPlace } from '../util/atomicBatch';
-import { countOf, groupDigits } from '../util/text/format';
+import { countOf } from '../util/text/format';
+import { buildMirrorReport, continueFromMirror } from './continueFromMirror';
+import { listReturningBlocks, passCount, prepareInput, type OpenInput } from './mergeInputs';
 import { openOriginal, type OriginalArchive } from './openOriginal';
 import { hashLiveStream, reuseMerge } from './reuseMerge';
-import type { MergedArchive, MergeTask, MergeTaskResult } from './threads/mergeTask';
-import { findLastMessage, shouldEncryptCopy } from './transferRewrite';
+import type { IndexedArchive, MergedArchive } from './threads/mergedArchive';
+import type { MergeTask, MergeTaskResult } from './threads/mergeTask';
+import { shouldEncryptCopy } from './transferRewrite';
 import { temporaryEncryption, writeStreamContent } from './writeVerifiedArchive';
-
-/** Typical number of passes that a merge makes over each archive, for progress reports. */
-const passCount = 3;
-/** Highest sequence that is still a safe integer after it is shifted. */
-const maxSequence = 2 ** 51;
-
-interface OpenInput extends MergeInput {
-  archive: OriginalArchive;
-  last: LastMessage;
-  consumers: InputConsumer[];
-}
 
 /**
  * Writes one archive with the messages of a live stream and those of its backup that the stream lacks.
@@ -50,8 +40,11 @@ export async function transferMerge(
   workerFile: string,
 ): Promise<MergeTaskResult | undefined> {
   const { sent } = task;
-  const { backup, live } = await openInputs(task, emit, signal, workerFile);
-  if (await reuseMerge(task, backup.archive, live)) return undefined;
+  const opened = await openInputs(task, emit, signal, workerFile);
+  const { live } = opened;
+  if (await reuseMerge(task, opened.backup.archive, live)) return undefined;
+  const continuation = task.mirror && (await continueFromMirror(task.mirror, opened, signal, workerFile));
+  const { backup } = continuation ?? opened;
   for (const input of [backup, live])
     if (await holdsSchedules(sent, () => input.read()))
       throw mergeRefusedError(sent.name, 'it or its backup holds message schedules, which would fire again');
@@ -65,12 +58,12 @@ export async function transferMerge(
   );
   const { layout, omitted } = await selectMessages({ ...task, filter }, backup, live, limits, cutStart);
   const { returning, history, shifts } = layout;
-  const hasOutlivedBackup = Date.parse(task.created) * 1e6 <= backup.endTime;
+  const hasOutlivedBackup = Date.parse(task.created) * 1e6 <= opened.backup.endTime;
   const isFresh = (shifts.newer > 0 || !hasOutlivedBackup) && history.lastOlderSeq === 0;
   // A consumer that is missing from the same stream may have been deleted on purpose.
   const restoresMissing = task.isDeletedOriginal || task.isFresh || (isFresh && returning.count > 0);
   const inputs = { backup: backup.consumers, live: live.consumers };
-  const { consumers, effects, backupOnly } = await mergeConsumers(layout, sent, inputs, {
+  const { consumers, effects, backupOnly, uncertainConsumers } = await mergeConsumers(layout, sent, inputs, {
     restoresMissing,
     hasOutlivedBackup,
   });
@@ -79,11 +72,11 @@ export async function transferMerge(
   const isChanged = returning.count + backupOnly.restored.length > 0 || (mustPassBackup && shifts.newer > 0);
   const isRenumbered = isChanged && shifts.newer > 0 && history.firstNewerSeq <= live.lastSeq;
   // Other streams have gaps wherever consumers have finished.
-  const hasGap =
-    isChanged &&
-    (sent.retention ?? 'limits') === 'limits' &&
-    shifts.returning === 0 &&
-    history.firstNewerSeq > backup.lastSeq + 1;
+  const gap = isChanged && (sent.retention ?? 'limits') === 'limits' && findGap(layout);
+  const mirror = continuation && {
+    ...buildMirrorReport(continuation, layout),
+    ...(uncertainConsumers.length > 0 && { uncertainConsumers }),
+  };
   const keys = task.isBucket ? await findSupersededKeys(layout) : undefined;
   const report: MergeReport = {
     unit: 'message',
@@ -93,16 +86,22 @@ export async function transferMerge(
     ...(keys && { supersededKeys: keys.length, supersededNames: keys.slice(0, 10) }),
     redelivered: effects.reduce((sum, { repeated }) => sum + repeated, 0),
     ...(batchStart !== undefined && { batchStart: String(batchStart) }),
-    ...(hasGap && { gap: { first: String(backup.lastSeq + 1), last: String(history.firstNewerSeq - 1) } }),
+    ...(gap && { gap }),
+    ...(mirror && { mirror }),
     ...(isRenumbered && { renumbered: { messages: history.newerCount, by: shifts.newer } }),
     ...(isChanged && shifts.returning > 0 && { appendedAt: String(returning.first + shifts.returning) }),
   };
   const archived = consumers.filter(({ isOmitted }) => !isOmitted);
-  const { summary, identity, index, consumers: saved } = backup.archive;
   return {
-    original: { summary, identity, index, consumers: saved },
+    original: toIndexedArchive(backup.archive),
+    mirror: continuation && toIndexedArchive(continuation.mirror.archive),
     ...(isChanged &&
-      !task.earlier && { basis: { ...(await hashLiveStream(task, live)), nextExpiry: limits.nextExpiry } }),
+      !task.earlier && {
+        basis: {
+          ...(await hashLiveStream({ ...task, mirror: backup.tail && task.mirror }, live)),
+          nextExpiry: limits.nextExpiry,
+        },
+      }),
     report,
     effects,
     backupOnly,
@@ -110,6 +109,21 @@ export async function transferMerge(
     omittedConsumers: consumers.filter(({ isOmitted }) => isOmitted).map(toSnapshot),
     written: isChanged ? await writeMerged(task, layout, { backup, live }, archived, workerFile) : undefined,
   };
+}
+
+/** Returns the fields of an archive that can cross threads. */
+function toIndexedArchive({ summary, identity, index, consumers }: OriginalArchive): IndexedArchive {
+  return { summary, identity, index, consumers };
+}
+
+/** Returns the sequences after the backup whose messages neither a mirror nor the live stream has. */
+function findGap({ backup, history, shifts }: MergeLayout): MergeReport['gap'] {
+  const { after = backup.lastSeq, count = 0 } = backup.tail ?? {};
+  const last = Math.max(history.firstNewerSeq - 1, backup.lastSeq);
+  const messages = last - after - count;
+  if (shifts.returning > 0 || messages === 0) return undefined;
+  const isTailWhole = after + count === backup.lastSeq;
+  return { first: String((isTailWhole ? backup.lastSeq : after) + 1), last: String(last), messages };
 }
 
 /** Opens both archives, and reports the passes over them as one phase. */
@@ -133,36 +147,6 @@ async function openInputs(
   return { backup: await open('backup'), live: await open('live') };
 }
 
-async function prepareInput(
-  described: MergedArchive,
-  archive: OriginalArchive,
-  sent: StreamConfig,
-): Promise<OpenInput> {
-  const { config = archive.summary.config ?? sent, state = {}, omittedConsumers, consumersAhead } = described;
-  const last = await findLastMessage({ state, changes: {} }, archive);
-  if (last.seq > maxSequence) throw mergeRefusedError(sent.name, `its sequences are above ${groupDigits(maxSequence)}`);
-  const lastSeq = Number(last.seq);
-  const omitted = omittedConsumers.map((each) => {
-    const processed = findProcessedSequences(each, last.seq);
-    const position = { delivered: processed, ackFloor: processed, pending: [], redelivered: [] };
-    return { name: each.name, config: each.config, state: position, isOmitted: true };
-  });
-  const saved = await markFailedJobs(config, archive, (range) => archive.readMessages(passCount, range));
-  const consumers = [...saved, ...omitted].map((each) => ({
-    isOmitted: false,
-    ...each,
-    isAhead: consumersAhead.includes(each.name),
-  }));
-  async function* read(first = 0, until = Infinity): MessageBatches {
-    const end = Math.min(until, lastSeq);
-    if (first > end) return;
-    const bounds = { firstSeq: BigInt(first), lastSeq: BigInt(end) };
-    yield* archive.readMessages(passCount, bounds);
-  }
-  const endTime = Math.max(archive.newestTimestamp, Number(last.nanoseconds));
-  return { config, lastSeq, endTime, read, archive, last, consumers };
-}
-
 /** Returns the backup's consumers whose acknowledgments finish a message of a queue. The backup of a work queue has no such message. */
 function listFinishingConsumers(
   { retention = 'limits' }: StreamConfig,
@@ -174,10 +158,10 @@ function listFinishingConsumers(
   return backup.consumers.filter(({ name, config }) => names.has(name) || config.durable_name !== undefined);
 }
 
-/** Returns the first sequence of the atomic batch that the backup ends inside, unless the live stream continues that batch. */
+/** Returns the first sequence of the atomic batch that the backup ends inside, unless a mirror or the live stream continues it. */
 async function findCutBatchStart(task: MergeTask, backup: OpenInput, live: OpenInput): Promise<bigint | undefined> {
   const { openBatch } = backup.archive.summary;
-  if (openBatch === undefined || backup.config['allow_atomic'] !== true) return undefined;
+  if (openBatch === undefined || backup.tail !== undefined || backup.config['allow_atomic'] !== true) return undefined;
   if (task.isDeletedOriginal || task.filter.until !== undefined) return undefined;
   const next = await findMessage(live.read(backup.lastSeq + 1), ({ seq }) => seq > openBatch.seq);
   const place = next && readBatchPlace(next.headers);
@@ -258,11 +242,8 @@ async function writeMerged(
 
 /** Returns the blocks whose messages are all in the result, with the same sequences. */
 function listUnchangedBlocks(layout: MergeLayout, backup: OriginalArchive, live: OriginalArchive): ReusableBlock[] {
-  const { returning, shifts } = layout;
-  const returnsEntirely = ({ firstSeq, lastSeq }: ReusableBlock) =>
-    shifts.returning === 0 && returning.sequences.countRange(firstSeq, lastSeq) > lastSeq - firstSeq;
   const keepsSequences = ({ lastSeq }: ReusableBlock) => layout.toMergedSeq(Number(lastSeq)) === Number(lastSeq);
-  const blocks = [...backup.reusableBlocks.filter(returnsEntirely), ...live.reusableBlocks.filter(keepsSequences)];
+  const blocks = [...listReturningBlocks(layout, backup), ...live.reusableBlocks.filter(keepsSequences)];
   return blocks.sort((a, b) => Number(a.firstSeq - b.firstSeq));
 }
 

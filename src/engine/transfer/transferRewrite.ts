@@ -1,4 +1,3 @@
-import { highestSequence } from '../archive/bytes/limits';
 import { BucketRenamer } from '../archive/messages/bucketRenamer';
 import { markFailedJobs } from '../archive/merge/failedJobs';
 import { holdsSchedules } from '../archive/messages/holdsSchedules';
@@ -7,16 +6,15 @@ import type { MessageBatches, SequenceBounds } from '../archive/messages/message
 import { createUnsavedConsumers, pinPosition, redefineConsumers } from '../archive/merge/redefineConsumers';
 import { OmittedEntryCounter } from '../archive/messages/omittedEntryCounter';
 import { endBeforeBatch, withWholeBatches } from '../archive/messages/withWholeBatches';
-import { subjectCountOf, zeroTime, type LastMessage, type StreamContent } from '../archive/write/streamContent';
+import { subjectCountOf, zeroTime, type StreamContent } from '../archive/write/streamContent';
 import { readCompressionFormat } from '../disk/compressionFormat';
 import { requestKeys } from '../encryption/keyRequests';
 import { BackupError } from '../errors';
 import type { ArchiveSummary, StreamConfig } from '../model';
-import { bigintOf, textOf } from '../nats/api/replies';
 import type { TransferProgress } from '../progress';
 import { maxBigint } from '../util/bigintBounds';
-import { isServerTime, parseTimeToNanoseconds } from '../util/serverTime';
-import { openOriginal, type OriginalArchive } from './openOriginal';
+import { appendMirrorTail } from './continueFromMirror';
+import { findLastMessage, openOriginal } from './openOriginal';
 import type { RewriteTask, RewriteTaskResult } from './threads/rewriteTask';
 import { countPasses, temporaryEncryption, writeStreamContent } from './writeVerifiedArchive';
 
@@ -32,11 +30,14 @@ export async function transferRewrite(
   signal: AbortSignal,
   workerFile: string,
 ): Promise<RewriteTaskResult> {
-  const original = await openOriginal(task, emit, signal, workerFile);
+  const opened = await openOriginal(task, emit, signal, workerFile);
+  const { mirror, lastSeq: laterSeq = 0n } = task.changes;
+  const tail = mirror && (await appendMirrorTail(task, mirror, opened, signal, workerFile));
+  const original = tail?.archive ?? opened;
   const { summary } = original;
   const { format = summary.format, rename, consumers: configs = [], continues, isNewStream } = task.changes;
   const { filter, batchStart } =
-    task.changes.omitsOpenBatch && summary.openBatch
+    task.changes.omitsOpenBatch && summary.openBatch && !tail?.last
       ? endBeforeBatch(task.changes.filter, summary.openBatch.seq - BigInt(summary.openBatch.position - 1))
       : await withWholeBatches(task.changes.filter ?? {}, original.index.sections, (range) =>
           original.readMessages(countPasses(format), range),
@@ -65,7 +66,8 @@ export async function transferRewrite(
   }
   if (continues !== undefined && (await holdsSchedules(task.config, () => original.readMessages(countPasses(format)))))
     throw new BackupError('notSupported', 'It holds message schedules, which cannot be paused.');
-  const last = await findLastMessage(task, original);
+  const end = tail?.last ?? (await findLastMessage(task.state, original));
+  const last = { ...end, seq: maxBigint(end.seq, laterSeq) };
   const config = chooseConfig(task, summary);
   const saved = await markFailedJobs(config, original, (range) => original.readMessages(countPasses(format), range));
   const savedNames = [...saved.map(({ name }) => name), ...(task.omittedConsumers ?? [])];
@@ -82,7 +84,8 @@ export async function transferRewrite(
     created: isNewStream ? zeroTime : (continues ?? task.changes.created ?? summary.created),
     messages: readChangedMessages,
     reusableBlocks: needsAllMessages ? [] : original.reusableBlocks.filter((block) => keepsEntireRange(filter, block)),
-    subjectCount: (task.changes.filter ?? batchStart) === undefined ? subjectCountOf(task.state) : undefined,
+    subjectCount:
+      (task.changes.filter ?? batchStart ?? tail?.last) === undefined ? subjectCountOf(task.state) : undefined,
     last,
     consumers: consumers.map((each) => ({
       ...(isNewStream && { created: new Date().toISOString() }),
@@ -97,12 +100,13 @@ export async function transferRewrite(
   // A verifier cannot rule out removed messages in a V1 archive without an index, but only live ones were copied.
   copy.summary.exact ||= summary.exact;
   return {
-    original: summary,
+    original: opened.summary,
     copy,
     state,
     dropped,
     ...(firstDroppedSeq !== undefined && { firstDroppedSeq }),
     ...(batchStart !== undefined && { batchStart }),
+    ...(tail && { mirror: tail.report }),
     ...(counter && { omittedEntries: counter.summarize() }),
   };
 }
@@ -125,26 +129,6 @@ function chooseConfig({ stream, config, sent, changes }: RewriteTask, summary: A
     ...(sent?.storage !== undefined && { storage: sent.storage }),
     // The server saves the creation time that it has chosen only if the archived configuration differs from the requested one.
     ...(changes.isNewStream && { description: 'Temporary copy for a restore' }),
-  };
-}
-
-/**
- * Returns the last sequence and its time. The announced sequence counts if it is higher than the archive's, because
- * server 2.9 does not save the sequences of messages without consumer interest. If no state has the time, uses that of
- * the last remaining message.
- */
-export async function findLastMessage(
-  { state, changes }: Pick<RewriteTask, 'state' | 'changes'>,
-  original: OriginalArchive,
-): Promise<LastMessage> {
-  const { lastSeq, declared = state ?? {} } = original.summary;
-  const announcedSeq = bigintOf(declared['last_seq']);
-  const time = textOf(declared['last_ts']);
-  const isCurrent = announcedSeq >= lastSeq && announcedSeq <= highestSequence;
-  const nanoseconds = isCurrent && isServerTime(time) ? parseTimeToNanoseconds(time) : 0n;
-  return {
-    seq: maxBigint(isCurrent ? announcedSeq : lastSeq, changes.lastSeq ?? 0n),
-    nanoseconds: nanoseconds > 0n ? nanoseconds : await original.readLastTimestamp(),
   };
 }
 

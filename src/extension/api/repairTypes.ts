@@ -7,6 +7,7 @@ export type {
   OpenLoss,
   RepairAction,
   RepairCaution,
+  RepairMirror,
   RepairOffer,
   RepairReason,
   RepairResult,

@@ -234,7 +234,8 @@ function formatTitle({ id, targets }: StepCommand): string {
   }
 }
 
-function formatRestoreTitle({ source, streams = [], existing, renameTo }: RestoreStep): string | undefined {
+function formatRestoreTitle({ source, streams = [], existing, renameTo, fromMirror }: RestoreStep): string | undefined {
+  if (fromMirror !== undefined) return t('Merge from Mirror {0}…', labelOf([fromMirror]));
   if (renameTo !== undefined) return t('Restore a Copy of {0}…', labelOf(streams));
   if (existing === 'replace') return t('Replace {0}…', labelOf(streams));
   if (existing === 'update') return t('Apply Settings of {0}…', labelOf(streams));

@@ -86,7 +86,7 @@ export async function compareHistories(backup: MergeInput, live: MergeInput): Pr
   return found;
 }
 
-function isSameMessage(a: MessageRecord, b: MessageRecord): boolean {
+export function isSameMessage(a: MessageRecord, b: MessageRecord): boolean {
   if (a.timeLow !== b.timeLow || a.timeHigh !== b.timeHigh || a.subjectSize !== b.subjectSize) return false;
   for (let at = 0; at < a.subjectSize; at++) if (a.bytes[a.subjectAt + at] !== b.bytes[b.subjectAt + at]) return false;
   return true;

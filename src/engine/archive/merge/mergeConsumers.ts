@@ -6,6 +6,7 @@ import { minBigint } from '../../util/bigintBounds';
 import { countOf, joinNames } from '../../util/text/format';
 import { indexByFilter } from '../messages/indexByFilter';
 import { sequenceOf, type MessageRecord } from '../messages/messageSource';
+import { findReceivedTails } from './findReceivedTails';
 import { createAcknowledgmentTest, MergedConsumer, type ConsumerEffect, type InputConsumer } from './mergedConsumer';
 import { mergeRefusedError } from './mergeInput';
 import type { MergeLayout } from './mergeLayout';
@@ -18,6 +19,8 @@ export interface MergedConsumers {
   effects: ConsumerEffect[];
   /** Names of the durable consumers that only the backup has, by whether they are among `consumers`. */
   backupOnly: Record<'restored' | 'absent', string[]>;
+  /** Names of the consumers that do not get all the messages of a mirror, because they seem to have received some. */
+  uncertainConsumers: string[];
 }
 
 /**
@@ -36,7 +39,11 @@ export async function mergeConsumers(
   const { name: stream, retention } = streamConfig;
   const { returning, shifts } = layout;
   const saved = new Map(inputs.backup.map((each) => [each.name, each]));
-  const merged = inputs.live.map((each) => new MergedConsumer(each, saved.get(each.name), layout, hasOutlivedBackup));
+  const isContinued = hasOutlivedBackup && shifts.newer + shifts.returning === 0;
+  const received = isContinued ? await findReceivedTails(layout, inputs) : undefined;
+  const merged = inputs.live.map(
+    (each) => new MergedConsumer(each, saved.get(each.name), layout, hasOutlivedBackup, received?.get(each.name)),
+  );
   for (const { name } of inputs.live) saved.delete(name);
   const missing = [...saved.values()].filter(({ config }) => isUsersDurableConsumer(config));
   const canReturn = (consumer: InputConsumer) =>
@@ -79,6 +86,9 @@ export async function mergeConsumers(
       isTemporaryReader(consumer.config, streamConfig) ? [] : effect,
     ),
     backupOnly: { restored: restored.map(({ name }) => name), absent },
+    uncertainConsumers: inputs.live.flatMap(({ name, config }) =>
+      received?.has(name) && isUsersDurableConsumer(config) ? name : [],
+    ),
   };
 }
 

@@ -57,8 +57,9 @@ export class MergeLimits {
     const { merged, backup } = this.configs;
     if (limitOf(merged, field) === Infinity && merged['allow_rollup_hdrs'] !== true) return layout;
     const isLowered = limitOf(merged, field) < limitOf(backup, field);
-    // Under its own limit, no message of the backup supersedes another.
-    const boundary = isLowered ? 0 : layout.toMergedSeq(layout.history.firstLiveOnlySeq);
+    // Under its own limit, no message of the backup supersedes another. Those of a mirror do.
+    const tailStart = (layout.backup.tail?.after ?? Infinity) + 1 + layout.shifts.returning;
+    const boundary = isLowered ? 0 : Math.min(tailStart, layout.toMergedSeq(layout.history.firstLiveOnlySeq));
     const survivors = await findSurvivors(layout, merged, boundary);
     if (survivors.liveCount < liveCount) {
       if (limitOf(merged, field) < Infinity) throw this.liveRemovalError(field);

@@ -63,19 +63,24 @@ export class MergedConsumer {
   /**
    * @param saved The consumer of the same name in the backup.
    * @param hasOutlivedBackup Whether the live stream was created before the backup.
+   * @param receivedTailEnd The last of a mirror's messages that the consumer has received before. Default: none.
    */
   constructor(
     private readonly live: InputConsumer,
     saved: InputConsumer | undefined,
     private readonly layout: MergeLayout,
     hasOutlivedBackup: boolean,
+    receivedTailEnd = 0,
   ) {
     const { config } = live;
     this.subjects = filterSubjectsOf(config);
     // A work queue removes each acknowledged message, so those in its backup are all unfinished.
     const isQueue = layout.backup.config.retention === 'workqueue';
-    this.wasAcknowledged =
+    const wasProcessed =
       saved === undefined || isQueue ? () => false : createProcessedTest(saved, layout.shifts.returning);
+    const backupEnd = layout.backup.tail?.after ?? Infinity;
+    const wasReceived = (seq: number) => seq > backupEnd && seq <= receivedTailEnd;
+    this.wasAcknowledged = (message) => wasReceived(sequenceOf(message)) || wasProcessed(message);
     const isOrdered = config.durable_name === undefined && config['ack_policy'] === 'none';
     const readsAll = (config['deliver_policy'] ?? 'all') === 'all';
     this.canBeOwed = !isOrdered && !isSourcingConsumer(config) && (saved !== undefined || readsAll);

@@ -93,6 +93,8 @@ export interface Replacement {
   isAppended?: true;
   /** Present if a repair merges the stream as a fresh one. */
   isRecreated?: true;
+  /** Present if the later messages of a mirror return too. */
+  mirror?: { name: string; isProven: true };
   /** The consumer configurations that take the place of the backup's. */
   consumers?: ConsumerConfig[];
 }
@@ -163,6 +165,7 @@ function isOperationRecord(json: JsonObject): boolean {
     (replacement['nextSequence'] === 'backup' || isSequenceText(replacement['nextSequence'] ?? '1')) &&
     isSequenceText(replacement['rollbackSequence'] ?? '1') &&
     [replacement['consumers'] ?? []].every((list) => Array.isArray(list) && list.every(isObject)) &&
+    hasStringFields(replacement['mirror'] ?? { name: '' }, 'name') &&
     isStringArray(replacement['subjects'] ?? []);
   const areLimitsValid = Array.isArray(limits) && limits.length > 0 && limits.every(isTemporaryValue);
   const hasValidDetails =

@@ -12,6 +12,7 @@ import { findMismatches } from '../../catalog/queries/findMismatches';
 import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from '../../catalog/restorePoint';
 import { encodeLiveSample } from '../../catalog/streamSample';
 import { mirrorAndSourcesOf, originStreamNamesOf } from '../../config/names/origins';
+import type { StreamInfo } from '../../model';
 import { compareNames } from '../../nats/api/jetstreamApi';
 import type { RepairAction, RepairCaution, StreamRepair } from '../../results/recoveryResults';
 import { mapYielding } from '../../util/async/eventLoopYielder';
@@ -21,6 +22,7 @@ import { decideRepair, type Decision, type Remedy, type RepairInput, type Repair
 import { findHeldFollowers } from './findHeldFollowers';
 import { findMergeObstacle } from './findMergeObstacle';
 import { listKeptPoints, listOffers, toKeptOffer } from './listOffers';
+import { indexMirrors, selectMirror } from './selectMirror';
 import type { RepairChoice } from './selectRepairPoint';
 import { canFetchAgain, markUsedFollowers } from './usedFollowers';
 
@@ -68,7 +70,10 @@ export async function planRepairWithLosses(
         listKeptPoints(catalog, history, choice, live?.deployment).length > 0,
     )
     .sort((a, b) => compareNames(a.name, b.name));
-  const plan = await mapYielding(decisions, (each) => toStreamRepair(each, named.has(each.name), input));
+  const mirrors = live && indexMirrors(live);
+  const plan = await mapYielding(decisions, (each) =>
+    toStreamRepair(each, named.has(each.name), mirrors?.get(each.name) ?? [], input),
+  );
   const refilled = new Set(
     plan.flatMap(({ name, action, backup }) => (action !== 'none' && backup?.messages ? name : [])),
   );
@@ -112,6 +117,7 @@ function toRecords(decisions: readonly Decision[], { streams, time }: LiveAccoun
 function toStreamRepair(
   decision: Decision,
   isNamed: boolean,
+  mirrors: readonly StreamInfo[],
   { catalog, live, mismatches }: RepairInput,
 ): StreamRepair {
   const { name, history, presence, choice, remedy, restraint, loss, isFresh, overlap } = decision;
@@ -142,6 +148,8 @@ function toStreamRepair(
   const configuration =
     hasOnlyConfiguration && history.points.findLast((point) => catalog.isGood(point))?.set.directory;
   const isInMemory = info ? info.config.storage === 'memory' : choice.point?.sample.isInMemory;
+  const usesMirror = isMerging && remedy.action !== 'replace' && !mismatch;
+  const mirror = usesMirror && choice.point && selectMirror(catalog, choice.point, info, mirrors);
   return {
     name,
     action: isHeldBack ? 'none' : remedy.action,
@@ -166,6 +174,7 @@ function toStreamRepair(
     ...(overlap && { overlap }),
     ...(isFresh && { isRecreated: true }),
     ...(isMerging && kept.length > 0 && { keptBackups: kept.map(toVerifiedBackup) }),
+    ...(mirror && { mirror }),
     cautions,
     offers: isMerging ? offers : [...kept.map(toKeptOffer), ...offers],
   };

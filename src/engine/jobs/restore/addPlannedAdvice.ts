@@ -20,7 +20,10 @@ export async function addPlannedAdvice(
     saveConfigurations(undoFolderOf(safetyFolder, context), { streams: configs, consumers: new Map() });
   // Without the files, the advice still lists the values.
   const source = configs.length === 0 ? undefined : await save().catch(() => undefined);
-  return results.map((result) => {
+  const mirrors = new Map(streams.map(({ name, upload }) => [name, upload?.rewritten?.mirror]));
+  return results.map((uploaded) => {
+    const mirror = mirrors.get(uploaded.restoredAs);
+    const result = { ...uploaded, ...(mirror && uploaded.outcome === 'restored' && { mirror }) };
     const { name, advice: planned, displaced, fullReplicas, upload } = advised.get(result.restoredAs) ?? {};
     if (name === undefined || planned === undefined) return result;
     const steps: NextStep[] =

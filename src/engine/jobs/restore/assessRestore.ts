@@ -14,6 +14,7 @@ import { keepExpiredAdvice } from './checks/limitRemovals';
 import { combineOutages } from './combineOutages';
 import { describeFewerMessages } from './describeFewerMessages';
 import { describeMerge, describeMergeOmissions, describeRenumbering } from './plan/merge/describeMerge';
+import { describeMirrorTail } from './plan/merge/describeMirror';
 import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { describeReusedSequences } from './rewrite/nextSequence';
 import { describeMessageFilter } from './rewrite/parseMessageFilter';
@@ -83,7 +84,12 @@ export function stepsOfRestorePlan({ streams, configuration }: RestorePlan): Nex
 export function statusOfRestorePlan({ streams }: RestorePlan): RunStatus {
   const errors = streams.flatMap(({ action, error }) => (action === 'refused' && error !== undefined ? error : []));
   const status = statusOfErrors(errors, streams.length > errors.length);
-  return status === 'ok' && streams.some(({ shortfall }) => shortfall?.differences.length) ? 'incomplete' : status;
+  const isIncomplete = streams.some((each) => each.shortfall?.differences.length || lacksMessages(each));
+  return status === 'ok' && isIncomplete ? 'incomplete' : status;
+}
+
+function lacksMessages({ advice = [] }: Pick<StreamRestoreResult, 'advice'>): boolean {
+  return advice.some(({ isIncomplete }) => isIncomplete);
 }
 
 function statusOfErrors(errors: readonly PlainError[], hasOtherStreams: boolean): RunStatus {
@@ -167,6 +173,7 @@ export function assessRestore(
   ) {
     return conclude('incomplete', 'The result was not confirmed to match the backup.');
   }
+  if (streams.some(lacksMessages)) return conclude('incomplete', 'Some messages have not returned.');
   if (restored.some(({ mayBeLostInCrash }) => mayBeLostInCrash))
     return conclude('incomplete', 'The result is not protected from a server crash yet.');
   const dropped = restored.reduce((sum, { filtered }) => sum + (filtered?.dropped ?? 0), 0);
@@ -185,7 +192,9 @@ export function assessRestore(
   const exception =
     (omissions.length === 0 ? '' : `, without ${omissions.join(' and ')}`) +
     (changedCount === 0 ? '' : `, except for the configuration of ${countOf(changedCount, 'consumer')}`);
-  const reference = restored.some(({ merged }) => merged) ? 'the planned merge' : 'the backup';
+  const reference = restored.some(({ merged, mirror }) => merged ?? mirror?.returned)
+    ? 'the planned merge'
+    : 'the backup';
   const fewer = describeFewerMessages(restored);
   const rest = dropped + changedCount === 0 ? '' : ` The rest matches ${reference}${exception}.`;
   const comparison = fewer === undefined ? `The restored state matches ${reference}${exception}.` : fewer + rest;
@@ -272,9 +281,10 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
     ...toFindings('note', describeExpiredMessages(result)),
     ...toFindings('note', outcome === 'skipped' ? result.warnings : [], { isPlanned: true }),
     ...findMergeEffects(result),
-    ...(result.advice ?? []).map((each): Finding => ({
+    ...findMirrorEffects(result),
+    ...(result.advice ?? []).map(({ isIncomplete, ...each }): Finding => ({
       ...each,
-      severity: 'warning',
+      severity: isIncomplete ? 'error' : 'warning',
       text: `${stream}: ${each.text}`,
     })),
     ...toFindings('error', [notCompared]),
@@ -358,6 +368,15 @@ function findMergeEffects({ restoredAs: stream, outcome, merged, steps }: Stream
       stepsFieldOf([{ steps }]),
     ),
   ];
+}
+
+function findMirrorEffects({ restoredAs: stream, outcome, merged, mirror }: StreamRestoreResult): Finding[] {
+  const texts = outcome === 'restored' ? describeMirrorTail(merged?.mirror ?? mirror) : [];
+  return toFindings(
+    'note',
+    texts.map((text) => `${stream}: ${text}`),
+    { isPlanned: true },
+  );
 }
 
 /** Returns sentences about the messages that a restored stream lacks, although it matches its plan. */

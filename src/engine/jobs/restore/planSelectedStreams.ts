@@ -70,8 +70,9 @@ export async function planSelectedStreams(
     const advice = hasNoSoundSet(backups) ? suggestAsOf(location) : '';
     throw new BackupError(errors[0]?.code ?? 'streamNotFound', `There is nothing to restore. ${reasons}${advice}`);
   }
-  if (request.renameTo !== undefined && points.size > 1) {
-    const text = `${optionName('renameTo')} needs exactly one stream. Select it with ${optionName('streams')}.`;
+  const singleOption = (['renameTo', 'fromMirror'] as const).find((option) => request[option] !== undefined);
+  if (singleOption !== undefined && points.size > 1) {
+    const text = `${optionName(singleOption)} needs exactly one stream. Select it with ${optionName('streams')}.`;
     throw new BackupError('invalidOption', text);
   }
   const sources = [...points].map(([name, point]) => ({ name, source: point.directory, existing: request.existing }));

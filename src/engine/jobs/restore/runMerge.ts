@@ -10,6 +10,7 @@ import type { OperationContext } from '../run/operationContext';
 import { recordStreamChanges } from '../safety/createSafetyBackup';
 import { mergeBucket } from './mergeBucket';
 import { adviseOnUndeleted, countSuperseded, describeRenumbering } from './plan/merge/describeMerge';
+import { withoutMirrorBackup } from './plan/merge/planWithMirrors';
 import { planRestore } from './plan/planRestore';
 import {
   createNotRestoredResult,
@@ -101,7 +102,7 @@ async function mergeStream(
       },
       shared,
     );
-    await discardRestorePlan({ streams: [latest] });
+    await discardRestorePlan({ streams: [withoutMirrorBackup(latest)] });
     latest = current.streams[0]!;
     if (latest.error !== undefined) throw fromPlainError(latest.error);
     const { fullReplicas } = planned;
@@ -115,7 +116,12 @@ async function mergeStream(
     );
   };
   const source = { stream, kind: 'merge' as const, reviewed: { plan, planned }, update };
-  return await replaceWithArchive({ ...request, server: plan.server }, source, ctx).finally(() =>
-    discardRestorePlan({ streams: [latest] }),
+  const result = await replaceWithArchive({ ...request, server: plan.server }, source, ctx).finally(() =>
+    discardRestorePlan({ streams: [planned, latest] }),
   );
+  // The messages that arrived after the plan can leave no room for those of the mirror.
+  const shortfalls =
+    latest === planned || result.error ? [] : (latest.advice ?? []).filter((each) => each.isIncomplete);
+  if (shortfalls.length === 0) return result;
+  return { ...result, advice: [...(result.advice ?? []), ...shortfalls], ...stepsFieldOf([result, ...shortfalls]) };
 }

@@ -1,35 +1,9 @@
-import type { ArchivedConsumer } from '../../archive/bytes/consumerState';
 import type { MergedConsumers } from '../../archive/merge/mergeConsumers';
-import type { MessageIndex } from '../../archive/messages/messageIndex';
 import type { FileIdentity } from '../../disk/archiveFile';
-import type {
-  ArchiveSummary,
-  ConsumerSnapshot,
-  JsonObject,
-  MessageFilter,
-  SequenceRange,
-  StreamConfig,
-} from '../../model';
+import type { ConsumerSnapshot, MessageFilter, SequenceRange, StreamConfig } from '../../model';
 import type { MergeReport } from '../../results/runResults';
-import type { RewriteTask, RewriteTaskResult } from './rewriteTask';
-
-/** The result of verifying and indexing an archive. */
-export interface IndexedArchive {
-  summary: ArchiveSummary;
-  identity: FileIdentity;
-  index: MessageIndex;
-  consumers: ArchivedConsumer[];
-}
-
-/** An archive to merge, and the facts that its backup set records about it. */
-export interface MergedArchive extends Pick<RewriteTask, 'archivePath' | 'stream' | 'anyStream' | 'sha256'> {
-  config: StreamConfig | undefined;
-  state: JsonObject | undefined;
-  omittedConsumers: readonly ConsumerSnapshot[];
-  consumersAhead: readonly string[];
-  /** An earlier verification of the archive, so that publishers do not wait for another one. */
-  verified?: IndexedArchive | undefined;
-}
+import type { IndexedArchive, MergedArchive, MirrorArchive } from './mergedArchive';
+import type { RewriteTaskResult } from './rewriteTask';
 
 /** A task that verifies a backup and a snapshot of the live stream, and writes and verifies an archive with the messages of both. */
 export interface MergeTask {
@@ -37,6 +11,7 @@ export interface MergeTask {
   stream: string;
   backup: MergedArchive;
   live: MergedArchive;
+  mirror?: MirrorArchive | undefined;
   /** Creation time of the live stream. From 2.15 on, sourcing streams copy everything again if it changes. */
   created: string;
   /** See `RestoreRequest.isDeletedOriginal`. */
@@ -80,6 +55,8 @@ export interface MergeBasis {
 export interface MergeTaskResult extends Pick<MergedConsumers, 'effects' | 'backupOnly'> {
   /** The backup's archive. */
   original: IndexedArchive;
+  /** The mirror's archive, if the task had one. */
+  mirror?: IndexedArchive | undefined;
   /** Absent for a repeated merge, during which publishers may be waiting. */
   basis?: MergeBasis;
   report: MergeReport;

@@ -9,6 +9,8 @@ import type {
   MessageFilter,
   StreamConfig,
 } from '../../model';
+import type { MirrorReport } from '../../results/runResults';
+import type { MirrorArchive } from './mergedArchive';
 
 /** The changes that a rewrite makes. The sequences, timestamps and headers of messages are preserved. */
 export interface ArchiveChanges {
@@ -19,6 +21,8 @@ export interface ArchiveChanges {
   omitsOpenBatch?: boolean;
   /** A later last sequence for the stream. The time of the last message stays. Default: the original's. */
   lastSeq?: bigint;
+  /** A backup of the mirror whose later messages follow those of the original. */
+  mirror?: MirrorArchive;
   /** Moves the messages of a bucket to the subjects of another. `filter` applies to the original subjects. */
   rename?: { from: Bucket; to: Bucket };
   /** Configurations of durable consumers. Each replaces the saved one of its name and keeps its position, or is added. */
@@ -74,6 +78,8 @@ export interface RewriteTaskResult {
   firstDroppedSeq?: bigint;
   /** First sequence of the atomic batch that was dropped entirely, because the copy would have ended inside it. */
   batchStart?: bigint;
+  /** Present if the changes have a mirror. */
+  mirror?: MirrorReport;
   /** Present if a bucket was cut at a point in time. */
   omittedEntries?: OmittedEntries;
 }

@@ -49,6 +49,7 @@ export function readRestoreOptions(options: object): ContextRequest<RestoreReque
     'until',
     'subjects',
     'backupFirst',
+    'fromMirror',
     ...restoreAndCopyOptions,
   ]);
   const streams = readStreamsOption(raw);
@@ -62,6 +63,7 @@ export function readRestoreOptions(options: object): ContextRequest<RestoreReque
     source: resolveBackupPath(readRequiredString(raw, 'source')),
     existing,
     backUpFirst,
+    fromMirror: readOptionalString(raw, 'fromMirror'),
     ...readTargetOptions(raw),
     ...(filter && { filter }),
     ...(streams === undefined ? {} : { streams }),

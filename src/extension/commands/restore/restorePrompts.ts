@@ -99,7 +99,7 @@ export class RestorePrompts {
       suggestedContext,
     );
     if (context === undefined) return;
-    const config = selection.step?.kind === 'restore' ? selection.step.config : undefined;
+    const { config, fromMirror } = selection.step?.kind === 'restore' ? selection.step : {};
     const isReturn = context === disposable && selection.restoreAction === undefined && selection.step === undefined;
     const directories = sets.flatMap((set) => set?.path ?? []);
     const comparison = isReturn ? await this.compareServer(context, directories) : undefined;
@@ -109,6 +109,7 @@ export class RestorePrompts {
       action: selection.restoreAction,
       gaps: first.gaps ?? [],
       config,
+      preset: { fromMirror },
       retry: () => this.restore(selection),
     });
   }

@@ -4,7 +4,8 @@ import { Readable } from 'node:stream';
 import { MessageRecord, type MessageFields } from '../../../../src/engine/archive/messages/messageSource';
 import { readFileIdentity } from '../../../../src/engine/disk/archiveFile';
 import { hashLiveStream, reuseMerge } from '../../../../src/engine/transfer/reuseMerge';
-import type { IndexedArchive, MergeTask } from '../../../../src/engine/transfer/threads/mergeTask';
+import type { IndexedArchive } from '../../../../src/engine/transfer/threads/mergedArchive';
+import type { MergeTask } from '../../../../src/engine/transfer/threads/mergeTask';
 import { useTempDir } from '../../../support/disk/tempDir';
 
 describe('reuseMerge, if the statistics of the live stream are unchanged', () => {

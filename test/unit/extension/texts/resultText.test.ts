@@ -59,11 +59,13 @@ describe('the restore result document', () => {
 
   it('counts the messages that a merge found in neither the backup nor the stream', async () => {
     const omitted = { filtered: 0, superseded: 0, expired: 0 };
-    const gap = { first: '101', last: '120' };
+    const gap = { first: '101', last: '120', messages: 20 };
     const merged = { unit: 'message', returned: 100, kept: 1, omitted, redelivered: 0, gap } as const;
     const lines = await renderLines([createRestoredStream('A', { merged })]);
     assert.match(lines.join('\n'), /Sequences 101 to 120 are in neither .* up to 20 messages cannot return/);
-    const single = createRestoredStream('A', { merged: { ...merged, gap: { first: '101', last: '101' } } });
+    const single = createRestoredStream('A', {
+      merged: { ...merged, gap: { first: '101', last: '101', messages: 1 } },
+    });
     assert.match((await renderLines([single])).join('\n'), /Sequence 101 is in neither/);
   });
 

@@ -47,7 +47,8 @@ export function assessRestartedOrigin(
   readAt: number,
 ): StreamVerdict | undefined {
   const mirror = findMirrorAhead(stream, streamsByName);
-  if (mirror === undefined || !hasRestartedBehindMirror(stream, mirror, readAt)) return undefined;
+  if (mirror === undefined || isRepairedFromMirror(stream) || !hasRestartedBehindMirror(stream, mirror, readAt))
+    return undefined;
   const backup = restorableBackupOf(stream.lastVerifiedBackup);
   if (backup?.reset !== undefined && !isBetterThanBackup(mirror, backup)) return undefined;
   const assessment = recommendMirror(
@@ -60,10 +61,25 @@ export function assessRestartedOrigin(
 
 /** Returns a sentence about a mirror that has later messages than the stream's backup, or an empty string. */
 export function describeMirrorAhead(stream: SeenStream, streamsByName: StreamsByName): string {
-  const mirror = findMirrorAhead(stream, streamsByName);
+  if (isRepairedFromMirror(stream))
+    return ` A repair also brings back the later messages that mirror ${stream.repair?.mirror?.name} has.`;
+  const mirror = findMirrorToPromote(stream, streamsByName);
   if (mirror === undefined) return '';
   const contents = `${countOf(mirror.holds?.messages ?? 0, 'message')} up to sequence ${lastSeqOf(mirror)}`;
   return ` Mirror ${mirror.name} has only ${contents}, but some are later than the backup. To keep those instead, copy the mirror as ${stream.name}.`;
+}
+
+function isRepairedFromMirror({ repair }: SeenStream): boolean {
+  return repair?.mirror !== undefined && repair.mirror.obstacle === undefined;
+}
+
+/** Returns the mirror that is ahead of a stream's backup, if it can take the place of that stream and no repair uses it. */
+export function findMirrorToPromote(stream: SeenStream, streamsByName: StreamsByName): SeenStream | undefined {
+  const mirror = isRepairedFromMirror(stream) ? undefined : findMirrorAhead(stream, streamsByName);
+  const { holds, peers } = stream;
+  // A purged stream still has the sequences that its mirror follows, so a promotion would refuse it.
+  const isLost = holds === undefined || peers.every(isOffline);
+  return mirror && (isLost || hasRestartedBehindMirror(stream, mirror, Infinity)) ? mirror : undefined;
 }
 
 /** Returns whether a mirror that is ahead of the backup also holds at least as many messages. Its limits may be lower. */

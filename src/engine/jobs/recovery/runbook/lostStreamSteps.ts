@@ -2,7 +2,7 @@ import { replacementBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { StreamRecovery } from '../../../results/recoveryResults';
 import { countOf } from '../../../util/text/format';
 import { adviseOnUsedFollowers } from '../../repairPlan/usedFollowers';
-import { describeMirrorAhead, findMirrorAhead } from '../risks/assessUnreachable';
+import { describeMirrorAhead, findMirrorAhead, findMirrorToPromote } from '../risks/assessUnreachable';
 import { hasQuorum, isOffline } from '../risks/peerStates';
 import { buildShellCommand } from './buildShellCommand';
 import {
@@ -231,24 +231,18 @@ function assumingLoss(
   };
 }
 
-/** Returns the first few of the streams that have a mirror with later messages than their backup. */
-function findStreamsBehindMirrors(names: readonly string[], { streams }: RunbookState): StreamRecovery[] {
+function describeMirrorsAhead(names: readonly string[], { streams }: RunbookState): string {
   return lookUpStreams(names, streams)
-    .filter((each) => findMirrorAhead(each, streams) !== undefined)
-    .slice(0, maxPerStreamCommands);
-}
-
-function describeMirrorsAhead(names: readonly string[], runbookState: RunbookState): string {
-  return findStreamsBehindMirrors(names, runbookState)
-    .map((each) => describeMirrorAhead(each, runbookState.streams))
+    .flatMap((each) => describeMirrorAhead(each, streams) || [])
+    .slice(0, maxPerStreamCommands)
     .join('');
 }
 
-function buildPromotionCommands(names: readonly string[], runbookState: RunbookState): RunbookCommand[] {
-  return findStreamsBehindMirrors(names, runbookState).map(({ name: stream }) => ({
-    id: 'promoteMirror',
-    targets: [{ stream }],
-  }));
+function buildPromotionCommands(names: readonly string[], { streams }: RunbookState): RunbookCommand[] {
+  return lookUpStreams(names, streams)
+    .filter((each) => findMirrorToPromote(each, streams) !== undefined)
+    .slice(0, maxPerStreamCommands)
+    .map(({ name: stream }) => ({ id: 'promoteMirror', targets: [{ stream }] }));
 }
 
 function buildRestoreCommands(names: readonly string[], { streams }: RunbookState): RunbookCommand[] {

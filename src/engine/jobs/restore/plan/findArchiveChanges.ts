@@ -43,6 +43,7 @@ export function findArchiveChanges(
     followsDeletion,
     isTrial,
     isDrill,
+    mirrors,
   }: RestoreRequest,
   { rules, server }: Pick<JetStreamApi, 'rules' | 'server'>,
   source: SourceStream,
@@ -77,7 +78,9 @@ export function findArchiveChanges(
   const omitsOpenBatch =
     isAtomic && filter?.until === undefined && !hasCurrentSource && !followsDeletion && !isTrial && !isDrill;
   const dropsMessages = filter !== undefined || (omitsOpenBatch && summary?.openBatch !== undefined);
-  const hasOtherChanges = dropsMessages || rename !== undefined || !isReadable || isRedefined || losesPosition;
+  const mirror = mirrors?.get(name)?.archive;
+  const hasOtherChanges =
+    dropsMessages || (rename ?? mirror) !== undefined || !isReadable || isRedefined || losesPosition;
   const isNeeded = isContinued || hasOtherChanges;
   if (!isNeeded && !(summary && mayLoseFailedJobs(sent, summary))) return undefined;
   const consumers = requested ?? declared?.consumers;
@@ -88,6 +91,7 @@ export function findArchiveChanges(
     ...(filter && { filter }),
     ...(omitsOpenBatch && { omitsOpenBatch }),
     ...(rename && { rename }),
+    ...(mirror && { mirror }),
     ...(continues && { continues }),
     ...(consumers && { consumers }),
     ...(isContinued && { lastSeq }),

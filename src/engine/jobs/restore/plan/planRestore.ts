@@ -47,6 +47,7 @@ import { isFilledByRun, streamNotEmptyError } from './emptyReplacement';
 import { findArchiveChanges } from './findArchiveChanges';
 import { planRestoreOverMissingStream } from './lostStreams';
 import { prepareMergedUpload } from './merge/planMerges';
+import { planWithMirrors } from './merge/planWithMirrors';
 import { scheduleMergePlans } from './merge/scheduleMergePlans';
 import { warnOfForgottenMessageIds } from './messageIds';
 import { resolveNewNames } from './newNames';
@@ -61,6 +62,7 @@ import { Declarations, withRepairDetails } from './freshStreams';
 import { partitionReplacedStreams, planReplacement, subtractStreamUsage } from './replacement';
 import {
   createRejectedStream,
+  listTemporaryFiles,
   toSizedStream,
   uploadsOf,
   type PlannedStream,
@@ -90,11 +92,11 @@ export async function planRestore({ source, ...options }: PlanRequest, ctx: Oper
   const earlierFiles = backup.listTemporaryFiles();
   let plan: RestorePlan | undefined;
   try {
-    const create = (pool: WorkerPool) => createPlan(request, backup, pool, ctx);
-    return (plan = await backup.read(() => withWorkers(ctx, 'verify', create), ctx.signal));
+    const create = (each: RestoreRequest) => withWorkers(ctx, 'verify', (pool) => createPlan(each, backup, pool, ctx));
+    return (plan = await backup.read(() => planWithMirrors(request, backup, create, ctx), ctx.signal));
   } finally {
-    const uploaded = uploadsOf(plan?.streams ?? []).flatMap(({ rewritten }) => rewritten?.path ?? []);
-    await backup.removeTemporaryFiles([...earlierFiles, ...uploaded]);
+    const needed = listTemporaryFiles(plan?.streams.filter((each) => uploadsOf([each]).length > 0) ?? []);
+    await backup.removeTemporaryFiles([...earlierFiles, ...needed.map(({ path }) => path)]);
     // Another plan may follow much later, after the user has repaired or renamed files.
     backup.reload({ keepsManifests: true });
     if (plan === undefined && backup !== source) backup.release();

@@ -3,6 +3,7 @@ import type { SourceStream } from '../../../backupSet/read/source';
 import type { LossRecords } from '../../../catalog/judgement/records';
 import type { RestoreOverrides } from '../../../config/fields/overrides';
 import type { FileIdentity } from '../../../disk/archiveFile';
+import type { TemporaryEntry } from '../../../disk/temporary/temporaryFolder';
 import { BackupError, toPlainError, type PlainError } from '../../../errors';
 import type {
   ArchiveSummary,
@@ -20,8 +21,15 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamState } from '../../../nats/api/replies';
 import type { NextStep } from '../../../nextStep';
 import type { PlannedEntry } from '../../../results/bucketResults';
-import type { StreamRepair } from '../../../results/recoveryResults';
-import type { MergeReport, RestoreAdvice, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
+import type { RepairMirror, StreamRepair } from '../../../results/recoveryResults';
+import type {
+  MergeReport,
+  MirrorReport,
+  RestoreAdvice,
+  StreamFigures,
+  StreamRestoreResult,
+} from '../../../results/runResults';
+import type { MirrorArchive } from '../../../transfer/threads/mergedArchive';
 import type { EarlierMerge } from '../../../transfer/threads/mergeTask';
 import { isInsideFolder } from '../../../util/paths';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
@@ -113,9 +121,11 @@ export interface RestoreRequest {
   /** Whether the restore repairs a loss, so that it must survive an application that is running. Default: false. */
   isRepair?: boolean;
   /** The findings of the repair plan for each stream, by its name. */
-  repairs?:
-    | ReadonlyMap<string, Partial<Pick<StreamRepair, 'isRecreated' | 'holdsOnlyCopies' | 'keptBackups'>>>
-    | undefined;
+  repairs?: ReadonlyMap<string, RepairFindings> | undefined;
+  /** The mirror whose messages from after the backup a merge adds to its origin. Only that stream is restored. */
+  fromMirror?: string | undefined;
+  /** The backups of the mirrors to use, by the name of their origin. `planWithMirrors` takes them. */
+  mirrors?: ReadonlyMap<string, MirrorBackup> | undefined;
   /** The losses that a repair has found. The run records those of its streams before its first change. Default: none. */
   unrecordedLosses?: LossRecords | undefined;
   /** Whether a stream is replaced with its own backup, only to change fields that no update can. Default: false. */
@@ -156,6 +166,17 @@ export interface RestoreRequest {
    * Intended for tests.
    */
   serverAwayMs?: number;
+}
+
+interface RepairFindings extends Pick<StreamRepair, 'isRecreated' | 'holdsOnlyCopies' | 'keptBackups'> {
+  /** `isProven` is present if an interrupted operation had accepted the mirror. */
+  mirror?: RepairMirror & { isProven?: true };
+}
+
+/** The temporary backup of a mirror. */
+export interface MirrorBackup {
+  archive: MirrorArchive;
+  file: TemporaryEntry;
 }
 
 /** One stream of a plan, verified and checked against the server before anything is sent. */
@@ -271,6 +292,10 @@ export function withAdvice(planned: PlannedStream, advice: RestoreAdvice): Plann
   return { ...planned, warnings: [...planned.warnings, advice.text], advice: [...(planned.advice ?? []), advice] };
 }
 
+export function mirrorReportOf({ merge, upload }: PlannedStream): MirrorReport | undefined {
+  return merge ? merge.report.mirror : upload?.rewritten?.mirror;
+}
+
 export interface PlannedMerge {
   report: MergeReport;
   /** The existing stream when the plan was created. */
@@ -281,7 +306,10 @@ export interface PlannedMerge {
   source: ReadableSource;
   sample: JsonObject;
   /** The inputs with which the run plans the merge again, because the stream changes in the meantime. */
-  options: Pick<RestoreRequest, 'overrides' | 'filter' | 'nextSequence' | 'isDeletedOriginal' | 'repairs'> & {
+  options: Pick<
+    RestoreRequest,
+    'overrides' | 'filter' | 'nextSequence' | 'isDeletedOriginal' | 'repairs' | 'mirrors'
+  > & {
     source: OpenedBackup;
   };
   /** The work that the run need not repeat. Present for a stream. */
@@ -507,8 +535,15 @@ export async function discardRestorePlan({
   streams,
   backups = [],
 }: Pick<RestorePlan, 'streams'> & Partial<Pick<RestorePlan, 'backups'>>): Promise<void> {
-  for (const { upload } of streams) await upload?.rewritten?.remove();
+  for (const file of listTemporaryFiles(streams)) await file.remove();
   for (const backup of backups) backup.release();
+}
+
+/** Returns the changed archives of planned streams, and the backups of the mirrors that their merges need. */
+export function listTemporaryFiles(streams: readonly PlannedStream[]): TemporaryEntry[] {
+  return streams.flatMap(({ name, upload, merge }) =>
+    [upload?.rewritten, merge?.options.mirrors?.get(name)?.file].filter((file) => file !== undefined),
+  );
 }
 
 export function createRejectedStream(name: string, error: BackupError): PlannedStream {

@@ -21,6 +21,7 @@ import {
   createFailedResult,
   createRejectedStream,
   findBackupPath,
+  mirrorReportOf,
   needsConfirmation,
   type PlannedStream,
   type RestorePlan,
@@ -339,6 +340,7 @@ export function buildReplacement({ plan, planned }: { plan: RestorePlan; planned
   const { until, subjects } = filter ?? {};
   const { lastSeq } = upload.summary;
   const original = merge?.live ?? replaces;
+  const mirror = mirrorReportOf(planned);
   // A merge is repeated with the stream as it is then, so it records the user's options instead of their effect.
   const nextSeq = merge ? resolveNextSequence(merge.options.nextSequence)?.seq : nextSequence && lastSeq + 1n;
   return {
@@ -350,6 +352,7 @@ export function buildReplacement({ plan, planned }: { plan: RestorePlan; planned
     },
     inactive: planned.outputs === 'inactive',
     ...(merge?.options.repairs?.get(name)?.isRecreated && { isRecreated: true }),
+    ...(mirror?.returned && { mirror: { name: mirror.name, isProven: true } }),
     ...(consumers && { consumers }),
     ...(rename && { renameBuckets: true }),
     ...(until && { until: 'seq' in until ? String(until.seq) : until.time }),

@@ -17,16 +17,16 @@ export function buildRestoreObservations(
   const restoredNames = new Set(
     results.filter(({ outcome }) => outcome === 'restored').map(({ restoredAs }) => restoredAs),
   );
-  return streams.flatMap(({ name: stream, upload }) => {
+  return streams.flatMap(({ name: stream, upload }): StreamObservation | StreamObservation[] => {
     if (upload === undefined || !restoredNames.has(stream)) return [];
+    const { config, rewritten } = upload;
+    const result = { stream, time, sample: sampleOfUpload(upload), isConfirmed: false };
+    if (!rewritten?.mirror?.returned) return { ...result, isRestored: true };
+    // Only a state that ends like the backup closes its loss, so the messages of a mirror count as a merge that follows.
+    const saved = encodeArchiveSample(config, rewritten.originalState, rewritten.original);
     return [
-      {
-        stream,
-        time,
-        sample: sampleOfUpload(upload),
-        isConfirmed: false,
-        isRestored: true,
-      },
+      { ...result, sample: saved, isRestored: true },
+      { ...result, merge: {} },
     ];
   });
 }

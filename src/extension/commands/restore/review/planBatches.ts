@@ -14,7 +14,15 @@ export interface StreamRequest {
   /** The options that a request to the engine applies to all of its streams. */
   options: Pick<
     RestoreRequest,
-    'source' | 'existing' | 'overrides' | 'inactive' | 'renameBuckets' | 'filter' | 'nextSequence' | 'isRepair'
+    | 'source'
+    | 'existing'
+    | 'overrides'
+    | 'inactive'
+    | 'renameBuckets'
+    | 'filter'
+    | 'nextSequence'
+    | 'isRepair'
+    | 'fromMirror'
   >;
 }
 

@@ -87,6 +87,7 @@ export function readChoices(rows: readonly ReviewRow[], existing: ExistingStream
       isPlannedAction && name === row.stream && row.from.source === row.repair?.backup?.directory && !filter;
     const isFixed = row.preset.as !== undefined;
     const defaultInactive = isFixed ? false : 'copiesInSameAccount';
+    const fromMirror = action === 'merge' || action === 'restore' ? row.preset.fromMirror : undefined;
     const options: StreamRequest['options'] = {
       source: row.from.source,
       existing: existingModes[action] ?? 'fail',
@@ -97,6 +98,7 @@ export function readChoices(rows: readonly ReviewRow[], existing: ExistingStream
       ...(isRepair && { isRepair: true }),
       ...(filter && { filter }),
       ...(nextSequence && { nextSequence }),
+      ...(fromMirror !== undefined && { existing: 'merge', fromMirror }),
     };
     const config = { ...configOf(row), ...overrides.config };
     return {

@@ -31,6 +31,8 @@ export interface RestorePreset {
   config?: JsonObject;
   /** The name that the stream must get. An existing stream of that name is replaced, and outputs stay active. */
   as?: string;
+  /** The mirror whose later messages are added, unless the user chooses another action than a merge or a restore. */
+  fromMirror?: string | undefined;
 }
 
 /** The parts of a row that change if the user switches to another backup. */

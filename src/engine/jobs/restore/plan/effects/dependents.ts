@@ -159,7 +159,7 @@ function describePassedSequences({ merge }: PlannedOrigin, dependents: readonly 
 /** Names the streams that still hold the messages that their origin no longer has after the restore. */
 function describeKeptCopies({ rewritten }: PlannedUpload, dependents: readonly StreamInfo[]): string[] {
   if (rewritten === undefined || dependents.length === 0) return [];
-  if (rewritten.dropped === 0 && rewritten.changes.lastSeq === undefined) return [];
+  if (rewritten.dropped === 0 && (rewritten.changes.lastSeq === undefined || rewritten.mirror?.returned)) return [];
   const names = joinNames(dependents.map(({ config }) => config.name));
   return rewritten.dropped > 0
     ? [`Dropped messages that were already copied to ${names} stay there. Remove them separately.`]

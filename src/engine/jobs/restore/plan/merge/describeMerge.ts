@@ -12,6 +12,7 @@ import { countOf, groupDigits, joinFirstNames, joinNames } from '../../../../uti
 import { describeOmittedBlock } from '../../../source/describeOmittedBlock';
 import { isExactNextSequence } from '../../rewrite/nextSequence';
 import type { PlannedMerge } from '../restorePlan';
+import { describeMirrorTail, describeRepeatedTail } from './describeMirror';
 import { textOfWarning, toDetail, type PlanNote, type PlanWarning } from '../../../run/planNotes';
 
 const maxListedNames = 10;
@@ -58,10 +59,12 @@ function listOmissions(report: MergeReport): PlanWarning[] {
   ];
 }
 
-function describeGap({ first, last }: NonNullable<MergeReport['gap']>): string {
+function describeGap({ first, last, messages }: NonNullable<MergeReport['gap']>): string {
   if (first === last) return `Sequence ${first} is in neither the backup nor the stream, so its message cannot return.`;
-  const count = countOf(Number(last) - Number(first) + 1, 'message');
-  return `Sequences ${first} to ${last} are in neither the backup nor the stream, so up to ${count} cannot return.`;
+  const count = countOf(messages, 'message');
+  return messages > Number(last) - Number(first)
+    ? `Sequences ${first} to ${last} are in neither the backup nor the stream, so up to ${count} cannot return.`
+    : `Up to ${count} between sequences ${first} and ${last} cannot return, because no copy was found.`;
 }
 
 function describeSuperseded(report: MergeReport): PlanNote[] {
@@ -110,10 +113,12 @@ export function describeStreamMerge({ report, ranges, effects, backupOnly }: Mer
   const changes: PlanWarning[] = [
     {
       kind: 'deletedReturn',
-      text: `These sequences of the backup return: ${joinNames(listed)}. That includes ${removedMessages}.`,
+      text: `These sequences of the backup${report.mirror?.returned ? ' and the mirror' : ''} return: ${joinNames(listed)}. That includes ${removedMessages}.`,
     },
+    ...describeMirrorTail(report.mirror),
     ...renumbering,
     ...describeConsumerEffects(effects),
+    ...describeRepeatedTail(report.mirror, backupOnly.restored),
     ...(report.renumbered && effects.some(({ owed }) => owed > 0) ? [toDetail(laterRepeats)] : []),
   ];
   return [

@@ -209,12 +209,24 @@ function buildPlannedMerge(
   summary: ArchiveSummary,
   found: Pick<PlannedMerge, 'report' | 'live' | 'entries' | 'written'>,
   {
-    request: { overrides, filter, nextSequence, repairs, isDeletedOriginal = false },
+    request: { overrides, filter, nextSequence, repairs, mirrors, isDeletedOriginal = false },
     backup,
     plannedAt,
   }: MergePlanning,
 ): PlannedMerge {
-  const options = { source: backup, overrides, nextSequence, repairs, isDeletedOriginal, ...(filter && { filter }) };
+  const mirror = found.report.mirror?.returned ? mirrors?.get(source.name) : undefined;
+  const options = {
+    source: backup,
+    overrides,
+    nextSequence,
+    repairs,
+    isDeletedOriginal,
+    ...(filter && { filter }),
+    // A new message takes away the proof that the end of an emptied stream gives.
+    ...(mirror && {
+      mirrors: new Map([[source.name, { ...mirror, archive: { ...mirror.archive, needsProof: false } }]]),
+    }),
+  };
   return { ...found, plannedAt, source, sample: encodeArchiveSample(source.config, source.state, summary), options };
 }
 

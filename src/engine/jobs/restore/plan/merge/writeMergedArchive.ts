@@ -7,7 +7,8 @@ import type { TemporaryEntry } from '../../../../disk/temporary/temporaryFolder'
 import type { BackupError } from '../../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../../model';
 import { bigintOf } from '../../../../nats/api/replies';
-import type { MergedArchive, MergeTask, MergeTaskResult } from '../../../../transfer/threads/mergeTask';
+import type { MergedArchive } from '../../../../transfer/threads/mergedArchive';
+import type { MergeTask, MergeTaskResult } from '../../../../transfer/threads/mergeTask';
 import { maxBigint, minBigint } from '../../../../util/bigintBounds';
 import { optionName } from '../../../../util/userTerms';
 import type { OperationContext } from '../../../run/operationContext';
@@ -31,6 +32,7 @@ export async function writeMergedArchive(
   const { request, backup: opened, pool, followerEnds } = planning;
   const { name } = source;
   const { filter = {}, isDeletedOriginal = false, earlierMerge: earlier } = request;
+  const mirror = request.mirrors?.get(name)?.archive;
   const nextSequence = resolveNextSequence(request.nextSequence);
   const saved = toMergedArchive((await opened.fetch([source], ctx)).toLocal(source));
   const file = await opened.createTemporaryFile(`write the merged archive of stream ${name}`);
@@ -52,6 +54,7 @@ export async function writeMergedArchive(
         basis: earlier.result.basis,
       },
       live: toMergedArchive(current),
+      mirror: mirror && { ...mirror, verified: earlier?.result.mirror },
       created: live.created,
       sent: withOverrides(config, request.overrides),
       filter,
@@ -77,7 +80,7 @@ function combineConfigs(original: StreamConfig, successor: StreamConfig): Stream
   return { ...original, ...limits, retention: successor.retention ?? 'limits' };
 }
 
-function toMergedArchive(stream: SourceStream): MergedArchive {
+export function toMergedArchive(stream: SourceStream): MergedArchive {
   const { config, state, missingConsumers: omittedConsumers, manifestEntry } = stream;
   return {
     ...buildVerifyTask(stream),

@@ -1,0 +1,34 @@
+import type { ArchivedConsumer } from '../../archive/bytes/consumerState';
+import type { MessageIndex } from '../../archive/messages/messageIndex';
+import type { FileIdentity } from '../../disk/archiveFile';
+import type { ArchiveSummary, ConsumerSnapshot, JsonObject, StreamConfig } from '../../model';
+
+/** The result of verifying and indexing an archive. */
+export interface IndexedArchive {
+  summary: ArchiveSummary;
+  identity: FileIdentity;
+  index: MessageIndex;
+  consumers: ArchivedConsumer[];
+}
+
+/** An archive to merge, and the facts that its backup set records about it. */
+export interface MergedArchive {
+  archivePath: string;
+  stream: string;
+  /** Whether `stream` is only a guess, so that the archive may contain any stream. */
+  anyStream?: boolean;
+  /** Expected hash, from the manifest. */
+  sha256?: string | undefined;
+  config: StreamConfig | undefined;
+  state: JsonObject | undefined;
+  omittedConsumers: readonly ConsumerSnapshot[];
+  consumersAhead: readonly string[];
+  /** An earlier verification of the archive, so that publishers do not wait for another one. */
+  verified?: IndexedArchive | undefined;
+}
+
+/** The temporary backup of a mirror, whose later messages continue a backup of its origin. */
+export interface MirrorArchive extends MergedArchive {
+  /** Whether its messages are used only if a shared one shows that it has copied the same stream. */
+  needsProof: boolean;
+}
