@@ -6,7 +6,7 @@ import { formatText } from '../tools/formatText.mjs';
 
 /**
  * @typedef {{ type: string, short?: string, value?: string, multiple?: true, help: string }} Flag
- * @typedef {{ flag: string, acceptsSource: boolean, ownFlags?: string[], flags: string[] }} Mode
+ * @typedef {{ flag: string, unless?: string, acceptsSource: boolean, ownFlags?: string[], flags: string[] }} Mode
  * @typedef {{ arguments: string[], description: string, connects?: true, isLocal?: true, flags: string[],
  *   flagHelp?: Record<string, string>, modes?: Mode[] }} CommandSpec
  * @typedef {{ commandTable: Record<string, CommandSpec> }
@@ -129,9 +129,9 @@ function renderFlags({ commandTable, flags, commonFlags, connectionFlags, storag
 
 /** @param {Mode[]} modes */
 function renderModes(modes) {
-  const rows = modes.map(({ flag, acceptsSource, ownFlags = [], flags }) => {
+  const rows = modes.map(({ flag, unless, acceptsSource, ownFlags = [], flags }) => {
     const accepted = [...(acceptsSource ? ['A source'] : []), ...[...ownFlags, ...flags].map((name) => `--${name}`)];
-    return [`--${flag}`, accepted.join(', ')].map(toMarkdown);
+    return [`--${flag}${unless ? ` without --${unless}` : ''}`, accepted.join(', ')].map(toMarkdown);
   });
   return renderTable(['With', 'It accepts only the common, connection and storage flags, and these'], rows);
 }

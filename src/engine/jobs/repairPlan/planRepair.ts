@@ -118,7 +118,7 @@ function toStreamRepair(
   decision: Decision,
   isNamed: boolean,
   mirrors: readonly StreamInfo[],
-  { catalog, live, mismatches }: RepairInput,
+  { catalog, live, mismatches, existing }: RepairInput,
 ): StreamRepair {
   const { name, history, presence, choice, remedy, restraint, loss, isFresh, overlap } = decision;
   const info = live?.streams.get(name);
@@ -148,7 +148,7 @@ function toStreamRepair(
   const configuration =
     hasOnlyConfiguration && history.points.findLast((point) => catalog.isGood(point))?.set.directory;
   const isInMemory = info ? info.config.storage === 'memory' : choice.point?.sample.isInMemory;
-  const usesMirror = isMerging && remedy.action !== 'replace' && !mismatch;
+  const usesMirror = isMerging && existing !== 'replace' && !mismatch;
   const mirror = usesMirror && choice.point && selectMirror(catalog, choice.point, info, mirrors);
   return {
     name,

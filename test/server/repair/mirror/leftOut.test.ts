@@ -7,7 +7,7 @@ import { newestVersion } from '../../../support/servers/tools';
 const newer = numbered('new', 5);
 
 const config = `
-accounts { APP: { jetstream: enabled, mappings: { "REMOTE.API.>": "$JS.API.>" }, users: [
+accounts { APP: { jetstream: enabled, users: [
   { user: app, password: secret }
   { user: narrow, password: secret, permissions: { publish: { deny: "$JS.API.STREAM.SNAPSHOT.COPY" } } }
 ] } }
@@ -66,6 +66,10 @@ describe(`a mirror that a repair leaves out, on nats-server ${newestVersion}`, (
 
   it('is not mentioned if it mirrors a stream of that name behind an API prefix', async () => {
     // The prefix leads back to this server, so that the messages would fit.
+    site.nc().subscribe('REMOTE.API.>', {
+      callback: (_, { subject, data, reply = '' }) =>
+        site.nc().publish(subject.replace('REMOTE', '$JS'), data, { reply }),
+    });
     await site.createGap({ link: { external: { api: 'REMOTE.API' } } });
     await site.purge();
     assert.doesNotMatch(await site.repair(), /Mirror COPY/);
@@ -125,6 +129,13 @@ describe(`a mirror that a repair leaves out, on nats-server ${newestVersion}`, (
     ['purged', () => site.purge()],
     ['missing', () => site.remove()],
   ] as const) {
+    it(`is not used if a repair takes a ${state} stream back to its backup`, async () => {
+      await site.createGap();
+      await lose();
+      assert.doesNotMatch(await site.repair(0, '--existing', 'replace'), /Mirror COPY/);
+      assert.deepEqual(await site.payloads(), saved);
+    });
+
     it(`makes the repair of a ${state} stream incomplete if the user may not read it`, async () => {
       await site.createGap();
       await lose();
@@ -157,13 +168,6 @@ describe(`a mirror that a repair leaves out, on nats-server ${newestVersion}`, (
     await site.remove();
     assert.match(await site.repair(3, '--next-sequence', '30'), /Mirror COPY has reached sequence 70/);
     assert.equal(await site.publish(['next']), 30);
-  });
-
-  it('is not mentioned by a repair that replaces the stream', async () => {
-    await site.createGap();
-    await site.purge();
-    assert.doesNotMatch(await site.repair(0, '--existing', 'replace'), /Mirror COPY/);
-    assert.deepEqual(await site.payloads(), saved);
   });
 
   it('is refused on request if it does not mirror the selected stream, or without a merge', async () => {
