@@ -22,7 +22,7 @@ export function adviseOnUnusedMirror(stream: string, mirror: UnusedMirror, sourc
   const { name } = mirror;
   const goal = `merge the later messages of ${name} into ${stream}`;
   const steps: NextStep[] = [{ kind: 'restore', source, streams: [stream], existing: 'merge', fromMirror: name, goal }];
-  const opening = `Mirror ${name} may have later messages than the backup, which do not return`;
+  const opening = `Mirror ${name} may have later messages than the backup. They do not return`;
   if ('cause' in mirror) return { text: `${opening}. ${withFinalPeriod(mirror.cause)}`, steps, isIncomplete: true };
   const canRequest = mirror.obstacle === 'changed' || mirror.obstacle === 'noSharedMessage';
   return { text: `${opening}, because ${mirrorObstacles[mirror.obstacle]}.`, ...(canRequest && { steps }) };
@@ -38,7 +38,7 @@ export function describeMirrorTail(report: MirrorReport | undefined): string[] {
     ...(uncertainConsumers.length === 0
       ? []
       : [
-          `These consumers get only those that they have certainly missed, and may lack any that were unacknowledged at the loss: ${joinFirstNames(uncertainConsumers, 10)}.`,
+          `These consumers get only the mirror's messages that they have certainly missed, and may lack any that were unacknowledged at the loss: ${joinFirstNames(uncertainConsumers, 10)}.`,
         ]),
   ];
 }

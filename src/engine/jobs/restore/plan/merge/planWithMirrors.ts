@@ -11,8 +11,7 @@ import { findMirrorObstacle } from '../../../repairPlan/selectMirror';
 import type { OperationContext } from '../../../run/operationContext';
 import { withApi } from '../../../server/withApi';
 import type { OpenedBackup } from '../../../source/openBackup';
-import { resolveNextSequence } from '../../rewrite/nextSequence';
-import { chooseStreams } from '../chooseStreams';
+import { resolveNextSequence, type NextSequence } from '../../rewrite/nextSequence';
 import {
   discardRestorePlan,
   mirrorReportOf,
@@ -88,7 +87,7 @@ async function backUpMirrors(
   for (const stream of request.streams ?? []) {
     const { name, obstacle, isProven = false } = request.repairs?.get(stream)?.mirror ?? {};
     if (name === undefined) continue;
-    const saved = (await backup.inspect(request.streams, ctx.signal)).streams.find((each) => each.name === stream);
+    const saved = await findSavedStream(backup, stream, request.streams, ctx.signal);
     try {
       if (obstacle || !canContinue(saved?.config)) unused.set(stream, { name, obstacle: obstacle ?? 'unmergeable' });
       else mirrors.set(stream, await backUpMirror(request, name, !isProven, backup, ctx));
@@ -98,6 +97,15 @@ async function backUpMirrors(
     }
   }
   return { mirrors, unused };
+}
+
+async function findSavedStream(
+  backup: OpenedBackup,
+  name: string,
+  selected: readonly string[] | undefined,
+  signal: AbortSignal,
+): Promise<SourceStream | undefined> {
+  return (await backup.inspect(selected, signal)).streams.find((each) => each.name === name);
 }
 
 /** A queue's finished jobs would return, and a follower would skip the messages that its mirror lacks. */
@@ -127,7 +135,7 @@ async function backUpMirror(
   });
 }
 
-function assertEndsBefore(next: ReturnType<typeof resolveNextSequence>, { name, state }: SourceStream): void {
+function assertEndsBefore(next: NextSequence | undefined, { name, state }: SourceStream): void {
   const lastSeq = bigintOf(state?.['last_seq']);
   if (!next?.isExact || next.seq > lastSeq) return;
   const text = `Mirror ${name} has reached sequence ${lastSeq}. Set ${optionName('nextSequence')} to auto or to a higher number.`;
@@ -172,10 +180,10 @@ async function findRequestedOrigin(
     if (mirror === undefined) throw unusableMirrorError(name, 'it does not exist');
     const [origin] = mirror.mirror ? originStreamNamesOf(mirror) : [];
     if (origin === undefined) throw unusableMirrorError(name, 'it mirrors no stream of this account and domain');
-    const { chosen } = await chooseStreams(backup, request.streams ?? [origin], signal);
-    if (chosen.length !== 1 || chosen[0]?.name !== origin)
+    const saved = await findSavedStream(backup, origin, request.streams, signal);
+    if (saved === undefined || request.streams?.some((each) => each !== origin))
       throw unusableMirrorError(name, `it mirrors ${origin}. Select only that stream, from a backup that has it`);
-    const configs = [chosen[0].config, (await api.findStream(origin))?.config];
+    const configs = [saved.config, (await api.findStream(origin))?.config];
     const obstacle = findMirrorObstacle(mirror) ?? (configs.every(canContinue) ? undefined : 'unmergeable');
     if (obstacle) throw unusableMirrorError(name, mirrorObstacles[obstacle]);
     return origin;
