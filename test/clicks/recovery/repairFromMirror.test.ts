@@ -53,7 +53,9 @@ describe('the repair of a stream with a mirror in the workbench', () => {
     await vscode.clickNotification(/Mirror COPY/, 'Merge from Mirror COPY…');
     await vscode.review.waitFor(/Mirror COPY provides 30 messages/);
     await vscode.screenshot('mirror-requested-review');
-    await vscode.review.repair('Merge', 'ORDERS');
+    await vscode.review.press('Merge');
+    await vscode.waitForInputPrompt(/Type its name to confirm/);
+    await vscode.typeInput('ORDERS');
     await vscode.waitForNotification(/30 messages/);
     assert.deepEqual(await site.payloads(), [...saved, ...gap.slice(20)]);
   });
