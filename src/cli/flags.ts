@@ -114,7 +114,7 @@ export const flags = {
   'assume-lost': list('name', 'Replace it without a backup if it is unresponsive'),
   'as-of': text('time', 'Read a versioned bucket as it was at this time'),
   before: text('time', 'Use the last good backups before this time'),
-  'from-mirror': text('mirror', 'Replace a lost stream with a copy of this mirror, or merge its later messages'),
+  'from-mirror': text('mirror', 'Recover a stream from this mirror'),
   resolve: choice('action', ['finish', 'roll-back', 'dismiss'], 'finish, roll-back or dismiss interrupted work'),
   'rename-to': text('name', 'Restore one stream under this name'),
   until: text('point', 'Last sequence or time to restore, such as "2h ago"'),
