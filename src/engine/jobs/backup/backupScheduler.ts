@@ -66,7 +66,7 @@ export class BackupScheduler {
   ) {
     this.retries = new OutageRetries(run);
     this.snapshots = new SnapshotTaker(run, this.retries);
-    this.increments = new IncrementTaker(run);
+    this.increments = new IncrementTaker(run, this.retries);
     this.connectionSemaphore = new Semaphore(run.request.parallel);
     this.joinMediumConnection = {
       snapshot: this.connectionSemaphore.createGroup(),

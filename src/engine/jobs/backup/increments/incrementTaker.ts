@@ -3,6 +3,7 @@ import { InFlightLimiter, maxSmallStreamBytes } from '../../run/inFlightLimiter'
 import type { DataBackupRun } from '../backupRequest';
 import type { ListedStream, StreamBackup } from '../buildBackupManifest';
 import { mayRejectSnapshot } from '../mayRejectSnapshot';
+import type { OutageRetries } from '../outageRetries';
 import { maxMediumBytesInFlight, type SizeClass } from '../sizeClass';
 import { backUpThroughConsumer, estimateNewBytes, type CompletedRead, type StreamRead } from './backUpThroughConsumer';
 import type { FindPredecessor, Predecessor } from './findPredecessors';
@@ -28,7 +29,10 @@ export class IncrementTaker {
     bytes: maxMediumBytesInFlight / requestsPerMediumRead,
   });
 
-  constructor(private readonly run: DataBackupRun) {}
+  constructor(
+    private readonly run: DataBackupRun,
+    private readonly retries: OutageRetries,
+  ) {}
 
   async plan(backup: ListedStream, findPredecessor: FindPredecessor): Promise<PlannedIncrement | string> {
     const findObstacle = mayRejectSnapshot(this.run.api, backup.info) ? findMemoryReadObstacle : findReaderObstacle;
@@ -57,18 +61,28 @@ export class IncrementTaker {
   private async read(read: StreamRead, isRetry: boolean): Promise<CompletedRead | string> {
     const bytes = estimateNewBytes(read);
     if (bytes > maxSmallStreamBytes) return await backUpThroughConsumer(read, this.run, 'large', isRetry);
-    const transfer = () => backUpThroughConsumer(read, this.run, 'small', isRetry);
+    const transfer = () => this.readAfterWait(read, 'small', isRetry);
     return await this.smallReads.run(bytes, transfer, (outcome) => (typeof outcome === 'string' ? 0 : bytes));
   }
 
   private async readMedium(read: StreamRead, isRetry: boolean): Promise<CompletedRead | string> {
     const bytes = estimateNewBytes(read);
     const share = Math.max(maxSmallStreamBytes, Math.ceil(bytes / requestsPerMediumRead));
-    const transfer = () => backUpThroughConsumer(read, this.run, 'medium', isRetry);
+    const transfer = () => this.readAfterWait(read, 'medium', isRetry);
     // The estimate includes messages that were overwritten, and would make a slow network seem fast.
     return await this.mediumReads.run(share, transfer, (outcome) =>
       typeof outcome === 'string' ? 0 : outcome.saved.result.uncompressedBytes,
     );
+  }
+
+  /** The stream's server may have failed during the wait for a limiter, and each unanswered request would take its full timeout. */
+  private async readAfterWait(
+    read: StreamRead,
+    sizeClass: SizeClass,
+    isRetry: boolean,
+  ): Promise<CompletedRead | string> {
+    await this.retries.assertMayHaveLeader(read.backup.info.config.name);
+    return await backUpThroughConsumer(read, this.run, sizeClass, isRetry);
   }
 }
 
