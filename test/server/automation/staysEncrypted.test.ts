@@ -2,14 +2,17 @@ import assert from 'node:assert/strict';
 import { readdirSync, writeFileSync } from 'node:fs';
 import type { BackupResult } from '../../../src/engine';
 import { generateKey } from '../../../src/engine/jobs/safety/keys';
+import { useCleanUp } from '../../support/disk/cleanUp';
 import { runtime } from '../../support/engine/engineRun';
 import { useTool } from '../../support/engine/useTool';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { startRelay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
 describe('a stream whose latest backup is encrypted', () => {
-  const { folder, env, run, runWithJson } = useTool();
+  const { folder, env, start, run, runWithJson } = useTool();
+  const cleanUp = useCleanUp();
   const where = ['--directory', 'backups', '--name', 'prod'];
   let server: NatsServer;
   let encrypt: string[];
@@ -142,6 +145,32 @@ describe('a stream whose latest backup is encrypted', () => {
       await run(0, ...restore, '--no-encryption');
     });
   }
+
+  it('prevents the resolution of a killed replace, and leaves its stream closed', async () => {
+    const set = await backUp(...where);
+    await backUp(...where, ...encrypt);
+    const hold = (bytes: Buffer) =>
+      /STREAM\.DELETE\.ORDERS \S+ 0\r/.test(bytes.toString('latin1')) && !killed.child.killed
+        ? new Promise(() => killed.child.kill('SIGKILL'))
+        : undefined;
+    const relay = cleanUp(await startRelay({ target: new URL(server.url).host, hold }), (each) => each.cut());
+    env['NATS_URL'] = relay.url;
+    const confirmed = [...where, '--confirm', 'ORDERS', '--yes'];
+    const killed = start(
+      'restore',
+      set,
+      '--stream',
+      'ORDERS',
+      '--existing',
+      'replace',
+      ...confirmed,
+      '--no-encryption',
+    );
+    assert.equal((await killed.ended).code, null);
+
+    await assertRefused('restore', '--resolve', 'finish', ...confirmed);
+    await run(0, 'restore', '--resolve', 'finish', ...confirmed, '--no-encryption');
+  });
 
   it('prevents the merge of a repair', async () => {
     await backUp(...where);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findContentLoss } from '../../../src/engine/catalog/judgement/findContentLoss';
+import { findContentLoss, type ContentBaseline } from '../../../src/engine/catalog/judgement/findContentLoss';
 import { decodeSample } from '../../../src/engine/catalog/streamSample';
 import type { JsonObject } from '../../../src/engine/model';
 import { dayMs } from './catalogSets';
@@ -20,11 +20,11 @@ const interest = (...consumers: string[]) => ({ retention: 'interest', consumers
 const bucket = { max_msgs_per_subject: 1, allow_rollup_hdrs: true };
 
 /** The earlier state's differences from 1,000 messages of 30 days, and the later state's differences from the earlier one. */
-type Case = [older: JsonObject, newer: JsonObject, options?: { stream?: string; confirmedRemovals?: number }];
+type Case = [older: JsonObject, newer: JsonObject, options?: { stream?: string } & Partial<ContentBaseline>];
 
-function hasLoss(...[older, newer, { stream = 'A', confirmedRemovals = 0 } = {}]: Case): boolean {
+function hasLoss(...[older, newer, { stream = 'A', ...options } = {}]: Case): boolean {
   const stored = { ...holding(1, 1000), first_ts: daysAgo(31), last_ts: daysAgo(1), ...older };
-  const baseline = { sample: decodeSample(stored), time: now - dayMs, consumers: 1, confirmedRemovals };
+  const baseline = { sample: decodeSample(stored), time: now - dayMs, consumers: 1, confirmedRemovals: 0, ...options };
   return findContentLoss(stream, baseline, { sample: decodeSample({ ...stored, ...newer }), time: now }) !== undefined;
 }
 
@@ -93,6 +93,11 @@ describe('findContentLoss', () => {
     'was consumed since a backup of an earlier release': [
       { retention: 'interest' },
       { ...empty, ...interest(consumer('a', 1000)) },
+    ],
+    'was loaded from skipped files, and consumed by a consumer that returned later': [
+      { retention: 'interest' },
+      { ...empty, ...interest(consumer('a', 1000, 0.5)) },
+      { awaitsConsumers: true },
     ],
     'is an unchanged bucket of markers without an earlier count': [
       bucket,
