@@ -162,7 +162,6 @@ async function swap(
     await reserveConnections(stream);
     await space.checkEstimate(reviewed?.planned, successor.config);
     deletion.guard.home = space.home;
-    if (reviewed !== undefined && space.home !== undefined) await checkPlacement(reviewed.planned);
     if (reviewed?.planned.unanswered) await deletion.deleteWithoutBackup(reviewed.planned, buildReplacement(reviewed));
     else if (reviewed?.planned.emptyOriginal)
       await deletion.deleteEmptyStream(

@@ -5,7 +5,7 @@ import { findHomePlacement, withHomePlacement, type Placement } from '../../safe
 import { awaitStreamLeader } from '../../server/streamAvailability';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import { listUploadVariants, minPeakBytesOf, reservedBytesOf } from '../checks/listUploadVariants';
-import { probeServerRules } from '../plan/probePlacement';
+import { probePlacement, probeServerRules } from '../plan/probePlacement';
 import type { PlannedStream } from '../plan/restorePlan';
 import {
   describeUncheckedSpace,
@@ -51,7 +51,7 @@ export class ReplacementSpace {
   async checkEstimate(planned: PlannedStream | undefined, successor: StreamConfig | undefined): Promise<void> {
     if (planned?.unanswered === true) return;
     await this.withLiveStream(async (api, live) => {
-      await this.checkServers(api, live, successor ?? live.config);
+      await this.checkServers(api, live, successor ?? live.config, planned);
       const probe = new SpaceProbe(api, this.ctx.emit);
       const needs = listNeeds(planned, false);
       const variants =
@@ -89,10 +89,17 @@ export class ReplacementSpace {
     });
   }
 
-  private async checkServers(api: JetStreamApi, live: StreamInfo, config: StreamConfig): Promise<void> {
+  private async checkServers(
+    api: JetStreamApi,
+    live: StreamInfo,
+    config: StreamConfig,
+    planned: PlannedStream | undefined,
+  ): Promise<void> {
     const connected = api.clustered && api.isHandledLocally ? api.server.clusterName : undefined;
     this.home = findHomePlacement(live, config, (await probeServerRules(api, config, this.ctx.emit)) ?? connected);
-    if (this.home !== undefined) await probeServerRules(api, withHomePlacement(config, this.home), this.ctx.emit);
+    if (this.home === undefined) return;
+    const probe = planned?.needsPlacementProbe ? probePlacement : probeServerRules;
+    await probe(api, withHomePlacement(config, this.home), this.ctx.emit);
   }
 
   private test(api: JetStreamApi, probe: SpaceProbe, live: StreamInfo, config: StreamConfig, bytes: number) {
