@@ -1,5 +1,4 @@
 import { lifetimeOf } from '../../archive/bytes/messageTtl';
-import { originStreamNamesOf } from '../../config/names/origins';
 import { BackupError, toBackupError } from '../../errors';
 import type { Bucket, StreamConfig } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
@@ -14,7 +13,7 @@ import { ServerBucket } from '../../transfer/entries/serverBucket';
 import { neverAborted } from '../../util/async/abort';
 import { retry } from '../../util/async/retry';
 import { bucketOf } from '../../util/bucketNames';
-import { readResumePosition } from '../server/readResumePosition';
+import { listFollowerLinks, readFollowerPosition } from '../server/followerLinks';
 import { withApi, type ServerTarget } from '../server/withApi';
 
 /** Time in milliseconds that the other servers of a cluster get to learn the subjects of a stream that was just opened. */
@@ -78,15 +77,13 @@ async function findFollowerAhead(
   seq: bigint,
 ): Promise<StreamConfig | undefined> {
   const { streams } = await api.listStreams();
-  const followers = streams.filter(({ config }) => originStreamNamesOf(config).includes(origin.name));
-  const mirror = followers.find(({ config, state }) => config.mirror !== undefined && state.lastSeq > seq);
-  if (mirror !== undefined) return mirror.config;
-  for (const follower of followers)
-    for (const source of follower.config.sources?.filter(({ name }) => name === origin.name) ?? []) {
-      const position = await readResumePosition(api, follower, source, { config: origin });
-      if (position === undefined || position > seq) return follower.config;
-    }
-  return undefined;
+  const links = listFollowerLinks(streams).filter(({ link }) => link['name'] === origin.name);
+  const ahead: StreamConfig[] = [];
+  for (const each of links) {
+    const position = await readFollowerPosition(api, each, origin);
+    if (position === undefined || position > seq) ahead.push(each.follower.config);
+  }
+  return ahead.find(({ mirror }) => mirror !== undefined) ?? ahead[0];
 }
 
 function adviseOnFollower(bucket: Bucket, stream: string, { name, mirror }: StreamConfig): Advice {

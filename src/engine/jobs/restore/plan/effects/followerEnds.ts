@@ -3,14 +3,13 @@
  * every new message that reuses a sequence up to there.
  */
 import type { SourceStream } from '../../../../backupSet/read/source';
-import { mirrorAndSourcesOf } from '../../../../config/names/origins';
-import type { JsonObject, StreamConfig, StreamInfo } from '../../../../model';
+import type { StreamConfig, StreamInfo } from '../../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { bigintOf, textOf } from '../../../../nats/api/replies';
 import { findArchivedSourcePosition } from '../../../../nats/api/sourcePosition';
 import { inParallel } from '../../../../util/async/inParallel';
 import { maxBigint } from '../../../../util/bigintBounds';
-import { tryReadResumePosition } from '../../../server/readResumePosition';
+import { listFollowerLinks, listLocalLinks, readFollowerPosition } from '../../../server/followerLinks';
 import { isAutoNextSequence } from '../../rewrite/nextSequence';
 import type { PlannedUpload, RestoreRequest } from '../restorePlan';
 
@@ -31,16 +30,14 @@ export async function readFollowerEnds(
   const ends = new Map<string, bigint>();
   if (!isAutoNextSequence(nextSequence)) return ends;
   const liveByName = new Map(listed.map((live) => [live.config.name, live]));
-  const links = listed.flatMap((follower) => listLocalLinks(follower.config).map((link) => ({ follower, link })));
-  await inParallel(links, maxConcurrentApiRequests, async ({ follower, link }) => {
+  await inParallel(listFollowerLinks(listed), maxConcurrentApiRequests, async ({ follower, link }) => {
     const name = findSequenceOwner(textOf(link['name']), (each) => targets.get(each)?.config);
     const { config, state } = targets.get(name) ?? {};
     const live = liveByName.get(name);
     if (config === undefined || (live !== undefined && !toReplace.has(name))) return;
-    const position = follower.config.mirror
-      ? follower.state.lastSeq
-      : ((await tryReadResumePosition(api, follower, link, { config })) ??
-        estimatePosition(follower, live, bigintOf(state?.['last_seq'])));
+    const position =
+      (await readFollowerPosition(api, { follower, link }, config)) ??
+      estimatePosition(follower, live, bigintOf(state?.['last_seq']));
     // A merge that moves messages behind a follower's position makes it copy them again.
     if (existing === 'merge' && live !== undefined && hasCopiedUpTo(api, follower, position, live)) return;
     // The follower can still reach the end of an existing origin.
@@ -63,17 +60,9 @@ export function findSequenceOwner(stream: string, configOf: (name: string) => St
   let owner = stream;
   for (owner of visited) {
     const mirror = configOf(owner)?.mirror;
-    if (mirror !== undefined && isLocal(mirror)) visited.add(textOf(mirror['name']));
+    if (mirror !== undefined && mirror['external'] === undefined) visited.add(textOf(mirror['name']));
   }
   return owner;
-}
-
-function listLocalLinks(config: StreamConfig): JsonObject[] {
-  return mirrorAndSourcesOf(config).filter(isLocal);
-}
-
-function isLocal(link: JsonObject): boolean {
-  return link['external'] === undefined;
 }
 
 /** Estimates the position of a sourcing stream that does not show it, such as a drained work queue before 2.15. */
