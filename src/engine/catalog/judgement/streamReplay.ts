@@ -205,14 +205,14 @@ export class StreamReplay {
   }
 
   private applyObservation(observation: StreamObservation, isJudged: boolean): void {
-    const { time, sample: stored, isConfirmed, isAccepted, isRestored, isLoaded, merge, loss, target } = observation;
+    const { time, sample: stored, isConfirmed, isAccepted, isRestored, merge, loss, target } = observation;
     const state = { sample: decodeSample(stored ?? {}), time };
     const before = this.current;
     if (merge !== undefined) this.applyMerge(isJudged ? {} : merge, state);
     else if (!isJudged) {
       const isMissing = stored === undefined;
       const run = { started: time, deployment: target, expectResets: isMissing ? [] : this.expectResets };
-      this.compare(state, run, { isConfirmed, isRestored, isLoaded, isMissing, loss });
+      this.compare(state, run, { ...observation, isMissing });
     }
     if (isAccepted) this.current.isWrittenOff ||= stored === undefined || this.hasNoEarlierMessage(state);
     if (isRestored) this.current.isWrittenOff = false;
@@ -486,13 +486,7 @@ export class StreamReplay {
 }
 
 /** How a state came about, if this product changed the stream. */
-interface Change {
-  isConfirmed?: boolean;
-  isRestored?: boolean | undefined;
-  isLoaded?: boolean | undefined;
-  isMissing?: boolean;
-  loss?: StreamObservation['loss'];
-}
+type Change = Partial<StreamObservation> & { isMissing?: boolean };
 
 /** Returns whether release 0.2.0 or an earlier one recorded a state, so that the rules of that release apply to it. */
 function isLegacy({ deployment }: Run): boolean {
