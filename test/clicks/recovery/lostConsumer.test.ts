@@ -74,8 +74,10 @@ describe('A consumer whose only replica is lost, by clicks', () => {
 
     await vscode.shutDown();
     await vscode.open();
-    await vscode.runCommand('NATS JetStream: Open Runbook');
-    await vscode.pickQuickPick('prod');
+    await vscode.openContainer('JetStream');
+    await vscode.runContextMenuEntry('Contexts', /^prod/, 'Assess Recovery…');
+    await vscode.treeRow('Recovery', /^LOGpositions to restore/);
+    await vscode.clickRowButton('Recovery', /^prod/, 'Open Runbook');
     for (const text of [new RegExp(step), /✓ \d\. LOG is fully replicated/, /audit is at sequence 1/])
       await expectInRunbook(text);
     await vscode.screenshot('lost-consumer-removed');
