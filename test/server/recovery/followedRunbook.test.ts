@@ -97,6 +97,8 @@ for (const version of natsServerVersions.slice(-2)) {
       const before = await site.readSteps();
       findStep(before, /Stop the applications of consumers LOG > EmailJob, [^]*may apply to consumer LOG > EmailJob\./);
       for (const line of findStep(before, /Remove n3 from the cluster/).commands) await site.paste(line);
+      // The backup must save the reset positions.
+      for (const name of ['EmailJob', 'billing', 'onlyNew']) await cluster.request(`CONSUMER.INFO.LOG.${name}`);
       await eventually(() => run(0, 'backup', ...prod));
 
       const { text, commands } = findStep(await site.readSteps(), /Restore the position of consumers LOG > EmailJob, /);
