@@ -131,8 +131,7 @@ function formatFigures(rows: readonly OutlineRow[]): string[] {
   const format = (read: (row: OutlineRow) => number | undefined, prefix = '') =>
     sum(rows, read) === 0 ? '' : prefix + groupDigits(sum(rows, read));
   return [
-    (rows.some(({ planned }) => planned.keptBackups) ? 'at least ' : '') +
-      (format(({ returning }) => returning) || '0'),
+    (rows.some(({ isEstimate }) => isEstimate) ? 'at least ' : '') + (format(({ returning }) => returning) || '0'),
     format(({ planned }) => planned.filtered?.dropped),
     format(({ kept }) => kept),
     rows.some(({ removed }) => removed === undefined) ? 'unknown' : format(({ removed }) => removed, 'up to '),

@@ -314,6 +314,7 @@ export { mergeRestorePlans } from './jobs/restore/plan/mergeRestorePlans';
 export type { PlanRequest } from './jobs/restore/plan/planRestore';
 export {
   discardRestorePlan,
+  isChanged,
   isOnlyMerged,
   needsConfirmation,
   type PlannedStream,

@@ -191,13 +191,14 @@ function summarizePlannedStream({
   error,
   upload,
   merge,
+  seriesReport,
 }: PlannedStream): object {
   return {
     name: renamedFrom ?? name,
     restoredAs: name,
     action,
     source: (merge ?? upload)?.source.folder,
-    merged: merge?.report,
+    merged: seriesReport ?? merge?.report,
     expected,
     filtered,
     consumersInUse,

@@ -262,6 +262,12 @@ export type RepairReason =
   | 'used'
   | 'unmergeable';
 
+/** The safety backup of an earlier merge. */
+export interface KeptBackup extends VerifiedBackup {
+  /** Last sequence of the stream after that merge, which may have renumbered the messages of this backup. */
+  mergedLastSeq: string;
+}
+
 /** The part of a repair plan for one stream. */
 export interface StreamRepair {
   name: string;
@@ -297,7 +303,7 @@ export interface StreamRepair {
    */
   usedFollower?: { isReplaceable: boolean; hasSubjects: boolean };
   /** The safety backups that are merged too, oldest first. They have the messages that earlier merges kept. */
-  keptBackups?: VerifiedBackup[];
+  keptBackups?: KeptBackup[];
   /** A mirror that may have messages from after `backup`, which the stream lacks. */
   mirror?: RepairMirror;
   /** Path of the set with the configuration of a missing stream whose messages were never backed up. */

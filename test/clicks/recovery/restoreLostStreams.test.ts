@@ -261,6 +261,40 @@ describe('Restore Lost Streams in the workbench', () => {
     assert.deepEqual((await readPayloads(url, 'ORDERS')).slice(199), ['ORDERS 199', 'new']);
   });
 
+  it('shows a repair that also merges the safety backup of an earlier one as one merge', async () => {
+    const { url, vscode } = await startScenario(false);
+    const purgeAndReview = async (unsaved: number, newer: number) => {
+      await withClient(url, async (nc, jsm) => {
+        for (let id = 0; id < unsaved; id += 1) await nc.jetstream().publish('ORDERS.unsaved');
+        await jsm.streams.purge('ORDERS');
+        for (let id = 0; id < newer; id += 1) await nc.jetstream().publish('ORDERS.new');
+      });
+      await vscode.runCommand('Notifications: Clear All Notifications');
+      await vscode.treeRow('Contexts', /^shop.*lost data/);
+      await vscode.clickRowButton('Contexts', /^shop/, 'Restore Lost Streams…');
+    };
+    await purgeAndReview(10, 252);
+    await vscode.review.repair('Merge', 'shop');
+    await vscode.waitForNotification(/Merged ORDERS in shop/);
+    await vscode.waitForTreeRowRemoval('Contexts', /lost data|data loss/);
+
+    await purgeAndReview(23, 5);
+    await vscode.review.waitFor(/452 to bring back/);
+    await vscode.review.waitFor(/ 33 messages between sequences 201 and 485 cannot return/);
+    await vscode.screenshot('lost-again-review');
+    await vscode.review.repair('Merge', 'shop');
+    await vscode.waitForNotification(/Merged ORDERS in shop.*452 messages/);
+    await vscode.screenshot('lost-again-result');
+
+    await vscode.runContextMenuEntry('Contexts', /^shop/, 'Show Backup History');
+    const history = new HistoryPage(vscode.page);
+    const restores = history.cell(/^ORDERS, .*, Restore$/);
+    await restores.last().click();
+    await history.waitForDetails(/Merged 452 messages into ORDERS.* 33 messages/);
+    assert.equal(await restores.count(), 2);
+    await vscode.screenshot('lost-again-history');
+  });
+
   it('offers a safety backup that has newer messages, and leaves no loss after a rollback and a wipe', async () => {
     const { url, vscode, wipe, assertRepaired } = await startScenario(false);
     await withClient(url, async (nc) => {

@@ -9,7 +9,7 @@ import { findPointBeforeShortLeader } from '../../catalog/findPointBeforeShortLe
 import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from '../../catalog/restorePoint';
 import { decodeSample, toLiveSample, type StreamSample } from '../../catalog/streamSample';
 import type { StreamInfo } from '../../model';
-import type { RepairOffer } from '../../results/recoveryResults';
+import type { KeptBackup, RepairOffer } from '../../results/recoveryResults';
 import { countOf } from '../../util/text/format';
 import type { RepairChoice } from './selectRepairPoint';
 
@@ -81,6 +81,11 @@ export function listKeptPoints(
     const wasMerged = change?.merge !== undefined && change.time < lossTime && isOwn(change);
     return wasMerged && findPointWithNewerMessages([safety], base) !== undefined;
   });
+}
+
+export function toKeptBackup(catalog: Catalog, point: DataRestorePoint): KeptBackup {
+  const merged = findGuardedChange(catalog, point)?.sample;
+  return { ...toVerifiedBackup(point), mergedLastSeq: (merged ? decodeSample(merged) : point.sample).lastSeq };
 }
 
 export function toKeptOffer(point: DataRestorePoint): RepairOffer {

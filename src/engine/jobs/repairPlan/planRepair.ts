@@ -21,7 +21,7 @@ import { decideMqttRepair, isMqttStream } from './decideMqttRepair';
 import { decideRepair, type Decision, type Remedy, type RepairInput, type RepairOptions } from './decideRepair';
 import { findHeldFollowers } from './findHeldFollowers';
 import { findMergeObstacle } from './findMergeObstacle';
-import { listKeptPoints, listOffers, toKeptOffer } from './listOffers';
+import { listKeptPoints, listOffers, toKeptBackup, toKeptOffer } from './listOffers';
 import { indexMirrors, selectMirror } from './selectMirror';
 import type { RepairChoice } from './selectRepairPoint';
 import { canFetchAgain, markUsedFollowers } from './usedFollowers';
@@ -173,7 +173,7 @@ function toStreamRepair(
     ...(info && !info.config.subjects?.length && { withoutSubjects: true }),
     ...(overlap && { overlap }),
     ...(isFresh && { isRecreated: true }),
-    ...(isMerging && kept.length > 0 && { keptBackups: kept.map(toVerifiedBackup) }),
+    ...(isMerging && kept.length > 0 && { keptBackups: kept.map((each) => toKeptBackup(catalog, each)) }),
     ...(mirror && { mirror }),
     cautions,
     offers: isMerging ? offers : [...kept.map(toKeptOffer), ...offers],

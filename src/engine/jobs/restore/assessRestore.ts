@@ -55,12 +55,15 @@ function describePlannedStream({
   filtered,
   upload,
   merge,
+  seriesReport,
   error,
 }: PlannedStream): string {
   const label = renamedFrom === undefined ? name : `${renamedFrom} as ${name}`;
   if (action === 'refused') return `  cannot restore ${label}: ${error?.message ?? ''}`;
   const takenAt = (merge ?? upload)?.source.manifestEntry?.takenAt?.replace(/\.\d+Z$/, 'Z');
   const origin = takenAt === undefined ? '' : `, backed up at ${takenAt}`;
+  if (seriesReport !== undefined)
+    return `  ${action === 'skip' ? 'merge' : action} ${label}${origin}: ${describeMerge(seriesReport)}`;
   if (merge !== undefined)
     return `  ${action} ${label}${origin}: ${action === 'skip' ? 'nothing would return' : describeMerge(merge.report)}`;
   if (action === 'skip' || action === 'update') return `  ${action} ${label}: it already exists`;

@@ -16,6 +16,8 @@ export interface OutlineRow {
   planned: PlannedStream;
   /** Number of messages or bucket entries that come from the backup. */
   returning: number;
+  /** Whether `returning` is a lower bound, because it lacks the safety backups that are merged too. */
+  isEstimate: boolean;
   /** Number of existing messages that remain. */
   kept: number;
   /** Upper bound for the existing messages that leave the server. Undefined if the stream does not respond. */
@@ -108,7 +110,8 @@ function listOwnWarnings(planned: PlannedStream): string[] {
 }
 
 export function outlineStream(planned: PlannedStream): OutlineRow {
-  const { merge, expected, replaces, unanswered } = planned;
+  const { expected, replaces, unanswered } = planned;
+  const report = planned.seriesReport ?? planned.merge?.report;
   const countsOf = (...kinds: NoteKind[]) =>
     new Map(
       kinds.flatMap((kind) => listNotedConsumers(planned, kind).map(({ name, count }) => [name, count] as const)),
@@ -117,8 +120,9 @@ export function outlineStream(planned: PlannedStream): OutlineRow {
   const again = countsOf('repeated', 'rewound', 'reset', 'skipped');
   return {
     planned,
-    returning: merge?.report.returned ?? expected.messages,
-    kept: merge?.report.kept ?? 0,
+    returning: report?.returned ?? expected.messages,
+    isEstimate: planned.keptBackups !== undefined && planned.seriesReport === undefined,
+    kept: report?.kept ?? 0,
     removed: unanswered ? undefined : (replaces?.lostMessages ?? 0),
     deliveries: [...new Set([...again.keys(), ...owed.keys()])]
       .sort((a, b) => (again.get(b) ?? 0) - (again.get(a) ?? 0))

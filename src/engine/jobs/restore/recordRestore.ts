@@ -5,7 +5,7 @@ import { countOf } from '../../util/text/format';
 import { deploymentOf } from '../server/knownServer';
 import { assessRestore, findOriginal } from './assessRestore';
 import { describeMergeOmissions } from './plan/merge/describeMerge';
-import type { RestorePlan } from './plan/restorePlan';
+import { isChanged, type RestorePlan } from './plan/restorePlan';
 import type { ReplaceRequest } from './replace/replaceStream';
 
 /** Adds a restore to the history of its target's context, and of the context that took its backups. Never throws. */
@@ -38,7 +38,7 @@ export async function recordRestore(
       };
     });
   // A run whose plan rejected every stream has sent nothing to the server.
-  if (streams.length === 0 || plan.streams.every(({ action }) => action === 'refused' || action === 'skip')) return;
+  if (streams.length === 0 || !plan.streams.some(isChanged)) return;
   const record = { time: Date.now(), summary, target: deploymentOf(plan.server), streams };
   const origin = await plan.backups[0]?.findBackedUpContext().catch(() => undefined);
   const folders = [safetyFolder, ...otherLocations].flatMap((location) =>
@@ -52,7 +52,11 @@ function describeEffect({ restoredAs, outcome, expected, merged, replaced }: Str
     ? `Merged ${countOf(merged.returned, merged.unit)} into ${restoredAs}.`
     : `Restored ${restoredAs} with ${countOf(expected.messages, 'message')}.`;
   const omissions = merged ? describeMergeOmissions(merged) : [];
-  return [outcome === 'restored' && done, ...omissions, replaced && findOriginal(restoredAs, replaced).text]
+  return [
+    (outcome === 'restored' || merged?.returned) && done,
+    ...omissions,
+    replaced && findOriginal(restoredAs, replaced).text,
+  ]
     .filter(Boolean)
     .join(' ');
 }

@@ -121,7 +121,7 @@ async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: Oper
     streams: await addPlannedAdvice(await closeRepeatedReplaces(plan, results), plan, request.safetyFolder),
     seconds: (performance.now() - startTime) / 1000,
   };
-  await recordRestore(request, plan, result);
+  if (!plan.isPart) await recordRestore(request, plan, result);
   return result;
 }
 

@@ -10,14 +10,8 @@ import { isSubjectSubset } from '../../../config/verdict/server/subjectChecks';
 import type { ConsumerConfig, ConsumerSnapshot, StreamConfig, StreamInfo } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { inParallel } from '../../../util/async/inParallel';
-import { countOf, joinNames } from '../../../util/text/format';
-import { hasNote, type PlanNote } from '../../run/planNotes';
+import { joinNames } from '../../../util/text/format';
 import { withAdvice, type PlannedStream, type RestoreRequest } from './restorePlan';
-
-const keptBackupPause: PlanNote = {
-  kind: 'pause',
-  text: 'During that merge, publishers get errors, and messages that are published without JetStream are dropped.',
-};
 
 /** The settings and consumers that an application has declared for a stream that it has not used yet. */
 export class Declarations {
@@ -64,7 +58,7 @@ export class Declarations {
   }
 }
 
-/** Adds the safety backups that a repair merges too, and the settings in which a fresh stream differs from its backup. */
+/** Adds the subjects that a repaired stream loses, and the settings in which a fresh stream differs from its backup. */
 export function withRepairDetails(
   planned: PlannedStream,
   live: StreamInfo | undefined,
@@ -72,23 +66,12 @@ export function withRepairDetails(
   api: JetStreamApi,
   streams: AccountStreams,
 ): PlannedStream {
-  const { isRecreated, holdsOnlyCopies, keptBackups = [] } = request.repairs?.get(planned.name) ?? {};
+  const { isRecreated, holdsOnlyCopies } = request.repairs?.get(planned.name) ?? {};
   if (planned.action === 'refused') return planned;
   const marked = { ...withTakenSubjects(planned, request, streams), ...(holdsOnlyCopies && { holdsOnlyCopies }) };
-  const described =
-    isRecreated && live
-      ? withDifferingSettings(withDroppedSubjects(marked, live.config, streams), live.config, request, api, streams)
-      : marked;
-  if (keptBackups.length === 0) return described;
-  const texts = keptBackups.map(
-    ({ startedAt, messages }) =>
-      `The safety backup from ${startedAt} is merged too, with ${countOf(messages, 'message')} that an earlier merge kept.`,
-  );
-  return {
-    ...described,
-    warnings: [...texts, ...(hasNote(described, 'pause') ? [] : [keptBackupPause]), ...described.warnings],
-    keptBackups: keptBackups.map(({ directory }) => directory),
-  };
+  return isRecreated && live
+    ? withDifferingSettings(withDroppedSubjects(marked, live.config, streams), live.config, request, api, streams)
+    : marked;
 }
 
 function withDifferingSettings(

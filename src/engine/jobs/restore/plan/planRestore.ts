@@ -46,6 +46,7 @@ import { withOmittedEntries } from './effects/withOmittedEntries';
 import { isFilledByRun, streamNotEmptyError } from './emptyReplacement';
 import { findArchiveChanges } from './findArchiveChanges';
 import { planRestoreOverMissingStream } from './lostStreams';
+import { planMergeSeries } from './merge/planMergeSeries';
 import { prepareMergedUpload } from './merge/planMerges';
 import { planWithMirrors } from './merge/planWithMirrors';
 import { scheduleMergePlans } from './merge/scheduleMergePlans';
@@ -282,6 +283,8 @@ async function createPlan(
       ...(api.requiresExclusiveRestore && uploadsOf(streams).length > 0 ? { caution: standaloneRestoreWarning } : {}),
       ...(update === undefined ? {} : { configuration: update.configuration }),
     });
+    for (const [index, each] of plan.streams.entries())
+      plan.streams[index] = await planMergeSeries(each, planning, ctx);
     return rejectLoadedStreams(plan, listing);
   } finally {
     removeAbortListener();

@@ -21,7 +21,7 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamState } from '../../../nats/api/replies';
 import type { NextStep } from '../../../nextStep';
 import type { PlannedEntry } from '../../../results/bucketResults';
-import type { RepairMirror, StreamRepair } from '../../../results/recoveryResults';
+import type { KeptBackup, RepairMirror, StreamRepair } from '../../../results/recoveryResults';
 import type {
   MergeReport,
   MirrorReport,
@@ -250,8 +250,10 @@ export interface PlannedStream extends WarningFields {
   nextSteps?: string[];
   /** The entries of `warnings` that the result repeats, with the steps that it offers. */
   advice?: RestoreAdvice[];
-  /** Paths of the safety backups that are merged into the stream too, oldest first. */
-  keptBackups?: string[];
+  /** The safety backups that are merged into the stream too, oldest first. `merge` and `upload` cover only the restore point. */
+  keptBackups?: KeptBackup[] | undefined;
+  /** The report for the restore point and `keptBackups` together. Absent if they could not be counted. */
+  seriesReport?: MergeReport;
   /** Present if a repair replaces a stream that can fetch each of its messages again. */
   holdsOnlyCopies?: true;
   /** A configuration that the restore did not choose, and the purpose of applying it. It is saved, so that the user can do so. */
@@ -474,6 +476,8 @@ export interface RestorePlan {
   streams: PlannedStream[];
   /** Set if the plan repairs a loss, so that it runs in the order of `listRepairStages`. */
   isRepair?: true;
+  /** Set if the plan is one step of `mergeKeptBackups`, whose caller records the restore. */
+  isPart?: true;
   /** Warning for everyone who uses the server, to be shown before the restore starts. */
   caution?: string;
   /** Warning that the context's own backup came from a server or cluster with another name. A repair has it among its cautions too. */

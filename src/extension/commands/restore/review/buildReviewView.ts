@@ -5,6 +5,7 @@ import {
   isLongRestore,
   mayNeedUpdate,
   mayRemoveMessages,
+  outlineStream,
   type PlannedStream,
 } from '../../../../engine';
 import { formatBytes, groupBy, groupDigits } from '../../../../engine/helpers';
@@ -284,11 +285,11 @@ function describePlan(review: RestoreReview): string {
       (names) => t('{0} cannot be restored.', names),
     ),
     about(
-      planned.filter(({ action }) => action === 'merge'),
+      planned.filter((each) => each.merge !== undefined && isRestorable(each)),
       (names) => t('{0} will be merged, which keeps the current messages.', names),
     ),
     about(
-      planned.filter(({ action, merge }) => action === 'skip' && merge !== undefined),
+      planned.filter((each) => each.action === 'skip' && each.merge !== undefined && !isRestorable(each)),
       (names) => t('The backup has nothing to add to {0}.', names),
     ),
     restorable.length === 0 ? [] : describeUploads(restorable),
@@ -307,7 +308,7 @@ function describePlan(review: RestoreReview): string {
 }
 
 function describeUploads(streams: readonly PlannedStream[]): string[] {
-  const messages = streams.reduce((sum, { expected }) => sum + expected.messages, 0);
+  const messages = streams.reduce((sum, each) => sum + outlineStream(each).returning, 0);
   const bytes = streams.reduce((sum, { expected }) => sum + expected.bytes, 0);
   const names = formatStreamNameOrCount(streams.map(({ name }) => name));
   return [

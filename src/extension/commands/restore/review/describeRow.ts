@@ -74,10 +74,12 @@ function describeBackup({ row: { backedUp } }: RowChoice, planned: PlannedStream
     typeof messages === 'number' && typeof bytes === 'number'
       ? describeSize({ messages, bytes })
       : { text: t('Unknown') };
-  if (planned?.merge !== undefined) {
-    const { returned, unit } = planned.merge.report;
+  if (planned?.merge !== undefined || planned?.keptBackups !== undefined) {
+    const { returning, isEstimate } = outlineStream(planned);
+    const unit = planned.merge?.report.unit ?? 'message';
+    const count = unit === 'message' ? groupDigits(returning) : countMerged(returning, unit);
     return {
-      text: t('{0} to bring back', unit === 'message' ? groupDigits(returned) : countMerged(returned, unit)),
+      text: isEstimate ? t('At least {0} to bring back', count) : t('{0} to bring back', count),
       tooltip: joinWithDots(size.text, size.tooltip),
     };
   }
@@ -99,7 +101,7 @@ function describeCosts({ action, request }: RowChoice, planned: PlannedStream | 
   if (planned === undefined || !isRestorable(planned)) return both({ text: action === 'skip' ? '' : '–' });
   if (planned.action === 'restore') return both({ text: t('None') });
   if (planned.merge !== undefined) {
-    const { redelivered, renumbered } = planned.merge.report;
+    const { redelivered, renumbered } = planned.seriesReport ?? planned.merge.report;
     const owed = outlineStream(planned).deliveries.reduce((sum, each) => sum + each.owed, 0);
     const deliveries = {
       text:

@@ -1,4 +1,5 @@
 import {
+  isChanged,
   isOvertaken,
   originStreamNamesOf,
   toBackupError,
@@ -312,7 +313,7 @@ function forgetCopyOptions(row: ReviewRow): void {
 }
 
 export function isRestorable(planned: PlannedStream | undefined): boolean {
-  return planned?.action === 'restore' || planned?.action === 'replace' || planned?.action === 'merge';
+  return planned !== undefined && planned.action !== 'update' && isChanged(planned);
 }
 
 /** A merge that returns no message still runs, because it closes the stream's data loss. */
