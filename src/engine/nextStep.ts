@@ -188,6 +188,9 @@ export function createRepairStep({
   };
 }
 
+/** The `config` of a step that lets a cluster restore a stream on any server. */
+export const withoutPlacement = '{"placement":null}';
+
 /** Returns the step that repeats a refused restore with a configuration that removes the cause. */
 export function createCorrectedStep(stream: string, config: string): RestoreStep {
   return { kind: 'restore', streams: [stream], config, isAlternative: true };

@@ -117,7 +117,8 @@ function renderStepButtons(
     // A stream that cannot be merged has several alternatives.
     if (report && kind === 'replaceEmptied' && command.id === 'restoreStream' && !command.isRepair)
       return toStepButtons(toNextSteps(command, report), context);
-    if (report && command.lostConsumer) return toStepButtons(toNextSteps(command, report), context);
+    if (report && (command.lostConsumer || command.isUnplaced))
+      return toStepButtons(toNextSteps(command, report), context);
     if (!command.isRepair)
       return toRunbookButton(command, context, replacingStepKinds.includes(kind) ? 'replace' : undefined);
     const streams = command.targets.flatMap(({ stream }) => stream ?? []);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import type { Uri } from 'vscode';
 import { buildRunbook } from '../../../../src/engine/jobs/recovery/runbook/runbook';
 import { layOutLine } from '../../../../src/extension/editors/page/pageLine';
 import { renderRunbook } from '../../../../src/extension/editors/runbookText';
+import type { RunbookPage } from '../../../../src/extension/services/recovery/runbooks';
 import { createStream, createTopology } from '../../jobs/recovery/pictures';
 import { buildReport } from '../../jobs/recovery/runbooks';
 
@@ -15,7 +15,7 @@ describe('the status in a runbook', () => {
       createStream('n1 n3-', { name: 'PAIR' }),
       createStream('n1 n2 n3-', { name: 'PAUSED', isPaused: true }),
     );
-    const page = { uri: {} as Uri, context: 'shop', runbook: await buildRunbook(report) };
+    const page = { context: 'shop', runbook: await buildRunbook(report) } as RunbookPage;
     const lines = renderRunbook(page).map((line) => layOutLine(line).text.trim());
     assert.deepEqual(lines.slice(lines.indexOf('Lost or unavailable'), lines.indexOf('Servers')), [
       'Lost or unavailable',

@@ -202,6 +202,20 @@ describe('buildRunbook', () => {
     assert.deepEqual(await getRemovalCommands(cluster('n1 n2 n3- n4')), [{ id: 'removePeer', targets }]);
   });
 
+  it('omits the placement of a lost stream only if it is known to exclude every running server', async () => {
+    const listConfigs = async (topology: RecoveryPicture) => {
+      const report = buildReport(
+        topology,
+        createStream('n3-', { name: 'PINNED', placement: { tags: ['ssd'] }, ...withBackup }),
+        createStream('n3-', { name: 'SHARED', placement: { tags: ['!ssd'] }, ...withBackup }),
+      );
+      const steps = commandsOf(await buildRunbook(report))['restore']?.flatMap((each) => toNextSteps(each, report));
+      return steps?.map((step) => step.kind === 'restore' && `${step.streams?.join()} ${step.config}`);
+    };
+    assert.deepEqual(await listConfigs(cluster()), ['PINNED {"placement":null}', 'SHARED undefined']);
+    assert.deepEqual(await listConfigs(cluster('n1 n2 n3-', { allServers: false })), ['PINNED,SHARED undefined']);
+  });
+
   it('recommends a replacement before the removal if no spare server is known', async () => {
     const seen = buildReport(cluster('n1 n2 n3-', { allServers: false }), createStream('n1 n2 n3-', withBackup));
     assert.deepEqual(summarizeSteps(await buildRunbook(seen)), [

@@ -26,6 +26,12 @@ export function evaluateSpareServer(stream: SeenStream, clusterState: RecoveryPi
   return conditions.reduce((worst, each) => (each.state === 'met' || worst.state === 'notMet' ? worst : each));
 }
 
+/** Returns whether a stream has placement tags, and its placement is known to exclude every running server. */
+export function matchesNoServer(stream: SeenStream, clusterState: RecoveryPicture): boolean {
+  if (!clusterState.allServers || !stream.placement?.tags?.length) return false;
+  return clusterState.servers.every((server) => !server.online || findLocationObstacle(stream, server, clusterState));
+}
+
 /** @param replaced The server whose replica would move. Undefined if a replica would be added. */
 function evaluateCandidates(
   stream: SeenStream,

@@ -1,8 +1,10 @@
 import { replacementBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { StreamRecovery } from '../../../results/recoveryResults';
+import { groupBy } from '../../../util/groupBy';
 import { countOf } from '../../../util/text/format';
 import { adviseOnUsedFollowers } from '../../repairPlan/usedFollowers';
 import { describeMirrorAhead, findMirrorAhead, findMirrorToPromote } from '../risks/assessUnreachable';
+import { matchesNoServer } from '../risks/evaluateSpareServer';
 import { hasQuorum, isOffline } from '../risks/peerStates';
 import { buildShellCommand } from './buildShellCommand';
 import {
@@ -95,7 +97,10 @@ export const redoRestoreRule: StepRule = {
     ];
     return {
       text: instructions.join(' '),
-      why: describeRedoReason(names, runbookState) + describeSalvagedSets(lookUpStreams(names, runbookState.streams)),
+      why:
+        describeRedoReason(names, runbookState) +
+        describeOmittedPlacements(saved, runbookState) +
+        describeSalvagedSets(lookUpStreams(names, runbookState.streams)),
       commands: [
         ...buildRestoreCommands(saved, runbookState),
         ...(namesToCleanUp.length === 0
@@ -143,6 +148,7 @@ export const restoreFromBackupRule: StepRule = {
         (describeMirrorsAhead(names, runbookState) ||
           ' Later messages are lost, unless a stream in another account or domain has copied them.') +
         ' The cluster still reserves the name of a lost stream, so the restore deletes the lost stream first.' +
+        describeOmittedPlacements(names, runbookState) +
         describeSalvagedSets(lookUpStreams(names, runbookState.streams)),
       commands: [...buildRestoreCommands(names, runbookState), ...buildPromotionCommands(names, runbookState)],
     }),
@@ -163,7 +169,7 @@ export const recoverFromMirrorRule: StepRule = {
       .map(({ name, why }) => (found.length === 1 ? why : `${name}: ${why}`));
     return assumingLoss(names, runbookState, {
       text: `Recover ${formatNamesOrCount(names)} from ${singularOrPlural(names, 'its mirror', 'their mirrors')}.`,
-      why: `${reasons.join(' ')} A mirror keeps messages that were deleted from its origin and has different consumers.${describeSalvagedSets(found)}`,
+      why: `${reasons.join(' ')} A mirror keeps messages that were deleted from its origin and has different consumers.${describeOmittedPlacements(namesOf(found.filter(hasRestorableBackup)), runbookState)}${describeSalvagedSets(found)}`,
       ...(commands.length === 0 ? {} : { commands }),
     });
   },
@@ -245,13 +251,21 @@ function buildPromotionCommands(names: readonly string[], { streams }: RunbookSt
     .map(({ name: stream }) => ({ id: 'promoteMirror', targets: [{ stream }] }));
 }
 
-function buildRestoreCommands(names: readonly string[], { streams }: RunbookState): RunbookCommand[] {
-  const targets: { stream: string; source: string }[] = [];
-  for (const each of lookUpStreams(names, streams)) {
-    const backup = replacementBackupOf(each);
-    if (backup !== undefined) targets.push({ stream: each.name, source: backup.directory });
-  }
-  return targets.length === 0 ? [] : [{ id: 'restoreStream', targets }];
+function buildRestoreCommands(names: readonly string[], { streams, report }: RunbookState): RunbookCommand[] {
+  const groups = groupBy(lookUpStreams(names, streams), (each) => matchesNoServer(each, report));
+  return [...groups].flatMap(([isUnplaced, group]): RunbookCommand[] => {
+    const targets = group.flatMap((each) => {
+      const backup = replacementBackupOf(each);
+      return backup === undefined ? [] : { stream: each.name, source: backup.directory };
+    });
+    return targets.length === 0 ? [] : [{ id: 'restoreStream', targets, ...(isUnplaced && { isUnplaced }) }];
+  });
+}
+
+function describeOmittedPlacements(names: readonly string[], { streams, report }: RunbookState): string {
+  const unplaced = namesOf(lookUpStreams(names, streams).filter((each) => matchesNoServer(each, report)));
+  if (unplaced.length === 0) return '';
+  return ` No running server matches the placement of ${formatNamesOrCount(unplaced)}, so the restore omits it. Specify other tags to choose the servers.`;
 }
 
 function describeBackupContents(names: readonly string[], { streams }: RunbookState): string {

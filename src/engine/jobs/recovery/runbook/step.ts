@@ -81,6 +81,8 @@ export interface RunbookCommand {
   elsewhere?: true;
   /** True if `restoreStream` repairs its targets as the repair plan says. Otherwise it replaces those that exist. */
   isRepair?: true;
+  /** True if `restoreStream` omits the placement of its targets, because no running server matches it. */
+  isUnplaced?: true;
   /** The consumer that `restoreConsumers` returns to its position. Without it, the targets move to the first message. */
   lostConsumer?: LostStreamConsumer;
   /** The targets that may be deleted although the cluster does not report their servers as offline yet. */

@@ -1,4 +1,4 @@
-import type { NextStep } from '../../../nextStep';
+import { withoutPlacement, type NextStep } from '../../../nextStep';
 import type { RecoveryReport, StreamRepair } from '../../../results/recoveryResults';
 import { groupBy } from '../../../util/groupBy';
 import { listAcceptanceSteps, listFollowerSteps, listRepairSteps } from '../../repairPlan/listRepairSteps';
@@ -39,6 +39,7 @@ export function toNextSteps(command: RunbookCommand, report: RecoveryReport): Ne
         source,
         streams: namesOf(group),
         existing: 'replace',
+        ...(command.isUnplaced && { config: withoutPlacement }),
         ...assumeLostFieldOf(namesOf(group)),
       }));
     case 'restoreConsumers':

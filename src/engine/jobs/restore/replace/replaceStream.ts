@@ -1,7 +1,7 @@
 import { createChangeObservations } from '../../../catalog/recordObservations';
 import { BackupError, toBackupError, toPlainError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
-import { createCorrectedStep, stepsFieldOf, type Advice, type NextStep } from '../../../nextStep';
+import { createCorrectedStep, stepsFieldOf, withoutPlacement, type Advice, type NextStep } from '../../../nextStep';
 import type { Emit } from '../../../progress';
 import type { ReplacedStream, StreamRestoreResult } from '../../../results/runResults';
 import { optionName } from '../../../util/userTerms';
@@ -194,7 +194,7 @@ function listUnplacedRestores(
   if (overrides.tags !== undefined || overrides.cluster !== undefined) return [];
   return [
     {
-      ...createCorrectedStep(name, '{"placement":null}'),
+      ...createCorrectedStep(name, withoutPlacement),
       existing: 'replace',
       ...(lossEvidence !== 'peersOffline' && { assumeLost: [name] }),
       goal: `restore ${name} on any server, without its placement`,
