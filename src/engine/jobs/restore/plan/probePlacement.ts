@@ -44,7 +44,8 @@ export async function provePlacement(
 ): Promise<void> {
   const cause = await placeProbe(api, config, emit);
   if (!isBackupError(cause)) return;
-  const reason = cause.serverText === undefined ? cause.message : `${cause.serverText} (${cause.serverCode}).`;
+  const reply = cause.serverText === undefined ? cause.message : `${cause.serverText} (${cause.serverCode}).`;
+  const reason = cause.code === 'timeout' ? 'no server replied.' : reply;
   const text =
     `Stream ${config.name} will not be deleted, because the cluster did not create a test stream${describeStreamPlacement(config)}: ` +
     `${reason} Start a server that matches, or restore the stream with other tags or without its placement.`;
