@@ -17,9 +17,7 @@ for (const version of natsServerVersions.slice(-2)) {
     const tool = useTool();
 
     for (const isGraceful of [true, false])
-      it(`keeps tags that another server has, and else deletes nothing and advises what works, after a ${isGraceful ? 'shutdown' : 'crash'}`, async function () {
-        // After a crash, every request about the lost streams and their placement waits for its timeout.
-        this.timeout(15 * 60_000);
+      it(`keeps tags that another server has, and else deletes nothing and advises what works, after a ${isGraceful ? 'shutdown' : 'crash'}`, async () => {
         const cluster = cleanUp(await InterestCluster.start(version, 3), (each) => each.stop());
         writeContextFiles(tool.folder(), cluster.contexts);
         const site = new LostServerSite(cluster, tool);
