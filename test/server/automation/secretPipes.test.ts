@@ -74,7 +74,7 @@ describe('keys and secrets from a pipe', () => {
     const nc = await backUpEncrypted();
     await (await nc.jetstreamManager()).streams.delete('KV_CONFIG');
     await (await nc.jetstream().views.kv('CONFIG')).put('color', 'red');
-    await runScript(0, 'tool backup');
+    await runScript(0, 'tool backup --no-encryption');
     assert.match(await runScript(2, 'tool restore --yes --identity <(echo "$KEY")'), /--identity '<KEY FILE>'/);
   });
 
