@@ -314,8 +314,8 @@ export interface StreamRepair {
 
 export interface RepairMirror {
   name: string;
-  /** Present if its messages stay out: it changes subjects, its origin is a bucket, or a confirmed change may have discarded them. */
-  obstacle?: 'transform' | 'bucket' | 'changed';
+  /** Present if its messages stay out: it changes subjects, its origin is a bucket or cannot be merged, or a confirmed change may have discarded them. */
+  obstacle?: 'transform' | 'bucket' | 'unmergeable' | 'changed';
 }
 
 export type FollowerRepair = Pick<StreamRepair, 'name' | 'backup' | 'usedFollower'>;

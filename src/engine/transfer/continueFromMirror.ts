@@ -1,4 +1,5 @@
 /** Continues a backup with the later messages that a mirror of its stream has, for a merge or for a restore. */
+import type { ArchivedConsumer } from '../archive/bytes/consumerState';
 import { mergeRefusedError, type MergeInput } from '../archive/merge/mergeInput';
 import { layOutMerge, type MergeLayout } from '../archive/merge/mergeLayout';
 import { MergeLimits } from '../archive/merge/mergeLimits';
@@ -8,8 +9,9 @@ import type { MessageBatches } from '../archive/messages/messageSource';
 import type { LastMessage } from '../archive/write/streamContent';
 import type { StreamConfig } from '../model';
 import type { MirrorReport } from '../results/runResults';
+import { maxBigint, minBigint } from '../util/bigintBounds';
 import { optionName } from '../util/userTerms';
-import { listReturningBlocks, prepareInput, type OpenInput } from './mergeInputs';
+import { findOpenBatch, listReturningBlocks, prepareInput, type OpenInput } from './mergeInputs';
 import { openOriginal, type OriginalArchive } from './openOriginal';
 import type { MirrorArchive } from './threads/mergedArchive';
 import type { RewriteTask } from './threads/rewriteTask';
@@ -38,13 +40,21 @@ export async function continueFromMirror(
     yield* backup.read(first, last);
     yield* messages.read(mirror, first, last);
   }
+  const advance = <T extends ArchivedConsumer>(consumer: T): T => {
+    const stream = minBigint(described.followerPositions?.get(consumer.name) ?? 0n, BigInt(messages.last));
+    if (stream <= backup.lastSeq) return consumer;
+    const before = consumer.state.delivered;
+    const delivered = { stream, consumer: before.consumer + maxBigint(0n, stream - before.stream) };
+    return { ...consumer, state: { delivered, ackFloor: delivered, pending: [], redelivered: [] } };
+  };
   const extended = {
     ...backup,
+    consumers: backup.consumers.map(advance),
     read,
     lastSeq: messages.last,
     endTime: Number(endTime),
     last: { seq: BigInt(messages.last), nanoseconds: endTime },
-    tail: { after: backup.lastSeq, count: messages.count },
+    tail: { after: backup.lastSeq, first: messages.first, count: messages.count },
   };
   return { backup: extended, mirror };
 }
@@ -62,12 +72,12 @@ export function buildMirrorReport({ mirror, doubt }: Continuation, layout?: Merg
  * @throws BackupError `notSupported` if those messages cannot be added.
  */
 export async function appendMirrorTail(
-  { config, state, sent }: RewriteTask,
+  { config, state, sent, changes }: RewriteTask,
   described: MirrorArchive,
   original: OriginalArchive,
   signal: AbortSignal,
   workerFile: string,
-): Promise<{ archive: OriginalArchive; last?: LastMessage; report: MirrorReport }> {
+): Promise<{ archive: OriginalArchive; last?: LastMessage; batchStart?: bigint | undefined; report: MirrorReport }> {
   const merged = { ...(config ?? original.summary.config), ...sent } as StreamConfig;
   const saved = await prepareInput({ config, state, omittedConsumers: [], consumersAhead: [] }, original, merged);
   const live: MergeInput = { config: merged, lastSeq: 0, endTime: 0, read: () => saved.read(1, 0) };
@@ -77,14 +87,16 @@ export async function appendMirrorTail(
   if (await holdsSchedules(merged, () => backup.read()))
     throw mergeRefusedError(merged.name, 'it holds message schedules, which would fire again');
   const limits = new MergeLimits({ merged, backup: backup.config, live: merged }, 0, optionName('config'));
+  const cut = changes.omitsOpenBatch ? findOpenBatch(backup) : undefined;
   // The server removes the expired messages, which a restore reports.
-  const all = await layOutMerge(backup, live, () => true, 1);
+  const all = await layOutMerge(backup, live, ({ seq }) => !cut || seq < cut.firstSeq || seq > cut.lastSeq, 1);
   const layout = await limits.dropDisplaced(await limits.dropSuperseded(all, 0));
   const archive: OriginalArchive = {
     ...original,
+    consumers: backup.consumers,
     summary: { ...original.summary, messages: layout.returning.count, uncounted: 0 },
     reusableBlocks: listReturningBlocks(layout, original),
     readMessages: (_, range) => layout.read(Number(range?.firstSeq ?? 0), Number(range?.lastSeq ?? Infinity)),
   };
-  return { archive, last: backup.last, report: buildMirrorReport(continuation, layout) };
+  return { archive, last: backup.last, batchStart: cut?.firstSeq, report: buildMirrorReport(continuation, layout) };
 }

@@ -3,7 +3,7 @@ import { markFailedJobs } from '../archive/merge/failedJobs';
 import type { InputConsumer } from '../archive/merge/mergedConsumer';
 import { mergeRefusedError, type MergeInput } from '../archive/merge/mergeInput';
 import type { MergeLayout } from '../archive/merge/mergeLayout';
-import type { MessageBatches } from '../archive/messages/messageSource';
+import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
 import type { ReusableBlock } from '../archive/messages/reusableBlocks';
 import type { LastMessage } from '../archive/write/streamContent';
 import { findProcessedSequences } from '../config/fields/consumerSettings';
@@ -51,6 +51,15 @@ export async function prepareInput(
   }
   const endTime = Math.max(archive.newestTimestamp, Number(last.nanoseconds));
   return { config, lastSeq, endTime, read, archive, last, consumers };
+}
+
+/** Returns the sequences of the atomic batch that a backup ends inside, unless a mirror has the next message. */
+export function findOpenBatch({ archive, config, lastSeq, tail }: OpenInput): SequenceBounds | undefined {
+  const { openBatch } = archive.summary;
+  if (openBatch === undefined || config['allow_atomic'] !== true) return undefined;
+  const end = tail?.after ?? lastSeq;
+  if (tail?.first === end + 1) return undefined;
+  return { firstSeq: openBatch.seq - BigInt(openBatch.position - 1), lastSeq: BigInt(end) };
 }
 
 /** Returns the backup's blocks whose messages all return, with the same sequences. */

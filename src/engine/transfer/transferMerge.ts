@@ -7,7 +7,7 @@ import { MergeLimits } from '../archive/merge/mergeLimits';
 import { holdsSchedules } from '../archive/messages/holdsSchedules';
 import { createMessageFilter } from '../archive/messages/messageFilter';
 import { findMessage, withWholeBatches } from '../archive/messages/withWholeBatches';
-import type { MessageRecord } from '../archive/messages/messageSource';
+import type { MessageRecord, SequenceBounds } from '../archive/messages/messageSource';
 import type { ReusableBlock } from '../archive/messages/reusableBlocks';
 import type { StreamContent } from '../archive/write/streamContent';
 import { readFileIdentity } from '../disk/archiveFile';
@@ -19,7 +19,7 @@ import type { MergeReport } from '../results/runResults';
 import { readBatchPlace } from '../util/atomicBatch';
 import { countOf } from '../util/text/format';
 import { buildMirrorReport, continueFromMirror } from './continueFromMirror';
-import { listReturningBlocks, passCount, prepareInput, type OpenInput } from './mergeInputs';
+import { findOpenBatch, listReturningBlocks, passCount, prepareInput, type OpenInput } from './mergeInputs';
 import { openOriginal, type OriginalArchive } from './openOriginal';
 import { hashLiveStream, reuseMerge } from './reuseMerge';
 import type { IndexedArchive, MergedArchive } from './threads/mergedArchive';
@@ -50,13 +50,13 @@ export async function transferMerge(
       throw mergeRefusedError(sent.name, 'it or its backup holds message schedules, which would fire again');
   const configs = { merged: sent, backup: backup.config, live: live.config };
   const limits = new MergeLimits(configs, Date.now() * 1e6, task.configOption);
-  const cutStart = await findCutBatchStart(task, backup, live);
-  const { filter, batchStart = cutStart } = await withWholeBatches(
+  const cut = await findCutBatch(task, backup, live);
+  const { filter, batchStart = cut?.firstSeq } = await withWholeBatches(
     task.filter,
     backup.archive.index.sections,
     (range) => backup.archive.readMessages(passCount, range),
   );
-  const { layout, omitted } = await selectMessages({ ...task, filter }, backup, live, limits, cutStart);
+  const { layout, omitted } = await selectMessages({ ...task, filter }, backup, live, limits, cut);
   const { returning, history, shifts } = layout;
   const hasOutlivedBackup = Date.parse(task.created) * 1e6 <= opened.backup.endTime;
   const isFresh = (shifts.newer > 0 || !hasOutlivedBackup) && history.lastOlderSeq === 0;
@@ -158,34 +158,35 @@ function listFinishingConsumers(
   return backup.consumers.filter(({ name, config }) => names.has(name) || config.durable_name !== undefined);
 }
 
-/** Returns the first sequence of the atomic batch that the backup ends inside, unless a mirror or the live stream continues it. */
-async function findCutBatchStart(task: MergeTask, backup: OpenInput, live: OpenInput): Promise<bigint | undefined> {
+/** Returns the sequences of the atomic batch that the backup ends inside, unless a mirror or the live stream continues it. */
+async function findCutBatch(task: MergeTask, backup: OpenInput, live: OpenInput): Promise<SequenceBounds | undefined> {
   const { openBatch } = backup.archive.summary;
-  if (openBatch === undefined || backup.tail !== undefined || backup.config['allow_atomic'] !== true) return undefined;
+  const bounds = findOpenBatch(backup);
+  if (openBatch === undefined || bounds === undefined) return undefined;
   if (task.isDeletedOriginal || task.filter.until !== undefined) return undefined;
   const next = await findMessage(live.read(backup.lastSeq + 1), ({ seq }) => seq > openBatch.seq);
   const place = next && readBatchPlace(next.headers);
   const isContinued = place?.id === openBatch.id && place.position > openBatch.position;
-  return isContinued ? undefined : openBatch.seq - BigInt(openBatch.position - 1);
+  return isContinued ? undefined : bounds;
 }
 
 /**
  * Decides which of the missing messages return, and counts the others by their reason.
  *
- * @param cutStart The result of {@link findCutBatchStart}.
+ * @param cut The result of {@link findCutBatch}.
  */
 async function selectMessages(
   task: MergeTask,
   backup: OpenInput,
   live: OpenInput,
   limits: MergeLimits,
-  cutStart: bigint | undefined,
+  cut: SequenceBounds | undefined,
 ): Promise<{ layout: MergeLayout; omitted: MergeReport['omitted'] }> {
   const isSelected = createMessageFilter(task.filter);
   const isFinished = createFinishedTest(listFinishingConsumers(task.sent, backup, live));
   const omitted = { filtered: 0, superseded: 0, expired: 0 };
   const mayReturn = (message: MessageRecord) => {
-    if (cutStart !== undefined && message.seq >= cutStart) return false;
+    if (cut && message.seq >= cut.firstSeq && message.seq <= cut.lastSeq) return false;
     if (!isSelected(message)) omitted.filtered++;
     else if (limits.hasExpired(message) || isFinished(message)) omitted.expired++;
     else return true;

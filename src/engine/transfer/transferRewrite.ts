@@ -36,7 +36,7 @@ export async function transferRewrite(
   const original = tail?.archive ?? opened;
   const { summary } = original;
   const { format = summary.format, rename, consumers: configs = [], continues, isNewStream } = task.changes;
-  const { filter, batchStart } =
+  const { filter, batchStart = tail?.batchStart } =
     task.changes.omitsOpenBatch && summary.openBatch && !tail?.last
       ? endBeforeBatch(task.changes.filter, summary.openBatch.seq - BigInt(summary.openBatch.position - 1))
       : await withWholeBatches(task.changes.filter ?? {}, original.index.sections, (range) =>

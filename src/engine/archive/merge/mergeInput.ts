@@ -19,8 +19,8 @@ export interface MergeInput {
   lastSeq: number;
   /** Time of the newest message that the stream is known to have stored, as `timestampOf` returns it. */
   endTime: number;
-  /** Present if a mirror continues a backup: the last sequence of that backup, and the number of later messages. */
-  tail?: { after: number; count: number };
+  /** Present if a mirror continues a backup: the last sequence of that backup, and the first sequence and the number of the later messages. */
+  tail?: { after: number; first: number; count: number };
   /** Starts a pass over the messages from `first` to `last`, including both. Default: all. */
   read(first?: number, last?: number): MessageBatches;
 }

@@ -12,7 +12,7 @@ export interface MirrorTail {
   messages: MessageSelection;
   /** Time of the last message in nanoseconds since the Unix epoch. */
   endTime: bigint;
-  /** Whether the mirror has copied the stream that was backed up. Undefined if it shares no sequence with either side. */
+  /** Whether the mirror has copied the stream that was backed up. Undefined if no shared sequence shows that. */
   isSameStream: boolean | undefined;
 }
 
@@ -34,7 +34,12 @@ export async function selectMirrorTail(backup: MergeInput, live: MergeInput, mir
     return time >= liveStart;
   });
   const compareWithLive = async () => {
-    if (newer) return await compareShared(live, mirror, sequenceOf(newer), 'first');
+    if (newer) {
+      const isSame = await compareShared(live, mirror, sequenceOf(newer), 'first');
+      // A stream that has started again also differs from its own mirror.
+      const hasRestarted = sequenceOf(newer) <= Math.max(1, backup.lastSeq);
+      return isSame === false && hasRestarted ? undefined : isSame;
+    }
     // A restore can continue the sequences without a message at their end.
     const hasSameEnd = messages.last === live.lastSeq && live.endTime > backup.endTime;
     return hasSameEnd ? Number(endTime) === live.endTime : undefined;

@@ -10,6 +10,7 @@ import type { RepairMirror } from '../../results/recoveryResults';
 import { bucketOf } from '../../util/bucketNames';
 import { groupBy } from '../../util/groupBy';
 import { maxBigint } from '../../util/bigintBounds';
+import { findMergeObstacle } from './findMergeObstacle';
 
 /** Returns the mirrors that have messages, by the name of their origin in the same account and domain. */
 export function indexMirrors({ streams }: LiveAccount): Map<string | undefined, StreamInfo[]> {
@@ -42,7 +43,11 @@ export function selectMirror(
         reachOf(b) - reachOf(a),
     );
   if (best === undefined) return undefined;
-  const obstacle = findMirrorObstacle(best.config) ?? (wasChangedSince(catalog, point) ? 'changed' : undefined);
+  const isUnmergeable = live !== undefined && findMergeObstacle(live.config) !== undefined;
+  const obstacle =
+    findMirrorObstacle(best.config) ??
+    (isUnmergeable ? 'unmergeable' : undefined) ??
+    (wasChangedSince(catalog, point) ? 'changed' : undefined);
   return { name: best.config.name, ...(obstacle && { obstacle }) };
 }
 
@@ -70,7 +75,9 @@ function mayHaveGap(mirror: StreamState, saved: StreamSample, live: StreamState 
   const savedUntil = Date.parse(saved.lastTime ?? '');
   if (Date.parse(mirror.lastTime) < savedUntil) return false;
   if (live === undefined || live.messages === 0 || Date.parse(live.firstTime) <= savedUntil) return true;
-  return live.firstSeq !== BigInt(saved.lastSeq) + 1n && Date.parse(mirror.firstTime) < Date.parse(live.firstTime);
+  // A recreated stream starts at sequence 1 too.
+  const continuesBackup = live.firstSeq > 1n && live.firstSeq === BigInt(saved.lastSeq) + 1n;
+  return !continuesBackup && Date.parse(mirror.firstTime) < Date.parse(live.firstTime);
 }
 
 /**

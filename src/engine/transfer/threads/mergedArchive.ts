@@ -31,4 +31,6 @@ export interface MergedArchive {
 export interface MirrorArchive extends MergedArchive {
   /** Whether its messages are used only if a shared one shows that it has copied the same stream. */
   needsProof: boolean;
+  /** The last sequence that a sourcing stream has copied through a consumer of the origin, by that consumer's name. */
+  followerPositions?: ReadonlyMap<string, bigint>;
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { numbered } from '../../../support/engine/useMergeSite';
 import { gap, saved, useMirrorSite } from '../../../support/engine/useMirrorSite';
+import { eventually } from '../../../support/eventually';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { newestVersion } from '../../../support/servers/tools';
 
@@ -64,6 +65,39 @@ describe(`a mirror that a repair leaves out, on nats-server ${newestVersion}`, (
     assert.match(await site.repair(), /Mirror COPY .* a follower/);
   });
 
+  it('is offered for a promotion if its recreated origin has counters', async () => {
+    const origin = { allow_msg_counter: true };
+    const count = (payloads: string[]) =>
+      site.publish(
+        payloads.map(() => ''),
+        'orders.eu',
+        { 'Nats-Incr': '+1' },
+      );
+    await site.create(origin);
+    await site.addMirror();
+    await count(saved);
+    await site.backUpOrders();
+    await site.awaitMirror(await count(gap));
+    await site.recreate(origin);
+    await eventually(async () => {
+      const { out } = await site.tool.start('assess', ...site.target()).ended;
+      assert.match(out, /restore --from-mirror COPY/);
+    });
+    assert.match(await site.repair(), /Mirror COPY .* has counters/);
+  });
+
+  it('is merged only on request if the backup of its recreated origin is empty', async () => {
+    await site.create();
+    await site.addMirror();
+    await site.addConsumer('worker');
+    await site.backUpOrders();
+    await site.awaitMirror(await site.publish(gap));
+    await site.recreate();
+    await site.publish(newer);
+    await site.runPrintedMerge(await site.repair());
+    assert.deepEqual(await site.payloads(), [...gap, ...newer]);
+  });
+
   it('is not mentioned if it mirrors a stream of that name behind an API prefix', async () => {
     // The prefix leads back to this server, so that the messages would fit.
     site.nc().subscribe('REMOTE.API.>', {
@@ -103,6 +137,15 @@ describe(`a mirror that a repair leaves out, on nats-server ${newestVersion}`, (
     assert.deepEqual(await site.payloads(), saved);
     await site.runPrintedMerge(output);
     assert.deepEqual(await site.payloads(), [...saved, ...gap.slice(20)]);
+  });
+
+  it('is merged on request if it shares no message with the backup, and the stream has reused its sequences', async () => {
+    await site.createGap({ link: { opt_start_seq: 26 } });
+    await site.recreate();
+    const many = numbered('new', 30);
+    await site.publish(many);
+    await site.runPrintedMerge(await site.repair());
+    assert.deepEqual(await site.payloads(), [...saved, ...gap.slice(5), ...many]);
   });
 
   for (const kept of [[], newer])

@@ -50,6 +50,7 @@ import { planMergeSeries } from './merge/planMergeSeries';
 import { prepareMergedUpload } from './merge/planMerges';
 import { planWithMirrors } from './merge/planWithMirrors';
 import { scheduleMergePlans } from './merge/scheduleMergePlans';
+import { withFollowerPositions } from './merge/withFollowerPositions';
 import { warnOfForgottenMessageIds } from './messageIds';
 import { resolveNewNames } from './newNames';
 import { checkEarlierUpload, checkSkippedStream } from './partialStreams';
@@ -158,7 +159,8 @@ async function createPlan(
     if (isEmptyOnly) for (const live of listing.streams) if (!isUnusedStream(live)) toReplace.delete(live.config.name);
     const targets = new Map(chosen.map((source) => [restoredNameOf(source), source]));
     const followerEnds = await readFollowerEnds(api, request, targets, listing.streams, toReplace);
-    const planning = { request, backup, pool, api, followerEnds, plannedAt: Date.now() };
+    const positioned = await withFollowerPositions(api, request, listing.streams);
+    const planning = { request: positioned, backup, pool, api, followerEnds, plannedAt: Date.now() };
     const merges = await scheduleMergePlans(isMerge ? chosen : [], listing.streams, planning, ctx);
     for (const { name } of merges.finished) toReplace.delete(name);
     const { going, staying } = partitionReplacedStreams(toReplace, listing.streams);
@@ -178,7 +180,7 @@ async function createPlan(
       return listed.has(name)
         ? undefined
         : findArchiveChanges(
-            { ...request, deletedLastSeq: earlier.deletedLastSeqOf(name) },
+            { ...positioned, deletedLastSeq: earlier.deletedLastSeqOf(name) },
             api,
             source,
             { name, live: replaced.get(name), declared: declared.get(name), followerEnd: followerEnds.get(name) },

@@ -82,7 +82,9 @@ export function buildOwnConsumerWarnings(
   if (consumer === undefined) return [describeMissingConsumer(pair, name)];
   if (isNewOrigin) {
     // Skipped sequences have no message to repeat.
-    const end = origin.rewritten?.changes.lastSeq === undefined ? pair.end : origin.rewritten.original.lastSeq;
+    const { rewritten } = origin;
+    const isSkipping = rewritten?.changes.lastSeq !== undefined && !rewritten.mirror?.returned;
+    const end = isSkipping ? rewritten.original.lastSeq : pair.end;
     const isBehind = consumer.position.ackFloor.stream < minBigint(position ?? end, end);
     return isBehind ? [describeConsumerRepeats(pair, name)] : [];
   }
