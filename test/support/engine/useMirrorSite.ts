@@ -54,7 +54,7 @@ export function useMirrorSite(url: () => string) {
     async runPrintedMerge(output: string) {
       const command = listPrintedCommands(output).find((each) => each.includes('--existing merge --from-mirror COPY'));
       assert.ok(command, output);
-      await tool.run(0, ...command.split(' ').slice(1), ...approval);
+      await tool.run(0, ...command.replaceAll("'", '').split(' ').slice(1), ...approval);
     },
 
     /** Asserts that neither another repair nor the next backup finds a loss. */

@@ -199,9 +199,10 @@ describe(`a mirror that a repair leaves out, on nats-server ${newestVersion}`, (
       await site.purge();
       await site.awaitMirror(await site.publish(gap));
       await lose();
-      assert.match(await site.repair(3), /Mirror COPY .* max_msgs of 60[^]*--from-mirror COPY/);
+      const output = await site.repair(3);
+      assert.match(output, /Mirror COPY .* max_msgs of 60/);
       assert.deepEqual(await site.payloads(), saved);
-      await site.mergeMirror(0, '--config', '{"max_msgs":100}');
+      await site.runPrintedMerge(output);
       assert.deepEqual(await site.payloads(), [...saved, ...gap]);
     });
   }

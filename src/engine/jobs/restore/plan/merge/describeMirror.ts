@@ -15,13 +15,27 @@ export const mirrorObstacles = {
 } as const;
 
 /** A mirror that is left out by a rule, or because of an error. `cause` has whole sentences. */
-export type UnusedMirror = { name: string } & ({ obstacle: keyof typeof mirrorObstacles } | { cause: string });
+export type UnusedMirror = {
+  name: string;
+  /** JSON text with the limits under which its messages would fit. */
+  config?: string;
+} & ({ obstacle: keyof typeof mirrorObstacles } | { cause: string });
 
 /** Names a mirror whose later messages do not return, with the merge that can still bring them back. */
 export function adviseOnUnusedMirror(stream: string, mirror: UnusedMirror, source: string): RestoreAdvice {
-  const { name } = mirror;
+  const { name, config } = mirror;
   const goal = `merge the later messages of ${name} into ${stream}`;
-  const steps: NextStep[] = [{ kind: 'restore', source, streams: [stream], existing: 'merge', fromMirror: name, goal }];
+  const steps: NextStep[] = [
+    {
+      kind: 'restore',
+      source,
+      streams: [stream],
+      existing: 'merge',
+      fromMirror: name,
+      ...(config && { config }),
+      goal,
+    },
+  ];
   const opening = `Mirror ${name} may have later messages than the backup. They do not return`;
   if ('cause' in mirror) return { text: `${opening}. ${withFinalPeriod(mirror.cause)}`, steps, isIncomplete: true };
   const canRequest = mirror.obstacle === 'changed' || mirror.obstacle === 'noSharedMessage';

@@ -45,13 +45,14 @@ export async function planWithMirrors(
   let plan = await createPlan({ ...request, mirrors });
   const refusals = plan.streams.flatMap(({ name, error }) => {
     const mirror = mirrors.get(name)?.archive.stream;
-    return error && mirror && !isDamageCode(error.code) ? { name, mirror, cause: error.message } : [];
+    return error && mirror && !isDamageCode(error.code) ? { name, mirror, error } : [];
   });
   if (refusals.length > 0) {
     await discardRestorePlan({ streams: plan.streams.map(withoutMirrorBackup) });
-    for (const { name, mirror, cause } of refusals) {
+    for (const { name, mirror, error } of refusals) {
       mirrors.delete(name);
-      unused.set(name, { name: mirror, cause });
+      const config = error.steps?.find((step) => step.kind === 'restore')?.config;
+      unused.set(name, { name: mirror, cause: error.message, ...(config && { config }) });
     }
     plan = await createPlan({ ...request, mirrors });
   }
