@@ -2,7 +2,7 @@ import type { Catalog } from '../../catalog/catalog';
 import type { LiveAccount } from '../../catalog/liveState';
 import { listObservations } from '../../catalog/queries/findNewerSafetyBackup';
 import type { DataRestorePoint } from '../../catalog/restorePoint';
-import { hasLimitsRetention, type StreamSample } from '../../catalog/streamSample';
+import { decodeSample, hasLimitsRetention, type StreamSample } from '../../catalog/streamSample';
 import { originStreamNamesOf } from '../../config/names/origins';
 import type { JsonObject, StreamConfig, StreamInfo, StreamState } from '../../model';
 import { listOf, objectOf } from '../../nats/api/replies';
@@ -82,13 +82,15 @@ function mayHaveGap(mirror: StreamState, saved: StreamSample, live: StreamState 
 
 /**
  * Returns whether the user has confirmed a change since a restore point. It may have discarded messages that the mirror still
- * has, or given them other sequences. A merge into an empty stream does neither.
+ * has, or given them other sequences. A merge into an empty stream does neither. An earlier change counts too if it has rewound
+ * the stream, and no message has arrived since, because the discarded messages then follow those of the restore point.
  */
-function wasChangedSince(catalog: Catalog, point: DataRestorePoint): boolean {
-  const observations = listObservations(catalog, point.stream);
-  // The state before a confirmed change is recorded first.
-  return observations.some(
-    ({ time, isConfirmed, merge }, at) =>
-      isConfirmed && time > point.time && (merge === undefined || Boolean(observations[at - 1]?.sample?.['messages'])),
-  );
+function wasChangedSince(catalog: Catalog, { stream, sample, time: savedAt }: DataRestorePoint): boolean {
+  const observations = listObservations(catalog, stream);
+  return observations.some(({ time, isConfirmed, merge }, at) => {
+    // The state before a confirmed change is recorded first.
+    const before = decodeSample(observations[at - 1]?.sample ?? {});
+    const isRewind = BigInt(before.lastSeq) > BigInt(sample.lastSeq) && !(Date.parse(sample.lastTime ?? '') > time);
+    return isConfirmed && (time > savedAt || isRewind) && (merge === undefined || before.messages > 0);
+  });
 }

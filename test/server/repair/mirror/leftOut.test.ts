@@ -168,6 +168,18 @@ describe(`a mirror that a repair leaves out, on nats-server ${newestVersion}`, (
     assert.deepEqual(await site.payloads(), [...saved, ...gap]);
   });
 
+  for (const next of ['backup', 'auto'])
+    it(`returns no message that a replace with --next-sequence ${next} has discarded before the last backup`, async () => {
+      await site.createGap();
+      await site.run(0, 'restore', '--stream', 'ORDERS', '--existing', 'replace', '--next-sequence', next);
+      await site.backUpOrders();
+      const kept = next === 'auto' ? newer : [];
+      await site.awaitMirror((await site.publish(kept)) ?? 70);
+      await site.remove();
+      await site.repair();
+      assert.deepEqual(await site.payloads(), [...saved, ...kept]);
+    });
+
   for (const [state, lose] of [
     ['purged', () => site.purge()],
     ['missing', () => site.remove()],

@@ -9,7 +9,7 @@ export const mirrorObstacles = {
   transform: 'it changes the subjects of its messages',
   bucket: 'its origin is a bucket, whose purged values would return',
   unmergeable: 'its origin is a queue, a follower or sealed, or has counters',
-  changed: 'a change that was confirmed since the backup may have discarded its messages',
+  changed: 'a confirmed change of the stream may have discarded its messages',
   otherStream: 'it has a different message at the same sequence, so it has copied another stream of that name',
   noSharedMessage: 'no shared message shows that it has copied this stream',
 } as const;
