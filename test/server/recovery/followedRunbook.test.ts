@@ -86,6 +86,21 @@ for (const version of natsServerVersions.slice(-2)) {
       assert.deepEqual(await consume(site.cluster.url, 'LOG', 'billing', 5), range(26, 30));
     });
 
+    it('ends the step of a recorded consumer that is deleted as the last one of its stream', async () => {
+      const site = await start();
+      const { cluster } = site;
+      await site.addServer();
+      await cluster.server('n3').stop();
+
+      const { commands } = findStep(await site.readSteps(), /Remove n3 from the cluster/);
+      for (const line of commands) await site.paste(line);
+      for (const name of ['billing', 'onlyNew']) {
+        await cluster.request(`CONSUMER.INFO.LOG.${name}`);
+        await cluster.request(`CONSUMER.DELETE.LOG.${name}`);
+      }
+      await eventually(() => run(0, 'assess', ...prod, ...withSystemContext));
+    });
+
     it('keeps the reset consumers, also after a backup, until they are restored or dismissed', async () => {
       const site = await start();
       const { cluster } = site;

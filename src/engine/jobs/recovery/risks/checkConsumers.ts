@@ -29,7 +29,7 @@ interface ConsumerCheckRun {
 
 interface CheckedConsumers {
   streams: SeenStream[];
-  /** The consumers of the streams that were checked, by stream. */
+  /** The consumers of the streams that were checked or have none, by stream. */
   listings: Map<string, ConsumerListing>;
   notKnown: string[];
 }
@@ -55,6 +55,8 @@ export async function checkConsumers(
   const others = listed.filter(
     (info) => !isSuspect(info) && info.state.consumerCount > 0 && online.has(info.config.name),
   );
+  for (const { config, state } of listed)
+    if (state.consumerCount === 0 && online.has(config.name)) listings.set(config.name, { consumers: [], missing: [] });
   const candidates = [...listed.filter(isSuspect), ...others].map((info) => ({ name: info.config.name, info }));
   const degraded = observed.filter(mayHaveLostConsumers);
   const unchecked = new Map<string, string>();
