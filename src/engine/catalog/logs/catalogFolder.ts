@@ -28,6 +28,20 @@ export async function writeCatalogFile(contextFolder: string, names: string[], c
 }
 
 /**
+ * Deletes a JSON file of the catalog. If the credentials cannot delete, replaces its contents with an empty object.
+ *
+ * @throws BackupError An error of the storage.
+ */
+export async function discardCatalogFile(contextFolder: string, names: string[]): Promise<void> {
+  try {
+    await storageOf(contextFolder).remove(catalogPath(contextFolder, ...names));
+  } catch (error) {
+    if (toBackupError(error).code !== 'storageDenied') throw error;
+    await writeCatalogFile(contextFolder, names, {});
+  }
+}
+
+/**
  * Reads a JSON file of the catalog. Returns undefined if it is missing or damaged.
  *
  * @throws BackupError See {@link ignoreUnreadable}.

@@ -1,9 +1,8 @@
 /** Records the consumers that the loss of a server can reset. Afterward, a server cannot distinguish that from a deliberate move. */
 import { createHash } from 'node:crypto';
 import { listOf, numberOf, textOf } from '../../nats/api/replies';
-import { storageOf } from '../../storage/storageOf';
 import { inParallel } from '../../util/async/inParallel';
-import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
+import { catalogPath, discardCatalogFile, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
 
 const folderName = 'consumers';
 const maxFileBytes = 64 * 1024;
@@ -69,7 +68,7 @@ export async function writeConsumerRecord(contextFolder: string, record: Consume
 
 /** @throws BackupError An error of the storage. */
 export async function removeConsumerRecord(contextFolder: string, consumer: ConsumerName): Promise<void> {
-  await storageOf(contextFolder).remove(catalogPath(contextFolder, folderName, fileNameOf(consumer)));
+  await discardCatalogFile(contextFolder, [folderName, fileNameOf(consumer)]);
 }
 
 function fileNameOf({ stream, name }: ConsumerName): string {

@@ -1,7 +1,6 @@
 /** Records the steps of a runbook while it is followed, so that another window or run of the tool continues with them. */
 import { listOf, numberOf, objectOf, textOf } from '../../nats/api/replies';
-import { storageOf } from '../../storage/storageOf';
-import { catalogPath, folderExists, readCatalogFile, writeCatalogFile } from './catalogFolder';
+import { catalogPath, discardCatalogFile, folderExists, readCatalogFile, writeCatalogFile } from './catalogFolder';
 
 const fileName = 'runbook.json';
 const maxFileBytes = 64 * 1024 * 1024;
@@ -40,7 +39,7 @@ export async function readRecordedSteps(contextFolder: string): Promise<Recorded
  * @throws BackupError An error of the storage.
  */
 export async function recordSteps(contextFolder: string, steps: readonly RecordedStep[]): Promise<void> {
-  if (steps.length === 0) return await storageOf(contextFolder).remove(catalogPath(contextFolder, fileName));
+  if (steps.length === 0) return await discardCatalogFile(contextFolder, [fileName]);
   if (!(await folderExists(contextFolder))) return;
   const stored = steps.map((step) => ({ ...step, number: String(step.number) }));
   await writeCatalogFile(contextFolder, [fileName], { time: Date.now(), steps: stored });
