@@ -38,6 +38,7 @@ const statusLabels: Readonly<Record<StreamStatus, string>> = {
   shortReplica: 'short replica',
   paused: 'rejects publishers',
   consumerAhead: 'consumer skips messages',
+  positionsToRestore: 'positions to restore',
   noFreeServer: 'available, no spare server',
   waitsForPeerRemoval: 'available, waiting for peer removal',
   unknown: 'not checked',

@@ -18,6 +18,7 @@ const recoveryStatusLabels: Readonly<Record<StreamStatus, string>> = {
   shortReplica: t('short replica'),
   paused: t('rejects publishers'),
   consumerAhead: t('consumer skips messages'),
+  positionsToRestore: t('positions to restore'),
   noFreeServer: t('available, no spare server'),
   waitsForPeerRemoval: t('available, waiting for peer removal'),
   unknown: t('not checked'),

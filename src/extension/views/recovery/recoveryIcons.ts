@@ -27,6 +27,7 @@ export const recoveryStatusIcons: Readonly<Record<StreamStatus, ThemeIcon>> = {
   shortReplica: new ThemeIcon('warning', warningColor),
   paused: new ThemeIcon('warning', warningColor),
   consumerAhead: new ThemeIcon('warning', warningColor),
+  positionsToRestore: new ThemeIcon('warning', warningColor),
   noFreeServer: new ThemeIcon('warning', warningColor),
   waitsForPeerRemoval: new ThemeIcon('warning', warningColor),
   unknown: new ThemeIcon('question', warningColor),

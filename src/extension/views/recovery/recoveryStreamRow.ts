@@ -73,10 +73,6 @@ export class RecoveryStreamRow extends Row {
         ? backupText
         : (briefStatusLabels[status] ?? formatRecoveryStatus(this.recovery));
     item.iconPath = recoveryStatusIcons[status];
-    if (this.recovery.resetConsumers !== undefined && (riskOf(this.recovery) ?? 'note') === 'note') {
-      item.description = t('positions to restore');
-      item.iconPath = recoveryStatusIcons.consumerAhead;
-    }
     if (this.report.closedStreams?.some((closed) => closed.name === name)) {
       item.description = t('rejects publishers');
       item.iconPath = new ThemeIcon('warning', new ThemeColor('list.warningForeground'));
@@ -122,7 +118,7 @@ export class RecoveryStreamRow extends Row {
           new DetailRow(this, {
             label: consumer.name,
             description: t('position to restore'),
-            icon: recoveryStatusIcons.consumerAhead,
+            icon: recoveryStatusIcons.positionsToRestore,
             sentences: describeResetConsumers([{ ...consumer, stream: this.stream }]),
           }),
       ),

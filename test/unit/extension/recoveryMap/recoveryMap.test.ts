@@ -87,6 +87,15 @@ describe('the Recovery map', () => {
     assert.deepEqual(map.buildView().headline, { shape: 'error', text: 'The cluster has no quorum' });
   });
 
+  it('does not call a stream healthy whose consumers have positions to restore', async () => {
+    const stream = createStream('n1 n2 n3', { resetConsumers: [{ name: 'billing' }] });
+    const { map, readRows } = await openMap(() => buildReport(createTopology('n1 n2 n3'), [stream]));
+    assert.deepEqual(
+      [map.buildView().headline.text, ...readRows()],
+      ['1 of 1 stream at risk', 'S: positions to restore'],
+    );
+  });
+
   it('marks the last report as outdated if an assessment fails', async () => {
     const { map, recovery } = await openMap(() => buildShop('n3'));
     await recovery.showError(new BackupError('connectionRefused', 'Connection refused.'));

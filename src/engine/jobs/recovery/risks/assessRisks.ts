@@ -22,6 +22,7 @@ const severityByStatus: Readonly<Record<StreamStatus, Severity | undefined>> = {
   shortReplica: 'warning',
   paused: 'warning',
   consumerAhead: 'warning',
+  positionsToRestore: 'warning',
   noFreeServer: 'warning',
   waitsForPeerRemoval: 'warning',
   unknown: 'warning',
@@ -48,8 +49,7 @@ export function listStreamsNeedingAction({
   closedStreams = [],
 }: RecoveryReport): string[] {
   const atRisk = [...streams, ...onlyInBackups].filter((stream) => (riskOf(stream) ?? 'note') !== 'note');
-  const withResetConsumers = streams.filter(({ resetConsumers }) => resetConsumers !== undefined);
-  return [...new Set([...atRisk, ...closedStreams, ...withResetConsumers].map(({ name }) => name))];
+  return [...new Set([...atRisk, ...closedStreams].map(({ name }) => name))];
 }
 
 /** Returns whether a stream has a loss that does not affect its verdict: a partial one, or the backlog of a fresh queue. */
@@ -67,6 +67,8 @@ export function assessRisks(report: RecoveryReport, hasSystemContext = false): A
   const findings = [...report.streams, ...(report.onlyInBackups ?? [])].flatMap((stream): Finding[] => {
     const severity = riskOf(stream);
     if (severity === undefined || closedStreams.some(({ name }) => name === stream.name)) return [];
+    // Its only finding is the one about its consumers.
+    if ('verdict' in stream && statusOf(stream) === 'positionsToRestore') return [];
     const why = 'verdict' in stream ? stream.why : describeReset(stream.lastVerifiedBackup, stream.repair);
     const pause = 'verdict' in stream && stream.isPaused ? createPlaceholderSubjectError(stream.name) : undefined;
     return [{ severity, stream: stream.name, text: `${stream.name}: ${why}`, ...stepsFieldOf([pause]) }];

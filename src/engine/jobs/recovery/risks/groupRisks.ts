@@ -13,7 +13,7 @@ import { describeReset } from './describeResetBackups';
 import { isOffline } from './peerStates';
 import { isUnavailable, statusOf } from './streamStatus';
 
-/** The streams of a report by their situation. Every stream is in at least one group. */
+/** The streams of a report by their situation. Every stream is in at least one group, unless only its consumers need a restore. */
 export interface RiskGroups {
   losses: LossFigures[];
   /** The facts to know before the losses are repaired. */
@@ -66,8 +66,10 @@ export function groupRisks(report: RecoveryReport): RiskGroups {
       (each) => (each.verdict === 'healthy' || lacksServer(each)) && !each.hasSingleCopy && !each.lastVerifiedBackup,
     ),
     deleted: onlyInBackups.flatMap(({ name, lastVerifiedBackup }) => (lastVerifiedBackup.reset ? [] : name)),
-    healthy: streams.flatMap(({ name, verdict, lastVerifiedBackup: backup }) =>
-      verdict === 'healthy' && backup && !explained.has(name) ? { stream: name, takenAt: backup.takenAt } : [],
+    healthy: streams.flatMap(({ name, verdict, resetConsumers, lastVerifiedBackup: backup }) =>
+      verdict === 'healthy' && backup && !resetConsumers && !explained.has(name)
+        ? { stream: name, takenAt: backup.takenAt }
+        : [],
     ),
   };
 }

@@ -13,11 +13,14 @@ export type StreamStatus =
   /** A replica is running, but too few to accept messages. */
   | 'noQuorum'
   | 'backupMismatch'
+  /** Only the consumers that the loss of a server has reset need an action. */
+  | 'positionsToRestore'
   | 'singleCopy';
 
 export function statusOf(stream: StreamRecovery): StreamStatus {
   const { verdict } = stream;
   if (stream.isOffline) return verdict === 'noWayBack' ? 'offlineWithoutBackup' : 'offline';
+  if (stream.resetConsumers && (verdict === 'healthy' || verdict === 'healsByItself')) return 'positionsToRestore';
   if (stream.hasSingleCopy) return 'singleCopy';
   if (verdict === 'behindBackup') return lossStatusOf(stream.repair);
   if (verdict !== 'noFreeServer' && verdict !== 'waitsForPeerRemoval') return verdict;

@@ -1,4 +1,11 @@
-import type { RecoveryCondition, RecoveryPeer, RecoveryReport, StreamRecovery } from '../../../../engine';
+import {
+  describeResetConsumers,
+  listResetConsumers,
+  type RecoveryCondition,
+  type RecoveryPeer,
+  type RecoveryReport,
+  type StreamRecovery,
+} from '../../../../engine';
 import type { DetailLine, DetailsView, Mark, Shape, StreamView } from '../../../../webview/protocol/recoveryMap';
 import { countOf, describeTimestamp, joinWithDots } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
@@ -79,7 +86,9 @@ function markReplica(stream: StreamRecovery, peer: RecoveryPeer, supposed: reado
 
 function describeDetails(entry: MapEntry, { report, supposed }: MapSource): DetailsView {
   const clustered = report.clustered && isLive(entry) ? entry : undefined;
-  const why = isLive(entry) ? entry.why : describeBackupOnlyStream(entry, report.context);
+  const why = isLive(entry)
+    ? [entry.why, ...describeResetConsumers(listResetConsumers([entry]))].join(' ')
+    : describeBackupOnlyStream(entry, report.context);
   const sections = [
     { title: t('Conditions for automatic recovery'), lines: clustered ? listConditions(clustered) : [] },
     { title: t('Replicas'), lines: clustered?.peers.map((peer) => describeReplica(clustered, peer, supposed)) ?? [] },

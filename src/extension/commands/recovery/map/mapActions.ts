@@ -72,7 +72,7 @@ export function listStreamActions(entry: MapEntry, isSimulated: boolean): MapAct
       label: t('Accept Data Loss…'),
       target: { stream },
     },
-    live !== undefined && verdict !== 'healthy' && runbookAction,
+    live !== undefined && (verdict !== 'healthy' || live.resetConsumers !== undefined) && runbookAction,
   ];
   const recommended = canRepair ? 'restoreLostStreams' : command?.id;
   return actions
