@@ -83,10 +83,14 @@ export class Recoveries implements Disposable {
     return { request, notes: unread.map(describeUnreadLocation) };
   }
 
-  /** Returns the local folders that can have the records of a recovery. New records go to the folder for safety backups. */
+  /**
+   * Returns the local folders that can have the records of a recovery. New records go to the folder for safety backups or,
+   * if that is read-only, to the extension's storage folder.
+   */
   recordLocationsOf(context: string): RecordLocations {
     const folders = this.sets.folders().map(({ path }) => path);
-    return { context, locations: [...this.destinations.operationLocations(), ...folders] };
+    const { destinations } = this;
+    return { context, locations: [...destinations.operationLocations(), destinations.fallbackLocation(), ...folders] };
   }
 
   /** Makes the next assessment read the remote locations again. Periodic assessments use their last listing. */

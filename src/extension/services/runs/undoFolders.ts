@@ -64,6 +64,11 @@ export class BackupDestinations {
     return [folder, ...new Set(others.map((root) => this.safetyFolderOf(root)).filter((other) => other !== folder))];
   }
 
+  /** Returns the backup location in the extension's storage folder. */
+  fallbackLocation(): string {
+    return join(this.storage, 'replaced');
+  }
+
   /** Reads the unfinished operations of all {@link operationLocations}. Never throws. */
   async findOperations(): Promise<FoundOperations> {
     const found = await Promise.all(this.operationLocations().map(findOperations));
@@ -104,7 +109,7 @@ export class BackupDestinations {
    * relative and no workspace folder is open, or is remote or has a variable that cannot be expanded.
    */
   private safetyFolderOf(root: Uri | undefined): string {
-    const fallback = join(this.storage, 'replaced');
+    const fallback = this.fallbackLocation();
     if (!this.settings.isBackupFolderUsable(root)) return fallback;
     const path = this.settings.backupFolder(root);
     if (isAbsolute(path)) return path;

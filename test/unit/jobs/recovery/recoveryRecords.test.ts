@@ -2,6 +2,9 @@ import assert from 'node:assert/strict';
 import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mock } from 'node:test';
+import { assessRisks } from '../../../../src/engine/jobs/recovery/risks/assessRisks';
+import { groupRisks } from '../../../../src/engine/jobs/recovery/risks/groupRisks';
+import { statusOf } from '../../../../src/engine/jobs/recovery/risks/streamStatus';
 import { trackLostConsumers } from '../../../../src/engine/jobs/recovery/risks/trackLostConsumers';
 import { followRunbook } from '../../../../src/engine/jobs/recovery/runbook/followRunbook';
 import type { ConsumerInfo } from '../../../../src/engine/model';
@@ -16,7 +19,11 @@ describe('the records of a recovery', () => {
   const temp = useTempDir();
   const holds = { ...sampleStreamState, lastSeq: '120' };
   const at41: LostConsumer = { name: 'billing', until: '40', nextSeq: '41' };
-  afterEach(() => mock.restoreAll());
+  let otherLocations: string[] = [];
+  afterEach(() => {
+    mock.restoreAll();
+    otherLocations = [];
+  });
 
   /** Returns a consumer that has acknowledged a number of deliveries, the last of which had the sequence `seq`. */
   function createConsumer(seq: number, deliveries = seq, policy = 'all'): ConsumerInfo {
@@ -26,7 +33,7 @@ describe('the records of a recovery', () => {
       stream: 'S',
       name: 'billing',
       created: noon,
-      config: { deliver_policy: policy },
+      config: { durable_name: 'billing', deliver_policy: policy },
       position,
       cluster: { name: 'east', leader: 'n1', replicas: [] },
     };
@@ -38,7 +45,8 @@ describe('the records of a recovery', () => {
     fields: Partial<SeenStream> = {},
     cluster = 'east',
   ) {
-    const request = { settings: plainSettings('nats://unused.invalid', 'prod'), recordLocations: [temp()] };
+    const recordLocations = [temp(), ...otherLocations];
+    const request = { settings: plainSettings('nats://unused.invalid', 'prod'), recordLocations };
     const listing = {
       consumers: typeof live === 'object' ? [live] : [],
       missing: live === 'silent' ? ['billing'] : [],
@@ -70,6 +78,26 @@ describe('the records of a recovery', () => {
     assert.deepEqual((await loseServer({ name: 'billing', until: '0', nextSeq: '1' })).lost, [at51]);
   });
 
+  it('do not follow a consumer that has jumped ahead while its stream still lists the removed server', async () => {
+    await loseServer();
+    const jumped = [{ name: 'billing', until: '120', nextSeq: '121' }];
+    await assess('n1 n2 n3-', createConsumer(120, 0, 'new'), { lostConsumers: jumped });
+    const { reset } = await assess('n1 n2 n4', createConsumer(120, 0, 'new'));
+    assert.deepEqual(reset, [{ ...at41, currentSeq: '121' }]);
+  });
+
+  it('report a consumer that starts again while its stream still lists the removed server', async () => {
+    await loseServer();
+    assert.deepEqual((await assess('n1 n2 n3-', createConsumer(0))).reset, [{ ...at41, currentSeq: '1' }]);
+  });
+
+  it('use the later position if the server has returned, and the consumer is lost with another one', async () => {
+    const at91 = { name: 'billing', until: '90', nextSeq: '91' };
+    await loseServer();
+    assert.deepEqual((await assess('n1 n2- n3', 'silent', { lostConsumers: [at91] })).lost, [at91]);
+    assert.deepEqual((await assess('n1- n2 n3', 'silent', { lostConsumers: [at41] })).lost, [at91]);
+  });
+
   it('keep the position of a reset consumer if a second server is lost', async () => {
     await loseServer();
     const jumped = [{ name: 'billing', until: '120', nextSeq: '121' }];
@@ -87,11 +115,17 @@ describe('the records of a recovery', () => {
     it(`${currentSeq ? 'keep' : 'drop'} a consumer whose server has returned if it ${title}`, async () => {
       await loseServer();
       assert.equal((await assess('n1 n2 n3', consumer)).reset?.[0]?.currentSeq, currentSeq);
-      assert.equal((await assess('n1 n2 n4', createConsumer(200))).reset !== undefined, currentSeq !== undefined);
+      assert.equal((await assess('n1 n2 n4', createConsumer(0))).reset !== undefined, currentSeq !== undefined);
     });
 
-  for (const live of ['deleted', createConsumer(40)] as const)
-    it(`drop a consumer that is ${live === 'deleted' ? live : 'at its position'} after the removal`, async () => {
+  const endings: [string, ConsumerInfo | 'deleted'][] = [
+    ['is deleted', 'deleted'],
+    ['is at its position', createConsumer(40)],
+    ['has passed its position without skipping a message', createConsumer(60)],
+    ['turns out to be ephemeral', { ...createConsumer(0), config: { name: 'billing', inactive_threshold: 5e9 } }],
+  ];
+  for (const [title, live] of endings)
+    it(`drop a consumer that ${title} after the removal`, async () => {
       await loseServer();
       await assess('n1 n2 n4', live);
       assert.equal((await assess('n1 n2 n4', createConsumer(0))).reset, undefined);
@@ -118,6 +152,22 @@ describe('the records of a recovery', () => {
     const { lost, notKnown } = await loseServer();
     assert.deepEqual(lost, [at41]);
     assert.match(notKnown.join(), /Could not record the consumers with one replica\. Keep these steps/);
+  });
+
+  it('are written to the next location if the first one rejects them', async () => {
+    writeFileSync(temp('prod'), '');
+    otherLocations = [temp('fallback')];
+    assert.deepEqual((await loseServer()).notKnown, []);
+    assert.deepEqual((await assess('n1 n2 n4', createConsumer(0))).reset, [{ ...at41, currentSeq: '1' }]);
+  });
+
+  it('give a stream its own status, and one warning', async () => {
+    await loseServer();
+    const { report } = await assess('n1 n2 n4', createConsumer(0));
+    assert.deepEqual(report.streams.map(statusOf), ['positionsToRestore']);
+    assert.deepEqual(groupRisks(report).healthy, []);
+    const { status, findings } = assessRisks(report);
+    assert.deepEqual([status, findings.length], ['degraded', 1]);
   });
 
   it('show the finished steps once, and then end the runbook', async () => {

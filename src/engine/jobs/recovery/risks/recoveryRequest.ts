@@ -15,8 +15,8 @@ export interface RecoveryRequest {
   /** Cache for the manifests of those backups. Default: a new one. */
   manifests?: ManifestCache;
   /**
-   * Backup locations with the records of the consumers that the loss of a server can reset. New records go to the first one.
-   * Default: none, so that nothing is recorded.
+   * Backup locations with the records of the consumers that the loss of a server can reset. New records go to the first one
+   * that accepts them. Default: none, so that nothing is recorded.
    */
   recordLocations?: readonly string[];
   /** Restores that are known to have failed in this account, by stream name. */

@@ -9,6 +9,7 @@ import {
   type ConsumerRecord,
 } from '../../../catalog/logs/consumerLog';
 import { firstUnacknowledgedSequence } from '../../../config/fields/consumerSettings';
+import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
 import { BackupError, messageOf } from '../../../errors';
 import type { ConsumerInfo, ConsumerListing } from '../../../model';
 import { compareNames, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
@@ -22,7 +23,7 @@ import { consumerLabelOf } from './lostConsumers';
 import { isOffline } from './peerStates';
 import type { RecoveryRequest } from './recoveryRequest';
 
-/** The backup locations that keep the records of a context. New records go to the first one. */
+/** The backup locations that keep the records of a context. New records go to the first one that accepts them. */
 export interface RecordLocations {
   context: string;
   locations: readonly string[];
@@ -65,10 +66,10 @@ export async function trackLostConsumers(
   picture: RecoveryPicture,
   { streams: observed, listings, clusters }: AccountConsumers,
 ): Promise<{ streams: SeenStream[]; notKnown: string[] }> {
-  const [location] = locations;
-  if (location === undefined || !picture.clustered) return { streams: [...observed], notKnown: [] };
+  if (locations.length === 0 || !picture.clustered) return { streams: [...observed], notKnown: [] };
   const stored = await readStoredRecords({ context, locations });
   const storedByStream = groupBy(stored, ({ record }) => record.stream);
+  const folders = listContextFolders({ context, locations });
   const changes: (() => Promise<void>)[] = [];
   const streams = observed.map((stream): SeenStream => {
     const own = storedByStream.get(stream.name) ?? [];
@@ -78,14 +79,12 @@ export async function trackLostConsumers(
     const cluster = clusters.get(stream.name) ?? '';
     const observation = { stream, listing: listings.get(stream.name), cluster, picture, catalog };
     const tracked = [...names].sort(compareNames).map((name) => {
-      const { record: before, folder = contextFolderIn(location, context) } =
-        own.find(({ record }) => record.name === name) ?? {};
+      const { record: before, folder } = own.find(({ record }) => record.name === name) ?? {};
       const consumer = trackConsumer(name, before, observation);
       const { record } = consumer;
-      if (record !== before)
-        changes.push(() =>
-          record ? writeConsumerRecord(folder, record) : removeConsumerRecord(folder, { stream: stream.name, name }),
-        );
+      if (record === before) return consumer;
+      if (record) changes.push(() => writeToFirstUsable(folder === undefined ? folders : [folder], record));
+      else if (folder !== undefined) changes.push(() => removeConsumerRecord(folder, { stream: stream.name, name }));
       return consumer;
     });
     const lostConsumers = tracked.flatMap(({ lost }) => lost ?? []);
@@ -137,13 +136,24 @@ export async function forgetRestoredConsumers(
       await removeConsumerRecord(folder, record).catch(() => undefined);
 }
 
-async function readStoredRecords({
-  context,
-  locations,
-}: RecordLocations): Promise<{ folder: string; record: ConsumerRecord }[]> {
-  const folders = [...new Set(locations)].map((location) => contextFolderIn(location, context));
+function listContextFolders({ context, locations }: RecordLocations): string[] {
+  return [...new Set(locations)].map((location) => contextFolderIn(location, context));
+}
+
+async function readStoredRecords(where: RecordLocations): Promise<{ folder: string; record: ConsumerRecord }[]> {
   const read = async (folder: string) => (await readConsumerRecords(folder)).map((record) => ({ folder, record }));
-  return (await Promise.all(folders.map(read))).flat();
+  return (await Promise.all(listContextFolders(where).map(read))).flat();
+}
+
+/** @throws BackupError The error of the last folder, if all of them reject the record. */
+async function writeToFirstUsable(folders: readonly string[], record: ConsumerRecord): Promise<void> {
+  for (const folder of folders) {
+    try {
+      return await writeConsumerRecord(folder, record);
+    } catch (error) {
+      if (folder === folders.at(-1)) throw error;
+    }
+  }
 }
 
 /** Returns `stored` itself as the record if it needs no change. */
@@ -160,31 +170,29 @@ function trackConsumer(
   const position = toLostConsumer(earlier, catalog);
   const live = listing?.consumers.find((each) => each.name === name);
   const isDeleted = listing !== undefined && !listing.unsure && live === undefined && !listing.missing.includes(name);
-  if (isDeleted) return { record: undefined };
+  if (isDeleted || (live !== undefined && !isUsersDurableConsumer(live.config))) return { record: undefined };
 
+  const isRestarted = live !== undefined && hasRestarted(live, earlier);
+  // The removal can overtake an assessment, which then finds a position that is already reset.
+  const isFurther = !isRestarted && BigInt(found?.nextSeq ?? 0) > BigInt(earlier.nextSeq ?? 0);
   if (!earlier.isReset && awaitsRemoval(earlier, observation)) {
-    // The removal can overtake an assessment, which then finds a position that is already reset.
-    if (found !== undefined && BigInt(found.nextSeq ?? 0) > BigInt(earlier.nextSeq ?? 0))
-      return { record: createRecord(found, observation), lost: found };
-    if (found === undefined && live !== undefined) return { record: earlier };
-    return { record: earlier, lost: { ...position, ...(found?.mayBeEphemeral && { mayBeEphemeral: true }) } };
+    if (found !== undefined && isFurther) return { record: createRecord(found, observation), lost: found };
+    if (found !== undefined || live === undefined)
+      return { record: earlier, lost: { ...position, ...(found?.mayBeEphemeral && { mayBeEphemeral: true }) } };
+    if (!isRestarted) return { record: earlier };
   }
 
-  const currentSeq = live && String(firstUnacknowledgedSequence(live, live.position.delivered.stream));
-  const haveServersReturned = earlier.servers.every((server) =>
-    stream.peers.some((peer) => peer.server === server && !isOffline(peer)),
-  );
-  if (!earlier.isReset && haveServersReturned) {
-    if (live === undefined) return { record: earlier, ...(found && { lost: position }) };
-    if (!hasRestarted(live, earlier)) return { record: found && createRecord(found, observation) };
+  if (!earlier.isReset && !isRestarted && haveServersReturned(earlier, stream)) {
+    if (found === undefined) return { record: live === undefined ? earlier : undefined };
+    // Another server is offline now.
+    const lost = live !== undefined || isFurther || earlier.nextSeq === undefined ? found : position;
+    return { record: createRecord(lost, observation), lost };
   }
-  // Before 2.15, a new replica without the position can still win the election.
-  const isSettled = live?.cluster?.leader !== undefined && live.cluster.replicas.every(({ current }) => current);
-  if (isSettled && currentSeq === earlier.nextSeq && found === undefined) return { record: undefined };
+  if (live !== undefined && found === undefined && hasRegainedPosition(live, earlier)) return { record: undefined };
   return {
     record: earlier.isReset ? earlier : { ...earlier, isReset: true },
     ...(found && { lost: position }),
-    reset: { ...position, ...(currentSeq !== undefined && { currentSeq }) },
+    reset: { ...position, ...(live && { currentSeq: String(currentSeqOf(live)) }) },
   };
 }
 
@@ -225,10 +233,29 @@ function awaitsRemoval({ servers }: ConsumerRecord, { stream: { peers }, picture
   return peers.length === 0 || (servers.every(isPeer) && isAnyOffline);
 }
 
-/** Returns whether a consumer shows that its server has returned with an empty disk. */
+function haveServersReturned({ servers }: ConsumerRecord, { peers }: SeenStream): boolean {
+  return servers.every((server) => peers.some((peer) => peer.server === server && !isOffline(peer)));
+}
+
+function currentSeqOf(consumer: ConsumerInfo): bigint {
+  return firstUnacknowledgedSequence(consumer, consumer.position.delivered.stream);
+}
+
+/** Returns whether a restore of the recorded position would change nothing, or would only repeat finished messages. */
+function hasRegainedPosition(consumer: ConsumerInfo, { nextSeq }: ConsumerRecord): boolean {
+  const { cluster, config } = consumer;
+  // Before 2.15, a new replica without the position can still win the election.
+  const isSettled = cluster?.leader !== undefined && cluster.replicas.every(({ current }) => current);
+  if (!isSettled || nextSeq === undefined) return false;
+  const distance = currentSeqOf(consumer) - BigInt(nextSeq);
+  // A resettable policy starts again at or before the position, so it skips no message.
+  return distance === 0n || (distance > 0n && hasResettablePolicy(config));
+}
+
+/** Returns whether a consumer seems to have started again from its configuration. */
 function hasRestarted(consumer: ConsumerInfo, { nextSeq = '1', lastSeq }: ConsumerRecord): boolean {
   const { delivered } = consumer.position;
-  if (firstUnacknowledgedSequence(consumer, delivered.stream) < BigInt(nextSeq)) return true;
+  if (currentSeqOf(consumer) < BigInt(nextSeq)) return true;
   // The other deliver policies start at the end of the stream, and count their deliveries from there.
   const passed = delivered.stream - delivered.consumer;
   return !hasResettablePolicy(consumer.config) && passed >= BigInt(nextSeq) && passed + 1n >= BigInt(lastSeq);
