@@ -43,10 +43,10 @@ for (const version of natsServerVersions.slice(-2)) {
         const findAdvice = (name: string) =>
           new RegExp(`^ +(jetstream-backup restore .*--stream ${name} .*)`, 'm').exec(output)?.[1] ??
           assert.fail(output);
-        // Only a server that is reported offline reveals the placement of its streams before the restore.
+        // With a system context, the step itself omits a placement that no server matches.
         const { commands } = findStep(await site.readSteps(), /Restore MOVED and PINNED/);
         const pinned = commands.join('\n').replaceAll(/ --(stream|assume-lost) MOVED/g, '');
-        await site.paste(isGraceful ? pinned : findAdvice('PINNED'));
+        await site.paste(pinned);
         await site.paste(findAdvice('MOVED').replace(/--config \S+/, '--tag n1'));
         const restored = await withClient(cluster.url, (_, jsm) =>
           Promise.all(Object.keys(tagsByStream).map((name) => jsm.streams.info(name))),

@@ -30,7 +30,9 @@ eachServerTiered('the repair of a stream whose mirror has later messages than it
     it(`brings them back into a stream that is ${state}${state === 'missing' ? ' @quick' : ''}`, async () => {
       await site.createGap();
       await lose();
-      assert.doesNotMatch((await site.tool.start('assess', ...site.target()).ended).out, /--from-mirror/);
+      const { out } = await site.tool.start('assess', ...site.target()).ended;
+      assert.doesNotMatch(out, /--from-mirror/);
+      assert.match(out, /A repair also brings back the later messages that mirror COPY has/);
       const output = await site.repair();
       assert.deepEqual(await site.payloads(), [...saved, ...gap, ...kept]);
       assert.deepEqual(await site.consume('worker'), [...gap, ...kept]);

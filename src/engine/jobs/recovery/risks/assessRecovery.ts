@@ -39,6 +39,7 @@ import { ServerStatusTracker } from './serverStatusTracker';
 import { querySystemAccount, type SystemAccount } from './systemAccount';
 import { trackLostConsumers } from './trackLostConsumers';
 import { addressedDomainOf, domainInPrefixOf } from './verifyPairing';
+import { withSavedPlacements } from './withSavedPlacements';
 
 interface AssessmentRun {
   request: RecoveryRequest;
@@ -256,7 +257,9 @@ async function buildReport(
   const clusters = new Map(listed.streams.map(({ config, cluster }) => [config.name, cluster?.name]));
   const tracked = await trackLostConsumers(run.request, clusterState, { ...checked, clusters });
   clusterState.notKnown.push(...checked.notKnown, ...tracked.notKnown);
-  return { ...clusterState, streams: await assessStreams(tracked.streams, clusterState) };
+  // Only the servers' own reports have the tags to compare a placement with.
+  const streams = clusterState.allServers ? await withSavedPlacements(tracked.streams, run.signal) : tracked.streams;
+  return { ...clusterState, streams: await assessStreams(streams, clusterState) };
 }
 
 /** Returns a function that adds its part of the repair plan to a stream. */

@@ -1,7 +1,7 @@
 import { replacementBackupOf, restorableBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { SeenStream, VerifiedBackup } from '../../../results/recoveryResults';
 import { countOf } from '../../../util/text/format';
-import { describeDamage, describeOpenLosses } from './describeResetBackups';
+import { describeDamage, describeOpenLosses, findRepairMirror } from './describeResetBackups';
 import { hasRestartedBehindMirror } from './hasRestartedBehindMirror';
 import { formatServerNames, hasQuorum, isOffline, type StreamVerdict } from './peerStates';
 import { describeSalvage } from './describeSalvage';
@@ -47,7 +47,7 @@ export function assessRestartedOrigin(
   readAt: number,
 ): StreamVerdict | undefined {
   const mirror = findMirrorAhead(stream, streamsByName);
-  if (mirror === undefined || isRepairedFromMirror(stream) || !hasRestartedBehindMirror(stream, mirror, readAt))
+  if (mirror === undefined || findRepairMirror(stream.repair) || !hasRestartedBehindMirror(stream, mirror, readAt))
     return undefined;
   const backup = restorableBackupOf(stream.lastVerifiedBackup);
   if (backup?.reset !== undefined && !isBetterThanBackup(mirror, backup)) return undefined;
@@ -61,21 +61,15 @@ export function assessRestartedOrigin(
 
 /** Returns a sentence about a mirror that has later messages than the stream's backup, or an empty string. */
 export function describeMirrorAhead(stream: SeenStream, streamsByName: StreamsByName): string {
-  if (isRepairedFromMirror(stream))
-    return ` A repair also brings back the later messages that mirror ${stream.repair?.mirror?.name} has.`;
   const mirror = findMirrorToPromote(stream, streamsByName);
   if (mirror === undefined) return '';
   const contents = `${countOf(mirror.holds?.messages ?? 0, 'message')} up to sequence ${lastSeqOf(mirror)}`;
   return ` Mirror ${mirror.name} has only ${contents}, but some are later than the backup. To keep those instead, copy the mirror as ${stream.name}.`;
 }
 
-function isRepairedFromMirror({ repair }: SeenStream): boolean {
-  return repair?.mirror !== undefined && repair.mirror.obstacle === undefined;
-}
-
 /** Returns the mirror that is ahead of a stream's backup, if it can take the place of that stream and no repair uses it. */
 export function findMirrorToPromote(stream: SeenStream, streamsByName: StreamsByName): SeenStream | undefined {
-  const mirror = isRepairedFromMirror(stream) ? undefined : findMirrorAhead(stream, streamsByName);
+  const mirror = findRepairMirror(stream.repair) ? undefined : findMirrorAhead(stream, streamsByName);
   const { holds, peers } = stream;
   // A purged stream still has the sequences that its mirror follows, so a promotion would refuse it.
   const isLost = holds === undefined || peers.every(isOffline);

@@ -8,11 +8,22 @@ const maxListedBackups = 3;
 export function describeReset(backup: VerifiedBackup, repair?: StreamRepair): string {
   if (repair?.mismatch) return repair.why;
   if (repair?.backup !== undefined && !backup.isDamaged)
-    return `${repair.why} The backup to use is from ${describeBackup(repair.backup)}.${describeOpenLosses(backup, repair.backup)}`;
+    return `${repair.why} The backup to use is from ${describeBackup(repair.backup)}.${describeRepairMirror(repair)}${describeOpenLosses(backup, repair.backup)}`;
   const advice = backup.isDamaged
     ? ' Verify that backup to see what is left, or accept the loss.'
     : ` Restore the backup from ${describeBackup(backup)}, or accept the loss.`;
   return `The stream lost data: ${backup.reset?.reason}.${describeDamage(backup)}${advice}${describeOpenLosses(backup, backup)}`;
+}
+
+/** Returns the name of the mirror whose later messages a repair brings back, if there is one. */
+export function findRepairMirror(repair: StreamRepair | undefined): string | undefined {
+  return repair?.mirror?.obstacle === undefined ? repair?.mirror?.name : undefined;
+}
+
+/** Returns a sentence about that mirror, with a leading space, or an empty string. */
+export function describeRepairMirror(repair: StreamRepair | undefined): string {
+  const mirror = findRepairMirror(repair);
+  return mirror === undefined ? '' : ` A repair also brings back the later messages that mirror ${mirror} has.`;
 }
 
 /** Returns the sentences about a damaged backup from before a reset, with a leading space, or an empty string. */

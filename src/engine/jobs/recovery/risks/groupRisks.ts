@@ -9,7 +9,7 @@ import type {
 import { groupBy } from '../../../util/groupBy';
 import { hasQuietLoss } from './assessRisks';
 import { findMirrorAhead } from './assessUnreachable';
-import { describeReset } from './describeResetBackups';
+import { describeReset, findRepairMirror } from './describeResetBackups';
 import { isOffline } from './peerStates';
 import { isUnavailable, statusOf } from './streamStatus';
 
@@ -101,11 +101,12 @@ function explainStream(
   ];
 }
 
-/** Returns whether a stream has a loss that a default repair leaves out, or for which a salvaged set exists. */
+/** Returns whether a stream has a loss that a default repair leaves out, or for which a salvaged set or a mirror has more. */
 function hasUnusualLoss({ repair, lastVerifiedBackup: backup }: StreamRecovery | SavedStream): boolean {
   // A mismatch is stated once, with the figures of the losses.
   if (repair?.mismatch) return false;
-  return backup?.reset !== undefined && ((repair?.action ?? 'none') === 'none' || backup.salvaged !== undefined);
+  if (backup?.reset === undefined) return false;
+  return (repair?.action ?? 'none') === 'none' || (backup.salvaged ?? findRepairMirror(repair)) !== undefined;
 }
 
 function createNote(kind: string, stream: string, why: string): RiskGroups['notes'][number] {

@@ -4,6 +4,7 @@ import { groupBy } from '../../../util/groupBy';
 import { countOf } from '../../../util/text/format';
 import { adviseOnUsedFollowers } from '../../repairPlan/usedFollowers';
 import { describeMirrorAhead, findMirrorAhead, findMirrorToPromote } from '../risks/assessUnreachable';
+import { describeRepairMirror } from '../risks/describeResetBackups';
 import { matchesNoServer } from '../risks/evaluateSpareServer';
 import { hasQuorum, isOffline } from '../risks/peerStates';
 import { buildShellCommand } from './buildShellCommand';
@@ -239,7 +240,7 @@ function assumingLoss(
 
 function describeMirrorsAhead(names: readonly string[], { streams }: RunbookState): string {
   return lookUpStreams(names, streams)
-    .flatMap((each) => describeMirrorAhead(each, streams) || [])
+    .flatMap((each) => describeRepairMirror(each.repair) || describeMirrorAhead(each, streams) || [])
     .slice(0, maxPerStreamCommands)
     .join('');
 }

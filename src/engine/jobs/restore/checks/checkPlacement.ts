@@ -25,8 +25,8 @@ export function checkPlacement(config: StreamConfig, { clustered, placements }: 
   const replicas = config.num_replicas ?? 1;
   if (!clustered || placementText === '' || (placements.get(placementText) ?? 0) >= replicas) return [];
   return [
-    `Cannot check in advance whether there ${replicas === 1 ? 'is a server' : `are ${countOf(replicas, 'server')}`}${placementText}. If not, the cluster ` +
-      `rejects the stream (10005) before any data is sent. In that case, restore it with other tags or to another cluster.`,
+    `The plan cannot check whether there ${replicas === 1 ? 'is a server' : `are ${countOf(replicas, 'server')}`}${placementText}. If not, the restore ` +
+      `fails before any data is sent. In that case, restore the stream with other tags or to another cluster.`,
   ];
 }
 
