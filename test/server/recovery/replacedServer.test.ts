@@ -258,13 +258,10 @@ for (const version of natsServerVersions.slice(-2)) {
     });
 
     if (serverRules(version).newReplicasDropInterestMessages)
-      it('get short replicas if they are scaled up from one under publishers, as the plan warns', async () => {
+      it('get short replicas if they are scaled up from one under publishers by one update, which assess reports', async () => {
         await cluster.createStreams(streamCount, 1);
         await cluster.startPublishers();
-        await run(0, 'export', 'nats', ...prod);
-        const { out } = await run(0, 'apply', 'nats', ...prod, '--replicas', '3', '--update-streams', '--yes');
-        assert.match(out, /Stop the publishers of Q01 until the new replicas are current/);
-        await cluster.awaitReplicas(3);
+        await cluster.scale(cluster.streams, 3);
         const short = new Set<string>();
         for (const server of ['n1', 'n2', 'n3'])
           for (const name of await cluster.listShortStreams(server)) short.add(name);

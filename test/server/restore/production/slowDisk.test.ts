@@ -73,7 +73,8 @@ describe(`a restore with sync_interval always on a slow disk, on nats-server ${v
   it('replaces 20,000 small messages in one upload, with a new creation time that survives a restart', async () => {
     await start({ count: 20_000, size: 40 });
     const before = await readInfo();
-    assert.doesNotMatch(await run(0, ...replace), /Retrying/);
+    // A replace that continues the sequences keeps the creation time.
+    assert.doesNotMatch(await run(0, ...replace, '--next-sequence', 'backup'), /Retrying/);
     const { created } = await readInfo();
     assert.ok(Date.parse(created) > Date.parse(before.state.last_ts), created);
     await restart();
