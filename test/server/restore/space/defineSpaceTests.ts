@@ -79,7 +79,8 @@ export function defineSpaceTests(version: string, replicas?: number) {
 
   it('rolls back a failed replace of a stream whose max_bytes and archive do not fit together', async () => {
     await store.create(12, 1);
-    const replace = await store.plan(await store.backUp());
+    // Continuing the sequences would read the archive again, and find its damage before the deletion.
+    const replace = await store.plan(await store.backUp(), { nextSequence: 'backup' });
     await store.publish(5);
     writeFileSync(replace.plan.streams[0]?.upload?.source.archivePath ?? '', 'damaged after the plan');
     const { replaced } = await runReplace(replace);
