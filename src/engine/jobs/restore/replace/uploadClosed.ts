@@ -30,7 +30,7 @@ import { deleteClosedUpload } from './deleteClosedUpload';
 const maxSingleReplicaAttempts = 7;
 
 const repetitionWarning =
-  'It was uploaded again, because one of its consumers lost its position or its replicas. Its consumers may have received some messages twice.';
+  'It was uploaded again, because it lost messages, or one of its consumers lost its position or its replicas. Its consumers may have received some messages twice.';
 
 interface ClosedUpload {
   request: RestoreRequest;

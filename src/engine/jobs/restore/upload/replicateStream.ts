@@ -112,7 +112,7 @@ export function rejectDisturbedUpload({ config, canRepeat }: PlannedUpload): voi
   if (canRepeat)
     throw new BackupError(
       'changedMeanwhile',
-      `A consumer of stream ${config.name} changed before the stream could be opened.`,
+      `Stream ${config.name} or one of its consumers changed before it could be opened.`,
     );
 }
 

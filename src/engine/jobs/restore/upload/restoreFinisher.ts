@@ -2,7 +2,7 @@ import { toBackupError, type PlainError } from '../../../errors';
 import type { StreamConfig, StreamInfo, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { stepsFieldOf, type Advice } from '../../../nextStep';
-import type { Compared, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
+import type { Compared, Difference, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { neverAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
@@ -220,10 +220,14 @@ export class RestoreFinisher {
     // The consumers of a queue also affect its messages.
     const countsMessages =
       !this.api.rules.scalesDeclaredConsumers && (upload.config.retention ?? 'limits') !== 'limits';
+    // An overloaded cluster can drop the backlog of an interest stream while it adds replicas (seen on 2.15.4).
+    const hasLostBacklog = ({ kind, actual, expected }: Difference) =>
+      upload.config.retention === 'interest' && kind === 'messages' && Number(actual) < Number(expected);
     const isDisturbed = ({ differences, lost }: RestoreComparison) =>
       !lost &&
       !this.ctx.signal.aborted &&
-      differences.some(({ kind }) => countsMessages || kind === 'consumer' || kind === 'missingConsumer');
+      (differences.some(({ kind }) => countsMessages || kind === 'consumer' || kind === 'missingConsumer') ||
+        differences.some(hasLostBacklog));
     if (isDisturbed(first)) rejectDisturbedUpload(upload);
     const text = `Replicating stream ${name} to ${replicas} servers`;
     this.ctx.emit({ kind: 'message', level: 'info', text, brief: '' });
