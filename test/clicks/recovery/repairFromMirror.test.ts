@@ -8,10 +8,10 @@ import { openWithContexts } from '../../support/vscode/openWithContexts';
 
 describe('the repair of a stream with a mirror in the workbench', () => {
   let server: NatsServer;
-  before(async () => (server = await startNatsServer({ version: newestVersion })));
-  after(() => server.stop());
+  beforeEach(async () => (server = await startNatsServer({ version: newestVersion })));
   const site = useMirrorSite(() => server.url);
   const cleanUp = useCleanUp();
+  afterEach(() => server.stop());
 
   async function reviewRepair(mirror: object, lose: () => Promise<unknown>) {
     await site.create();
