@@ -86,7 +86,7 @@ describe('the command-line tool with sets in an archive storage class', () => {
         assert.deepEqual(await s3.keys(replaced), []);
       });
 
-      it('is incomplete if copy latest cannot copy an older set that a stream needs', async () => {
+      it('reports it if copy latest cannot copy an older set that a stream needs', async () => {
         await withClient(tool.url(), (_, jsm) => jsm.streams.add({ name: 'OTHER' }));
         try {
           const { set: old } = await backUp();
@@ -94,7 +94,8 @@ describe('the command-line tool with sets in an archive storage class', () => {
           await tool.succeed(location, ['list']);
           mock.archive(objectsOf(old));
           const target = await s3.newLocation();
-          await assertAsksToThaw(['copy', 'latest', target], 3);
+          // Only a readable manifest shows that the set is needed.
+          await assertAsksToThaw(['copy', 'latest', target], title === 'every object' ? 0 : 3);
           assert.deepEqual(
             (await tool.intactSets(target)).map((set) => basename(set)),
             [basename(newest)],
