@@ -472,7 +472,6 @@ export type {
   RecoveryPeer,
   RecoveryReport,
   RecoveryServer,
-  RecoveryVerdict,
   RepairAction,
   RepairCaution,
   RepairMirror,
