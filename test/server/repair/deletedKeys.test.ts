@@ -22,7 +22,8 @@ eachServerTiered('the repair of a bucket that was rolled back to before a deleti
       for (const key of keys.slice(1)) await withBucket((kv) => kv.delete(key));
       if (hasLostKey) await withBucket((kv) => kv.put('lost', 'token'));
       await tool.run(0, 'backup', '--context', 'prod');
-      await (await planRollback()).run();
+      // An older volume also has the older last sequence.
+      await (await planRollback({ nextSequence: 'backup' })).run();
       const readValues = () => withBucket((kv) => Promise.all(keys.map(async (key) => (await kv.get(key))?.string())));
 
       const warning = /The keys "revoked" and "-dashed" are deleted in the backup, but stay readable/;

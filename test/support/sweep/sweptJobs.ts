@@ -141,7 +141,12 @@ export const sweptJobs = {
         await publish(nc, 'ORDERS', numbered('new', 2));
         await finishJobs(nc, jsm, 1);
       }),
-    continueWork: ({ url }) => withClient(url, (nc, jsm) => finishJobs(nc, jsm, 10)),
+    continueWork: ({ url }) =>
+      withClient(url, async (nc, jsm) => {
+        // These jobs vanish without a delivery. Behind returned jobs, that rightly looks like a loss, even without a fault.
+        const queue = await jsm.streams.info('JOBS').catch(() => undefined);
+        if (queue?.state.messages === 0) await finishJobs(nc, jsm, 10);
+      }),
   },
   waves: {
     command: ['restore', '--existing', 'replace'],

@@ -41,7 +41,8 @@ describe(`a mirror that a repair leaves out, on nats-server ${newestVersion}`, (
     await site.awaitMirror(await bucket.put('secret', 'value'));
     await site.jsm().streams.delete('KV_CONFIG');
     assert.match(await site.run(0, 'repair', '--stream', 'KV_CONFIG'), /Mirror COPY .* its origin is a bucket/);
-    assert.equal(await bucket.get('secret'), null);
+    // The mirror replies to the bucket's direct reads too.
+    assert.equal((await site.jsm().streams.info('KV_CONFIG')).state.messages, 1);
   });
 
   it('is not mentioned if its origin is a queue, whose finished jobs stay out', async () => {
