@@ -1,6 +1,7 @@
-# Backs up an account every night, then prunes and checks the backups. The job fails if any step of backup-job.sh fails.
-# Set the image, NATS_URL and the storage size, then run:
-#   kubectl create secret generic jetstream-backup --from-file=backup.creds
+# Backs up every account each night, then prunes and checks the backups. The job fails if any step of backup-job.sh fails.
+# Set the image and the storage size, prepare the folders accounts and cluster as in "Run a nightly job", then run:
+#   kubectl create secret generic jetstream-accounts --from-file=accounts
+#   kubectl create secret generic jetstream-cluster --from-file=cluster
 #   kubectl create configmap jetstream-backup --from-file=backup-job.sh
 #   kubectl apply --filename backup-cronjob.yaml
 apiVersion: v1
@@ -41,21 +42,25 @@ spec:
             - name: backup
               image: registry.example.com/jetstream-backup:latest
               command: [/bin/sh, /opt/jetstream-backup/backup-job.sh]
-              args: [--directory=/backups, --name=prod]
+              args:
+                - --context=/etc/jetstream-backup/accounts
+                - --system-context=/etc/jetstream-backup/cluster/system.json
+                - --recipients-file=/etc/jetstream-backup/cluster/recipients.txt
+                - --directory=/backups
               securityContext:
                 allowPrivilegeEscalation: false
                 capabilities: { drop: [ALL] }
-              env:
-                - { name: NATS_URL, value: 'nats://nats.example.com:4222' }
-                - { name: NATS_CREDS, value: /etc/jetstream-backup/backup.creds }
               volumeMounts:
                 - { name: backups, mountPath: /backups }
-                - { name: credentials, mountPath: /etc/jetstream-backup, readOnly: true }
+                - { name: accounts, mountPath: /etc/jetstream-backup/accounts, readOnly: true }
+                - { name: cluster, mountPath: /etc/jetstream-backup/cluster, readOnly: true }
                 - { name: script, mountPath: /opt/jetstream-backup, readOnly: true }
           volumes:
             - name: backups
               persistentVolumeClaim: { claimName: jetstream-backups }
-            - name: credentials
-              secret: { secretName: jetstream-backup }
+            - name: accounts
+              secret: { secretName: jetstream-accounts }
+            - name: cluster
+              secret: { secretName: jetstream-cluster }
             - name: script
               configMap: { name: jetstream-backup }

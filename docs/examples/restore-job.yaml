@@ -1,8 +1,8 @@
-# Repairs every lost stream. --confirm=* approves every merge, each with a safety backup, but no replace that can lose a message.
+# Repairs every lost stream of one account. --confirm=* approves every merge, each with a safety backup, but no replace that can lose a message.
 # To see the plan first, replace --yes with --dry-run.
-# Set the image and NATS_URL, stop the applications, suspend the backups, then start the restore:
+# Set the image, NATS_URL and the account's --name, stop the applications, suspend the backups, then start the restore:
 #   kubectl patch cronjob jetstream-backup --patch '{"spec": {"suspend": true}}'
-#   kubectl create secret generic jetstream-restore --from-file=restore.creds
+#   kubectl create secret generic jetstream-restore --from-file=restore.creds --from-file=key.txt
 #   kubectl create --filename restore-job.yaml
 # When the Job has completed, read its log, start the applications, and resume the backups:
 #   kubectl logs job/<the name that kubectl create printed>
@@ -35,13 +35,14 @@ spec:
       containers:
         - name: restore
           image: registry.example.com/jetstream-backup:latest
-          args: [repair, --directory=/backups, --name=prod, '--confirm=*', --yes]
+          args: [repair, --directory=/backups, --name=orders, '--confirm=*', --yes]
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
           env:
             - { name: NATS_URL, value: 'nats://nats.example.com:4222' }
             - { name: NATS_CREDS, value: /etc/jetstream-backup/restore.creds }
+            - { name: JETSTREAM_BACKUP_IDENTITY, value: /etc/jetstream-backup/key.txt }
           volumeMounts:
             # Writable, because a merge stores its safety backup here.
             - { name: backups, mountPath: /backups }

@@ -77,11 +77,13 @@ const effectTexts: Readonly<
  */
 export async function approvePlan(invocation: Invocation, plan: PlanToApprove, signal: AbortSignal): Promise<void> {
   const { yes = false, confirm = [], json = false } = invocation.flags;
+  const lines = invocation.account === undefined ? plan.lines : [`Plan for ${invocation.account}:`, ...plan.lines];
   // With `--json`, standard output holds only the result. A prompt must follow the plan even if the result is piped.
   const isInteractive = !yes && process.stdin.isTTY && process.stderr.isTTY;
-  if (isInteractive || !json) printPlan(isInteractive ? process.stderr : process.stdout, plan.lines);
-  else if (!invocation.quiet) printPlan(process.stderr, plan.lines);
   const unconfirmed = (plan.destroyed ?? []).filter((name) => !confirm.includes(name));
+  const wildcardNote = unconfirmed.length > 0 && confirm.includes('*') ? [describeWildcard(invocation)] : [];
+  if (isInteractive) printPlan(process.stderr, [...lines, ...wildcardNote]);
+  else if (!json || !invocation.quiet) printPlan(json ? process.stderr : process.stdout, lines);
   const missing = isInteractive
     ? []
     : [...(yes ? [] : ['--yes']), ...formatFlag('confirm', unconfirmed).map(quoteShellWord)];
@@ -94,8 +96,19 @@ export async function approvePlan(invocation: Invocation, plan: PlanToApprove, s
   const totals = [...groupBy(effects, ({ kind }) => kind)].flatMap(
     ([kind, all]) => effectTexts[kind].total?.(countOf(new Set(all.map(({ stream }) => stream)).size, 'stream')) ?? [],
   );
-  const text = ['Nothing was changed.', ...totals, `To proceed, add ${missing.join(' ')}`].join(' ');
-  throw new BackupError('invalidOption', text);
+  const text = ['Nothing was changed.', ...totals, ...wildcardNote, `To proceed, add ${missing.join(' ')}`].join(' ');
+  const confirmed = [...confirm.filter((name) => name !== '*'), ...unconfirmed];
+  const isRepeated = invocation.command === 'restore' && unconfirmed.length > 0;
+  throw new BackupError(
+    'invalidOption',
+    text,
+    isRepeated ? { steps: [{ kind: 'repeatConfirmed', confirm: confirmed }] } : {},
+  );
+}
+
+function describeWildcard({ command }: Invocation): string {
+  const scope = command === 'repair' ? 'no stream that can lose messages' : 'nothing here, only the merges of a repair';
+  return `--confirm '*' confirms ${scope}, so each stream must be named.`;
 }
 
 /** Returns the effects on a stream. A restore either recreates it in a merge, or deletes its messages. */

@@ -28,6 +28,8 @@ export interface CommandSpec {
   isLocal?: true;
   /** Whether credentials in variables that the context overrides are an error, unless `--context` is specified. */
   rejectsIgnoredCredentials?: true;
+  /** The flags with which the command selects several accounts. They can be repeated, and accept patterns. */
+  selectsAccounts?: readonly ('context' | 'name')[];
   /** The flags of the default operation and of all modes. */
   flags: readonly FlagName[];
   /** Flags by their heading in the help. The remaining flags are listed under "Options". */
@@ -45,6 +47,7 @@ const approval = ['dry-run', 'yes'] as const;
 export const recipients = ['recipient', 'recipients-file'] as const;
 export const placement = ['replicas', 'cluster', 'tag', 'config'] as const;
 
+const selectsAccounts = ['context', 'name'] as const;
 const safety = ['safety-directory', ...recipients, 'no-encryption'] as const;
 const replacement = ['next-sequence', 'confirm', 'assume-lost', 'accept-damaged'] as const;
 const everyRestoreMode = ['as-of', 'identity', ...safety, ...approval] as const;
@@ -107,6 +110,7 @@ const restoreFlagGroups = {
   'Change the restored streams': ['rename-to', 'keep-outputs', ...placement],
 } as const;
 
+const latestBeforeHelp = 'Make latest the last backup before this time';
 const parallelSwapHelp =
   'Concurrent large streams (default: 2). Above 1, a replace closes up to 16 streams together, each for longer';
 
@@ -114,8 +118,10 @@ export const commandTable = {
   backup: {
     arguments: [],
     summary: 'Create a verified backup set',
-    description: 'Backs up streams and consumers to <directory>/<name>/<UTC time>, and verifies them.',
+    description:
+      'Backs up streams and consumers to <directory>/<name>/<UTC time>, and verifies them. Several contexts each get their own set, and one that fails does not stop the others.',
     connects: true,
+    selectsAccounts: ['context'],
     flags: [
       ...selection,
       'no-data',
@@ -136,7 +142,7 @@ export const commandTable = {
     examples: [
       'backup --context prod --directory /mnt/backups',
       'backup --context prod --directory /mnt/backups --incremental',
-      'backup --context prod --directory s3://acme-backups/nats --recipients-file recipients.txt',
+      'backup --context ./accounts --directory s3://acme-backups/nats --recipients-file recipients.txt',
       "backup --server nats://nats.example.com:4222 --creds backup.creds --name prod --exclude 'TMP_*'",
     ],
   },
@@ -172,6 +178,7 @@ export const commandTable = {
       ...selection,
       ...approval,
       'confirm',
+      'allow-other-account',
       'existing',
       'next-sequence',
       ...placement,
@@ -194,7 +201,9 @@ export const commandTable = {
   list: {
     arguments: [],
     summary: 'List backup sets or restore points',
-    description: 'Lists the backup sets in the location, or the restore points of the streams that --stream selects.',
+    description:
+      'Lists the backup sets in the location, or the restore points of the streams that --stream selects. Without a context or a name, covers the whole location.',
+    selectsAccounts,
     flags: ['stream', 'as-of'],
     examples: ['list --directory /mnt/backups --name prod', 'list --context prod --stream ORDERS'],
   },
@@ -203,7 +212,9 @@ export const commandTable = {
     summary: 'Check that a backup is intact, without a server',
     description:
       'Reads every message of a backup and checks its hashes. Without --identity, only the hashes of encrypted archives are checked. The default source is the newest set.',
-    flags: ['parallel', 'identity', 'as-of'],
+    selectsAccounts,
+    flags: ['before', 'parallel', 'identity', 'as-of'],
+    flagHelp: { before: latestBeforeHelp },
     examples: ['verify --directory /mnt/backups --name prod', 'verify /mnt/offsite/2026-03-01T02-30-00Z'],
   },
   drill: {
@@ -211,8 +222,10 @@ export const commandTable = {
     summary: 'Restore into a throwaway local server and compare',
     description:
       "Starts a temporary nats-server on this machine, restores a backup into it, compares every message and consumer, and removes the server. Connects to no other server. By default, each stream's latest good restore point is used.",
+    selectsAccounts,
     flags: [
       ...selection,
+      'before',
       'server-version',
       'server-binary',
       'allow-download',
@@ -231,9 +244,11 @@ export const commandTable = {
     summary: 'Print a KV value or an object from a backup',
     description:
       "Verifies the bucket's backup, then writes the value of a key or the content of an object. Needs no server. The source is any backup that restore accepts, or latest for the newest set with the bucket.",
-    flags: ['output', 'revision', 'history', 'identity', 'as-of'],
+    flags: ['before', 'output', 'revision', 'history', 'identity', 'as-of'],
+    flagHelp: { before: latestBeforeHelp },
     examples: [
-      'get latest CONFIG db.url --directory /mnt/backups --name prod',
+      'get latest CONFIG db.url --before 2026-03-01 --name prod',
+      'get latest CONFIG db.url --history --name prod',
       'get /mnt/backups/prod/2026-03-01T02-30-00Z FILES logo.png --output logo.png',
     ],
   },
@@ -242,8 +257,9 @@ export const commandTable = {
     summary: 'Print the messages of a backup as JSON Lines',
     description:
       "Verifies the stream's backup, then writes one JSON object for each message, with seq, time, subject, headers, and data or dataBase64. Needs no server. The source is any backup that restore accepts, or latest for the newest set with the stream.",
-    flags: ['output', 'subject', 'until', 'identity', 'as-of'],
+    flags: ['before', 'output', 'subject', 'until', 'identity', 'as-of'],
     flagHelp: {
+      before: latestBeforeHelp,
       output: 'Write to this file instead of standard output',
       until: 'Last sequence or time to write, such as "2h ago"',
     },
@@ -257,6 +273,7 @@ export const commandTable = {
     summary: 'Delete the sets that a retention rule does not need',
     description:
       "Applies the rule to each stream, and deletes the sets that no stream needs. A stream's last good backup is always kept.",
+    selectsAccounts,
     flags: [
       'keep-last',
       'keep-daily',
@@ -276,11 +293,24 @@ export const commandTable = {
     arguments: [],
     summary: 'Check that the backups are recent and good',
     description:
-      'Exits with a non-zero code if a backup is too old, failed or damaged, or if a stream lost messages (a reset). Needs no server.',
-    flags: [...selection, 'max-age', 'accept-reset', 'metrics-file', 'safety-directory'],
-    flagHelp: { 'safety-directory': 'Folder in which to look for interrupted operations (default: --directory)' },
+      'Exits with a non-zero code if a backup is too old, failed or damaged, or if a stream lost messages (a reset). Without a context or a name, covers the whole location. Needs no server, except for --system-context.',
+    selectsAccounts,
+    flags: [
+      ...selection,
+      'max-age',
+      'accept-reset',
+      'system-context',
+      'exclude-account',
+      'metrics-file',
+      'safety-directory',
+    ],
+    flagHelp: {
+      'system-context': 'Context of the system account, to report the accounts that have no backup',
+      'safety-directory': 'Folder in which to look for interrupted operations (default: --directory)',
+    },
     examples: [
       'status --directory /mnt/backups --name prod --max-age 26h --metrics-file jetstream.prom',
+      'status --directory /mnt/backups --system-context prod-sys',
       'status --context prod --accept-reset ORDERS',
     ],
   },
@@ -289,8 +319,10 @@ export const commandTable = {
     summary: 'Copy a backup set to another location',
     description:
       "Copies a set to <target>/<name>/<UTC time>, and verifies the copy. The source is a set's path, or its name or latest in the location that --directory and --name select. An existing copy is verified, never replaced. The sets that increments need are copied too. With latest, so are the sets with each stream's latest good backup and its last one before an open data loss.",
-    flags: ['full', 'identity', 'as-of', 'exclude'],
+    selectsAccounts,
+    flags: ['before', 'full', 'identity', 'as-of', 'exclude'],
     flagHelp: {
+      before: latestBeforeHelp,
       exclude: 'With latest, copy no older set for this stream, unless it has an open data loss; * matches any text',
     },
     examples: [

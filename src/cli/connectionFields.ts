@@ -102,6 +102,16 @@ export function findIgnoredCredentials(flags: FlagValues, merged: ContextFile, e
   });
 }
 
+/** Returns the flags and variables that would give every context the same address or user. */
+export function listCredentialSources(flags: FlagValues, env: NodeJS.ProcessEnv): string[] {
+  const sources = [...fieldGroups.credentials, ...fieldGroups.certificate];
+  const names = ['server', 'password-file', 'token-file', ...sources.map(([flag]) => flag)] as const;
+  return [
+    ...names.flatMap((flag) => (flags[flag] === undefined ? [] : `--${flag}`)),
+    ...sources.flatMap(([, variable]) => (env[variable] ? variable : [])),
+  ];
+}
+
 /**
  * Returns whether the flag for one field replaces another field of its group. A password or seed alone completes the user
  * of the next source. A token keeps a credentials file, which an auth callout needs as its sentinel.

@@ -57,7 +57,9 @@ export function parseContextReference(value: string, option: string): ContextRef
   if (!hasFolder && !(hasExtension && isExistingFile(value))) return { name: value };
   // The value is not quoted, because it could be a server's URL with a password.
   if (!hasExtension)
-    throw usageError(`${option} must be a context's name, or the path of a file that ends with .json.`);
+    throw usageError(
+      `${option} must be a context's name, or the path of a file that ends with .json${option === '--context' ? ', or for several accounts an existing folder' : ''}.`,
+    );
   const name = basename(value).replace(/(?<=.)\.json$/, '');
   const problem = findContextNameProblem(name);
   if (problem !== undefined) throw usageError(`The name of the file of ${option} ${problem}. Rename the file.`);

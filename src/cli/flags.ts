@@ -61,6 +61,14 @@ export const outputFlags = {
   'no-progress': toggle('Print the full log, but no progress'),
 } satisfies Record<string, Flag>;
 
+/** The variables that stand in for flags. */
+export const flagVariables = {
+  directory: 'JETSTREAM_BACKUP_DIRECTORY',
+  identity: 'JETSTREAM_BACKUP_IDENTITY',
+  'recipients-file': 'JETSTREAM_BACKUP_RECIPIENTS_FILE',
+  'safety-directory': 'JETSTREAM_BACKUP_SAFETY_DIRECTORY',
+} as const;
+
 /** Flags that every command accepts. */
 export const commonFlags = {
   context: text('name', 'NATS CLI context, or a .json context file'),
@@ -104,6 +112,7 @@ export const flags = {
   'dry-run': toggle('Print the plan and change nothing'),
   yes: { ...toggle('Do not prompt; required without a terminal'), short: 'y' },
   confirm: list('name', 'Allow a merge or a loss of messages in this stream'),
+  'allow-other-account': toggle('Repair even if the backups are those of another account'),
   existing: choice(
     'mode',
     ['fail', 'skip', 'update', 'merge', 'replace', 'replace-empty'],
@@ -143,7 +152,7 @@ export const flags = {
   'accept-reset': list('stream', 'Accept the loss of messages in this stream'),
   output: text('file', 'Write the value to this file instead of standard output'),
   revision: text('number', 'Revision of the key (default: the latest in the backup)'),
-  history: toggle('List the revisions in the backup instead of printing a value'),
+  history: toggle('List the revisions in the backup, or with latest in all backups'),
   'server-version': text('version', "Version of nats-server to restore on (default: the backup's)"),
   'server-binary': text('file', 'nats-server to use (default: from PATH or the cache)'),
   'allow-download': toggle('Download the official nats-server release without a prompt, if needed'),
@@ -152,6 +161,7 @@ export const flags = {
   'store-key-file': text('file', "File or pipe with the server's JetStream key, for an encrypted store"),
   'dismiss-consumer': list('stream/name', 'Keep the current position of this consumer after a server loss'),
   'system-context': text('name', 'Context of the system account, which shows all servers'),
+  'exclude-account': list('pattern', 'Name or ID of an account that needs no backup; * matches any text'),
 } satisfies Record<string, Flag>;
 
 export type FlagName = keyof typeof flags;

@@ -1,7 +1,7 @@
 import type { NextStep } from '../engine';
 import { commandTable, fileSelection, placement, recipients } from './commandTable';
-import type { FlagName } from './flags';
-import { formatFlag, repeatFlags } from './formatFlags';
+import type { FlagName, FlagValues } from './flags';
+import { formatFlag, namesOf, repeatFlags } from './formatFlags';
 import type { Invocation } from './readArguments';
 
 /** The flags that a command without safety backups omits, or gets in the same way as every other command. */
@@ -22,9 +22,20 @@ export function formatApplyFlags(step: NextStep & { kind: 'applyPlan' }, { flags
 }
 
 /** Returns the words that repeat an apply or a restore without safety backups. */
-export function repeatWithoutBackup({ command, source, flags }: Invocation): string[] {
-  const own = commandTable[command].flags.filter((name) => !safetyFlags.includes(name));
-  return [command, ...(source === undefined ? [] : [source]), ...repeatFlags(flags, own), '--no-backup-first'];
+export function repeatWithoutBackup(invocation: Invocation): string[] {
+  return repeatCommand(invocation, { 'no-backup-first': true });
+}
+
+/** Returns the words that repeat a command with some other flags. */
+export function repeatCommand({ command, source, flags }: Invocation, changes: FlagValues): string[] {
+  const changed = namesOf(changes);
+  const own = commandTable[command].flags.filter((name) => !safetyFlags.includes(name) && !changed.includes(name));
+  return [
+    command,
+    ...(source === undefined ? [] : [source]),
+    ...repeatFlags(flags, own),
+    ...repeatFlags(changes, changed),
+  ];
 }
 
 /** Has a command repeat only the keys that the invocation has, so that a safety backup, if it takes one, is encrypted in the same way. */

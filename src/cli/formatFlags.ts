@@ -21,7 +21,7 @@ export function hideSecrets(flags: FlagValues): Partial<Record<FlagName, FlagVal
   };
 }
 
-export function namesOf<Name extends FlagName>(group: Record<Name, unknown>): Name[] {
+export function namesOf<Name extends FlagName>(group: Partial<Record<Name, unknown>>): Name[] {
   return Object.keys(group) as Name[];
 }
 

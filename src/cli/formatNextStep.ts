@@ -10,8 +10,8 @@ import {
 import { asOfTimeOf, countOf, groupBy, joinNames, quoteShellWord } from '../engine/helpers';
 import { commandTable, fileSelection, placement, recipients, type CommandSpec } from './commandTable';
 import { findContext } from './findContext';
-import { connectionFlags, storageFlags } from './flags';
-import { formatApplyFlags, keepKeys, repeatWithoutBackup } from './formatApplyFlags';
+import { connectionFlags, flagVariables, storageFlags } from './flags';
+import { formatApplyFlags, keepKeys, repeatCommand, repeatWithoutBackup } from './formatApplyFlags';
 import { formatFlag, hideSecrets, namesOf, repeatFlags } from './formatFlags';
 import { formatNatsCommand, type NatsCommand } from './formatNatsCommand';
 import { formatConsumerFlags, formatRepairFlags, formatRestoreFlags, isCorrection } from './formatRestoreFlags';
@@ -65,6 +65,7 @@ export async function withCommandLines(
   outcome: Outcome,
   signal: AbortSignal,
 ): Promise<Outcome> {
+  if (outcome.hasCommandLines) return outcome;
   const { steps: own, ...rest } = outcome;
   const steps = await formatNextSteps(invocation, collectSteps([{ steps: own }, outcome.error]), signal);
   if (steps.length === 0) return rest;
@@ -347,6 +348,13 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
         // A recreation always takes a safety backup.
         saves: invocation.flags.recreate ? 'messages' : 'records',
       };
+    case 'repeatConfirmed':
+      return {
+        goal: 'run this plan',
+        words: repeatCommand(invocation, { confirm: step.confirm, yes: true }),
+        ...keepKeys(invocation),
+        saves: 'records',
+      };
     case 'recreate':
       return {
         goal: `recreate ${describeStreams(step.streams, 'the streams')} and keep the messages and consumer positions`,
@@ -390,6 +398,7 @@ async function formatToolCommand(command: Command, scope: Scope): Promise<string
     ...command.words,
     ...(await formatSafetyFlags(command, scope)),
     ...(await formatKeyFlags(command, scope)),
+    ...formatFlag('no-encryption', mustReplaceRecipients(command, scope)),
     ...repeatFlags(flags, ['allow-programs']),
     ...formatLocationFlags(command, scope),
     ...(command.isLocal ? [] : repeatFlags(flags, namesOf(storageFlags))),
@@ -398,6 +407,12 @@ async function formatToolCommand(command: Command, scope: Scope): Promise<string
     ? formatFlag('context', scope.context).map(quoteShellWord)
     : await formatConnection(scope);
   return ['jetstream-backup', ...words.map(quoteShellWord), ...connection].join(' ');
+}
+
+/** Returns whether a command would otherwise use the recipients of a variable that the invocation has replaced. */
+function mustReplaceRecipients({ words, archives, saves }: Command, { invocation: { flags } }: Scope): boolean {
+  const isReplaced = flags['no-encryption'] === true && process.env[flagVariables['recipients-file']] !== undefined;
+  return isReplaced && (archives ?? saves) !== undefined && !words.includes('--no-encryption');
 }
 
 async function formatSafetyFlags({ saves }: Command, { invocation, source, name }: Scope): Promise<string[]> {
@@ -414,7 +429,7 @@ async function formatSafetyFlags({ saves }: Command, { invocation, source, name 
 
 async function formatKeyFlags({ archives, backups }: Command, scope: Scope): Promise<string[]> {
   if (archives === undefined) return [];
-  const { flags } = scope.invocation;
+  const { flags, variables } = scope.invocation;
   const publicKeys = repeatFlags(flags, recipients);
   if (archives === 'writes') {
     // The keys in a manifest are not suggested, because anyone who can write to the location can change them.
@@ -424,15 +439,16 @@ async function formatKeyFlags({ archives, backups }: Command, scope: Scope): Pro
   // A safety backup that is encrypted to the recipients needs the private key too.
   const isMissing =
     flags.identity === undefined && (publicKeys.length > 0 || (await scope.findCommandNeeds(backups))?.needsIdentity);
-  return [...(isMissing ? ['--identity', '<KEY FILE>'] : repeatFlags(flags, ['identity'])), ...publicKeys];
+  const identity = isMissing ? [variables.identity ?? '<KEY FILE>'] : flags.identity;
+  return [...repeatFlags({ identity }, ['identity']), ...publicKeys];
 }
 
-/** Returns the flags that select the backups. An address already includes the time of `--as-of`. */
+/** Returns the flags that select the backups. An address already includes the time of `--as-of`. A variable becomes a flag, because a job's log is read in another shell. */
 function formatLocationFlags({ backups }: Command, { invocation, context, location, name }: Scope): string[] {
-  const { flags, directory } = invocation;
+  const { flags, variables, directory } = invocation;
   const hasSource = backups !== undefined && 'source' in backups;
   const needsName = flags.name !== undefined || (context === undefined && !hasSource);
-  const needsDirectory = flags.directory !== undefined || location !== directory;
+  const needsDirectory = (flags.directory ?? variables.directory) !== undefined || location !== directory;
   return [...(needsName ? ['--name', name] : []), ...(needsDirectory ? ['--directory', location] : [])];
 }
 

@@ -77,6 +77,7 @@ export function formatRepairFlags(step: NextStep & { kind: 'repair' }, invocatio
     ...formatFlag('stream', step.streams),
     ...formatFlag('exclude', step.exclude),
     ...formatFlag('existing', step.existing),
+    ...repeatFlags(invocation.flags, ['allow-other-account']),
     ...repeatFlags(
       { ...(step.options ? toRunFlags(step.options) : selectTargetFlags(invocation)), ...selectCorrections(step) },
       targetFlags,

@@ -12,14 +12,17 @@ import {
 } from '../engine';
 import { canWriteToFolder, joinPath, traitsOf } from '../engine/helpers';
 import { defaultDirectory, resolveLocalPath, type Invocation } from './readArguments';
+import { originOf } from './readVariables';
 import { describeBackupNames, resolveBackupName } from './resolveConnection';
 
 /**
- * Returns the folder that `export` writes by default.
+ * Returns the folder that `export` writes by default. It belongs to a project, so the variable for the backups does not move it.
  *
  * @throws BackupError `invalidOption` if the location is in object storage.
  */
-export function findDefaultConfigurationFolder({ command, directory }: Invocation, name: string): string {
+export function findDefaultConfigurationFolder(invocation: Invocation, name: string): string {
+  const { command, variables } = invocation;
+  const directory = variables.directory === undefined ? invocation.directory : resolve(defaultDirectory);
   if (traitsOf(directory).isOnDisk) return configurationFolderOf(directory, name);
   const advice = command === 'export' ? 'Specify a folder.' : 'Specify a folder or a backup set as the source.';
   throw new BackupError('invalidOption', `Configuration files for git are not kept in object storage. ${advice}`);
@@ -66,7 +69,7 @@ export function createKnownBackups(invocation: Invocation, safetyLocation = invo
 /** Returns the location for safety backups, operation records and previous configurations. They need a local folder. */
 export function findSafetyLocation(invocation: Invocation, source?: IdentifiedSource): string {
   const specified = invocation.flags['safety-directory'];
-  if (specified !== undefined) return resolveLocalPath(specified, '--safety-directory');
+  if (specified !== undefined) return resolveLocalPath(specified, originOf('safety-directory', invocation.variables));
   const location = findBackupLocation(invocation, source);
   return traitsOf(location).isOnDisk ? location : resolve(defaultDirectory);
 }
@@ -78,11 +81,11 @@ export function findSafetyLocation(invocation: Invocation, source?: IdentifiedSo
  * @throws BackupError `invalidOption`
  */
 export async function assertUsableSafetyLocation(
-  { flags, directory, source = directory }: Invocation,
+  { flags, variables, directory, source = directory }: Invocation,
   { location, context }: { location: string; context: string },
   isCreatedByDefault: boolean,
 ): Promise<void> {
-  const isDirectoryChosen = flags.directory !== undefined && traitsOf(directory).isOnDisk;
+  const isDirectoryChosen = (flags.directory ?? variables.directory) !== undefined && traitsOf(directory).isOnDisk;
   const isChosen = flags['safety-directory'] !== undefined || isDirectoryChosen || existsSync(location);
   const isWritable =
     (await canWriteToFolder(location)) && (await canWriteToFolder(join(location, contextFolderName(context))));

@@ -1,4 +1,4 @@
-import { exitCodes, type Emit, type PlainError, type RunReport } from '../engine';
+import { exitCodes, reportError, toPlainError, type Emit, type PlainError, type RunReport } from '../engine';
 import { escapeInvisible, redact, stringifyRedacted } from '../engine/helpers';
 import { ProgressDisplay } from './progressDisplay';
 import type { Invocation } from './readArguments';
@@ -11,6 +11,8 @@ export type Outcome = RunReport &
     isPrinted?: true;
     /** Lines that follow the summary, such as the commands to run next or instead. */
     nextSteps?: string[];
+    /** Present if `steps` and `nextSteps` already have their command lines. */
+    hasCommandLines?: true;
   };
 
 type LogLevel = 'info' | 'warning' | 'error';
@@ -29,6 +31,10 @@ let hasPrintedPlan = false;
 
 /** Width below which wrapping would not make a terminal easier to read. */
 const minWrapColumns = 20;
+
+export function toErrorOutcome(error: unknown): Outcome {
+  return { ...reportError(error), error: toPlainError(error) };
+}
 
 /** Prints a result to standard output. An error goes to standard error, unless JSON output is requested. */
 export function printOutcome(outcome: Outcome, asJson: boolean): void {
@@ -85,9 +91,13 @@ export function addPlanNote(text: string): void {
 
 /** Adds a warning to the full log, the plan and the result, where `--quiet` does not hide it. Keeps the exit code. */
 export function warnOfResult(invocation: Invocation, text: string): void {
-  if (resultWarnings.has(text)) return;
-  resultWarnings.add(text);
+  if (resultWarnings.has(withAccount(invocation, text))) return;
+  resultWarnings.add(withAccount(invocation, text));
   if (!isLogBrief(invocation) || !process.stdout.isTTY) printLog(invocation, 'warning', text);
+}
+
+function withAccount({ account }: Invocation, text: string): string {
+  return account === undefined ? text : `${account}: ${text}`;
 }
 
 function formatWarning(text: string): string {
@@ -116,8 +126,9 @@ export function createEventLogger(invocation: Invocation): Emit {
 }
 
 /** Prints a message to standard error, unless `--quiet` is set. */
-export function printLog(invocation: Invocation, level: LogLevel, text: string): void {
+export function printLog(invocation: Invocation, level: LogLevel, message: string): void {
   if (invocation.quiet) return;
+  const text = withAccount(invocation, message);
   if (level !== 'info') loggedProblems.add(text);
   const color = levelColors[level];
   const hasColor = process.stderr.isTTY && !process.env['NO_COLOR'] && process.env['TERM'] !== 'dumb';

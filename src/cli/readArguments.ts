@@ -1,18 +1,31 @@
-import { isAbsolute, resolve } from 'node:path';
+import { statSync } from 'node:fs';
+import { isAbsolute, resolve, sep } from 'node:path';
 import { parseArgs } from 'node:util';
 import { BackupError, findContextNameProblem, messageOf, parseDuration, type ExtraSet } from '../engine';
 import { checkStreamNames, findPatternProblem, joinNames, parseAddress, resolveUserPath } from '../engine/helpers';
 import { commandTable, isCommand, listAcceptedFlags, type CommandName, type CommandSpec } from './commandTable';
 import { flags, type Flag, type FlagValues } from './flags';
+import { originOf, readVariables, type Variables } from './readVariables';
 
 export const defaultDirectory = 'jetstream-backups';
 
 /** A parsed command line. Paths are absolute, or addresses in object storage. */
 export interface Invocation {
   command: CommandName;
-  /** The flags as they were specified. The fields below are the validated values of the most common ones. */
+  /**
+   * The flags as they were specified, with the recipients file and the safety folder of the variables. The fields below are the
+   * validated values of the most common ones.
+   */
   flags: FlagValues;
+  /** The variables that no flag replaces. Unlike their flags, the directory and the identity only supply defaults. */
+  variables: Variables;
   context: string | undefined;
+  /** The values of the flag that selects several accounts, if one does. No value selects all names in the location. */
+  selection?: { flag: 'context' | 'name'; values: readonly string[] } | undefined;
+  /** The name of the account, if this invocation is one of several. */
+  account?: string;
+  /** Present if `source` was chosen as the latest backup. */
+  isLatest?: true;
   /** The positional arguments as they were specified. */
   positionals: readonly string[];
   /** The first positional argument. */
@@ -32,8 +45,13 @@ export interface Invocation {
   quiet: boolean;
 }
 
+interface SpecifiedFlag {
+  name: string;
+  value: string | undefined;
+}
+
 /**
- * Parses and validates the command line. No argument is silently ignored: a repeated `--context` is an error, and so is
+ * Parses and validates the command line. No argument is silently ignored: a repeated `--directory` is an error, and so is
  * the empty value that an unset variable produces.
  *
  * @throws BackupError `invalidOption`
@@ -42,32 +60,44 @@ export function readArguments(args: string[]): Invocation {
   const { values, positionals, tokens } = parseCommandLine(args);
   const [command = '', ...paths] = positionals;
   if (!isCommand(command)) throw usageError(describeUnknownCommand(command));
-  checkFlags(
-    command,
-    tokens.filter((token) => token.kind === 'option'),
-  );
+  const options = tokens.filter((token) => token.kind === 'option');
+  checkFlags(command, options);
   checkPaths(command, paths);
   for (const flag of ['stream', 'exclude'] as const) checkStreamNames(values[flag], `--${flag}`, findPatternProblem);
   if (values.context !== undefined && values['no-context']) throw usageError('Use either --context or --no-context.');
   if (values.quiet && values.verbose) throw usageError('Use either --quiet or --verbose.');
   if (values['no-encryption'] && (values.recipient ?? values['recipients-file']) !== undefined)
     throw usageError('Use either --no-encryption or recipients.');
-  const nameProblem = values.name === undefined ? undefined : findContextNameProblem(values.name);
+  const selection = readSelection(command, options);
+  const names =
+    selection?.flag === 'name' ? selection.values.map((name) => name.replaceAll('*', '_')) : [values.name ?? []].flat();
+  const nameProblem = names.map((name) => findContextNameProblem(name)).find((problem) => problem !== undefined);
   if (nameProblem !== undefined) throw usageError(`--name ${nameProblem}.`);
   const [source, target] = paths;
   // These paths are created if they are missing, so nothing else would reject a suggested command's placeholder.
   const placeholder = [source, values['safety-directory']].find((path = '') => /^<[A-Z ]+>$/.test(path));
   if (placeholder !== undefined) throw usageError(`${placeholder} is a placeholder. Replace it with a path.`);
+  const variables = readVariables(command, values, process.env);
+  const { 'recipients-file': recipientsFile, 'safety-directory': safetyDirectory } = variables;
   return {
     command,
-    flags: values,
+    flags: {
+      ...values,
+      ...(recipientsFile && { 'recipients-file': [recipientsFile] }),
+      ...(safetyDirectory && { 'safety-directory': safetyDirectory }),
+    },
+    variables,
     context: values.context,
+    selection,
     positionals: paths,
     source: source && (command === 'export' ? resolveLocalPath(source, 'source') : resolveLocation(source, 'source')),
     target: command === 'copy' ? target && resolveLocation(target, 'target') : undefined,
     streams: values.stream,
     exclude: values.exclude,
-    directory: resolveLocation(values.directory ?? defaultDirectory, '--directory'),
+    directory: resolveLocation(
+      values.directory ?? variables.directory ?? defaultDirectory,
+      originOf('directory', variables),
+    ),
     data: !values['no-data'],
     consumers: !values['no-consumers'],
     parallel: readInteger('parallel', values.parallel ?? '2', 1, 8),
@@ -82,14 +112,37 @@ function describeUnknownCommand(word: string): string {
   return `${problem}The command must be one of: ${[...Object.keys(commandTable), 'completion', 'help'].join(', ')}.`;
 }
 
-function checkFlags(command: CommandName, specified: readonly { name: string; value: string | undefined }[]): void {
+/** Returns the flag whose values are repeated, or are a pattern or a folder. */
+function readSelection(command: CommandName, specified: readonly SpecifiedFlag[]): Invocation['selection'] {
+  const { selectsAccounts = [] }: CommandSpec = commandTable[command];
+  return selectsAccounts
+    .map((flag) => ({ flag, values: specified.flatMap(({ name, value = '' }) => (name === flag ? value : [])) }))
+    .find(
+      ({ flag, values }) =>
+        values.length > 1 ||
+        values.some((value) => value.includes('*') || (flag === 'context' && isContextFolder(value))),
+    );
+}
+
+/** Returns whether a value of `--context` is a folder. A value without a slash is a context's name. */
+export function isContextFolder(value: string): boolean {
+  try {
+    return (value.includes('/') || value.includes(sep)) && statSync(resolveLocalPath(value, '--context')).isDirectory();
+  } catch {
+    return false;
+  }
+}
+
+function checkFlags(command: CommandName, specified: readonly SpecifiedFlag[]): void {
+  const { selectsAccounts = [] }: CommandSpec = commandTable[command];
   const accepted: readonly string[] = listAcceptedFlags(command);
   const definitions: Record<string, Flag> = flags;
   const seen = new Set<string>();
   for (const { name, value } of specified) {
     if (!accepted.includes(name)) throw usageError(`The ${command} command has no option --${name}.`);
     if (value === '') throw usageError(`--${name} must not be empty.`);
-    if (seen.has(name) && !definitions[name]?.multiple) throw usageError(`--${name} was specified more than once.`);
+    const isRepeatable = definitions[name]?.multiple ?? selectsAccounts.some((flag) => flag === name);
+    if (seen.has(name) && !isRepeatable) throw usageError(`--${name} was specified more than once.`);
     seen.add(name);
   }
 }

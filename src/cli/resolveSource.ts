@@ -11,7 +11,7 @@ import {
   type RequiredArchive,
 } from '../engine';
 import { joinPath } from '../engine/helpers';
-import { applyAsOf } from './applyAsOf';
+import { applyAsOf, readBeforeTime } from './applyAsOf';
 import type { CommandName } from './commandTable';
 import { readBackups } from './locations';
 import { printLog, warnOfResult } from './output';
@@ -38,24 +38,26 @@ export async function resolveSource(invocation: Invocation, signal: AbortSignal)
   const [word, name = ''] = invocation.positionals;
   const meaning = latestMeanings[invocation.command];
   // A broken link takes precedence too, because the user means the backup that it led to.
-  if (word !== 'latest' || meaning === undefined || findEntry(word) !== undefined)
-    return applyAsOf(await resolveSetName(invocation));
-  const located = applyAsOf({ ...invocation, source: undefined });
-  const named = await locateSet(located, word).catch(() => undefined);
+  const isLatest = word === 'latest' && meaning !== undefined && (invocation.account !== undefined || !findEntry(word));
+  const located = applyAsOf(isLatest ? { ...invocation, source: undefined } : await resolveSetName(invocation));
+  const before = readBeforeTime(located);
+  if (!isLatest) return located;
+  const named = before === undefined ? await locateSet(located, word).catch(() => undefined) : undefined;
   if (named !== undefined && (findEntry(named)?.isSymbolicLink() || (await hasSet(named))))
     return { ...located, source: named };
-  if (meaning === 'default') return located;
+  // A history covers all sets.
+  if (meaning === 'default' || invocation.flags.history) return located;
   const read: ReadBackups = (options) => readBackups(located, { ...options, signal }, new CatalogReader());
   const {
     newest,
     extraSets = [],
     warning,
   } = meaning === 'sets'
-    ? await findSetsToCopy(read, invocation.exclude)
-    : { newest: await findLatestSet(read, { kind: meaning, name }) };
-  printLog(invocation, 'info', `The latest backup is ${newest}`);
+    ? await findSetsToCopy(read, invocation.exclude, before)
+    : { newest: await findLatestSet(read, { kind: meaning, name }, before) };
+  printLog(invocation, 'info', `The latest backup${before === undefined ? '' : ' before that time'} is ${newest}`);
   if (warning !== undefined) warnOfResult(invocation, warning);
-  return { ...located, source: newest, extraSets };
+  return { ...located, source: newest, extraSets, isLatest: true };
 }
 
 /** Returns undefined if a path does not exist or cannot be inspected, as in a working directory that the user cannot enter. */

@@ -1,12 +1,4 @@
-import {
-  configureStorage,
-  exitCodes,
-  reportError,
-  runOperation,
-  toPlainError,
-  type OperationContext,
-  type WorkerThreads,
-} from '../engine';
+import { configureStorage, exitCodes, runOperation, type OperationContext, type WorkerThreads } from '../engine';
 import { runApply } from './commands/apply';
 import { runAssess } from './commands/assess';
 import { runBackup } from './commands/backup';
@@ -27,7 +19,7 @@ import { createKeyring } from './createKeyring';
 import { createPlaintextPolicy } from './createPlaintextPolicy';
 import { createStorageAccess } from './createStorageAccess';
 import { withCommandLines } from './formatNextStep';
-import { createEventLogger, printOutcome, type Outcome } from './output';
+import { createEventLogger, printOutcome, toErrorOutcome, type Outcome } from './output';
 import { readArguments, type Invocation } from './readArguments';
 import { resolveSource } from './resolveSource';
 import { needsRelaunch } from './startup/needsRelaunch';
@@ -70,7 +62,8 @@ export async function runCommandLine(args: string[], threads: WorkerThreads): Pr
     const keyring = createKeyring(invocation, threads, signal);
     // Reject an unreadable key file before any work. A backup does so itself, because it records its failure.
     if (command !== 'backup') await keyring.recipients();
-    const resolved = await resolveSource(invocation, signal);
+    // Each of several accounts has its own source.
+    const resolved = invocation.selection ? invocation : await resolveSource(invocation, signal);
     const plaintextPolicy = createPlaintextPolicy(resolved);
     const ctx = { signal, emit: createEventLogger(invocation), threads, keyring, plaintextPolicy };
     const result = await runOperation(ctx, (each) => runners[command](resolved, each)).catch(toErrorOutcome);
@@ -82,10 +75,6 @@ export async function runCommandLine(args: string[], threads: WorkerThreads): Pr
   // Check the raw arguments, so that `--json` also applies if they could not be parsed.
   printOutcome(outcome, args.includes('--json'));
   return exitCodes[outcome.status];
-}
-
-function toErrorOutcome(error: unknown): Outcome {
-  return { ...reportError(error), error: toPlainError(error) };
 }
 
 /**

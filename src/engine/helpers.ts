@@ -20,7 +20,7 @@ export {
   withAsOf,
 } from './storage/address';
 export { isServerSideEncryption } from './storage/s3Settings';
-export { onAbort } from './util/async/abort';
+export { onAbort, withTimeout } from './util/async/abort';
 export { CoalescingRunner } from './util/async/coalescingRunner';
 export { inParallel } from './util/async/inParallel';
 export { poll } from './util/async/retry';
@@ -39,7 +39,7 @@ export { stringifyRedacted } from './util/json/stringifyRedacted';
 export { isRfc3339Timestamp, isSequence, parseMessagePosition } from './util/parseMessagePosition';
 export { parseUserTime, toUtcTime } from './util/parseUserTime';
 export { isPlainVersion } from './util/serverVersion';
-export { isStreamSelected, onlyNamedStreamOf } from './util/streamSelection';
+export { isStreamSelected, matchesPattern, onlyNamedStreamOf } from './util/streamSelection';
 export { isSubjectFilter } from './util/subjectFilter';
 export {
   countOf,
@@ -52,6 +52,7 @@ export {
   withFinalPeriod,
 } from './util/text/format';
 export { escapeInvisible, escapeMarkdown, quoteShellWord } from './util/text/escape';
+export { foldCase } from './util/text/foldCase';
 export { isLoopbackAddress } from './util/isLoopbackAddress';
 export { setRemoteMachineName, withOptionNames } from './util/userTerms';
 export { ignoreClosedPipe, writeToStream } from './util/async/writeToStream';

@@ -176,7 +176,7 @@ export type {
   EntryToRestore,
   LiveBucket,
 } from './jobs/entries/bucketRequests';
-export { findBucketByName } from './jobs/entries/bucketRun';
+export { findBucketByName, selectBucket } from './jobs/entries/bucketRun';
 export { mergeRevisions, type KnownRevision } from './jobs/entries/mergeRevisions';
 export { planSelectedEntries } from './jobs/entries/planSelectedEntries';
 export { findOperations, type FoundOperations, type UnfinishedOperation } from './jobs/journal/findOperations';
@@ -373,6 +373,13 @@ export {
 } from './jobs/unattended/schedule/nextBackup';
 export { ScheduledBackup, type ScheduledReport } from './jobs/unattended/schedule/scheduledBackup';
 export type { StreamNote } from './jobs/unattended/status/backupStatus';
+export { assessAccounts, type AccountsTask, type AccountStatus } from './jobs/unattended/accounts/assessAccounts';
+export { addCoverage, checkCoverage } from './jobs/unattended/accounts/checkCoverage';
+export { describeAccountAtRisk, findOtherAccountsAtRisk } from './jobs/unattended/accounts/findOtherAccountsAtRisk';
+export { findSkipNote } from './jobs/unattended/accounts/findSkipNote';
+export { listBackupNames } from './jobs/unattended/accounts/listBackupNames';
+export { scheduleAccounts, type AccountSchedule } from './jobs/unattended/accounts/scheduleAccounts';
+export { withJobMetrics, withStatusMetrics } from './jobs/unattended/status/metrics';
 export { checkStatus, type CheckedStatus } from './jobs/unattended/status/checkStatus';
 export {
   listBackups,

@@ -338,6 +338,14 @@ export interface MessageFilter {
   subjects?: string[];
 }
 
+/** An account as a server reports it. */
+export type AccountIdentity = {
+  /** The public key in operator mode, and otherwise the name in the configuration file. */
+  id: string;
+  /** The name in the account's JWT, or else the ID. Older servers, such as 2.11 and 2.12.3, do not report it. */
+  name?: string;
+};
+
 /** A KV bucket or an object store. `name` has no `KV_` or `OBJ_` prefix. */
 export interface Bucket {
   kind: 'kv' | 'object';

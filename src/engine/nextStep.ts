@@ -72,6 +72,8 @@ type StepAction =
     }
   /** Repeats an apply, or a restore of configurations, without the safety backups that have prevented it. */
   | { kind: 'repeatWithoutBackup' }
+  /** Repeats the tool's restore with the approval and the confirmations that it lacked. */
+  | { kind: 'repeatConfirmed'; confirm: string[] }
   /** Plans a source again, with the recreation of the streams whose updates the server refuses. */
   | { kind: 'recreate'; source: string; streams: string[] }
   /** Applies the previous configurations that an apply has saved in `source`. */

@@ -260,7 +260,7 @@ export function createServices(context: ExtensionContext): Services {
     backupSets,
     setManager,
     verifier,
-    drills: new Drills(settings, runner, requests),
+    drills: new Drills(settings, runner, requests, version),
     configurations,
     configurationFolders,
     drafts,

@@ -5,8 +5,12 @@ import { describeByKind, describeGroup, describeLosses, formatAgeOf, shortenStep
 /** The kinds of notes that are worded from their figures. */
 const groupedKinds: readonly StreamNote['kind'][] = ['reset', 'tooOld', 'noBackup', 'failed', 'interrupted'];
 
-/** Returns the short form of a status check. */
-export function summarizeStatus(checked: CheckedStatus): RunReport {
+/**
+ * Returns the short form of a status check.
+ *
+ * @param isAlone Whether this is the only account of the output.
+ */
+export function summarizeStatus(checked: CheckedStatus, isAlone = true): RunReport {
   const { status, result, streamNotes, locationNotes, losses, steps = [] } = checked;
   const select = (kind: StreamNote['kind']) => streamNotes.flatMap((note) => (note.kind === kind ? note.stream : []));
   const age = formatAgeOf(streamNotes.flatMap(({ takenAt }) => takenAt ?? []));
@@ -30,7 +34,7 @@ export function summarizeStatus(checked: CheckedStatus): RunReport {
     ),
     ...locationNotes,
     ...describeHeldSets(checked),
-    ...(status === 'ok' ? ['Only the backups were checked. To check the server too, run assess.'] : []),
+    ...(status === 'ok' && isAlone ? ['Only the backups were checked. To check the server too, run assess.'] : []),
   ];
   return {
     status,

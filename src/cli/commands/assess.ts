@@ -1,14 +1,18 @@
 import {
   assessRecovery,
   assessRisks,
+  describeAccountAtRisk,
   dismissResetConsumers,
+  findOtherAccountsAtRisk,
   followRunbook,
   lossStatusOf,
+  messageOf,
   readCatalog,
   restorableBackupOf,
   riskOf,
   statusOf,
   toNextSteps,
+  type ConnectionSettings,
   type OperationContext,
   type RecoveryReport,
   type RunbookStep,
@@ -64,9 +68,10 @@ export async function runAssess(invocation: Invocation, ctx: OperationContext): 
   const context = hasConnectionFlags(invocation.flags) ? undefined : await findContextArgument(invocation);
   const { steps } = await followRunbook({ ...report, context: context ?? '' }, records);
   const assessment = assessRisks(report, system.systemSettings !== undefined);
-  const result = { ...report, steps };
+  const { otherAccounts, lines } = await checkOtherAccounts(invocation, system.systemSettings, report, ctx.signal);
+  const result = { ...report, steps, ...(otherAccounts.length > 0 && { otherAccounts }) };
   const brief = isBrief(invocation) ? summarizeRisks(report, steps, assessment) : undefined;
-  if (brief !== undefined) return { ...brief, result };
+  if (brief !== undefined) return { ...brief, details: [...brief.details, ...lines], result };
 
   const commands = await Promise.all(
     steps.map((step) =>
@@ -78,6 +83,7 @@ export async function runAssess(invocation: Invocation, ctx: OperationContext): 
     '',
     ...assessment.details,
     ...describeServers(report),
+    ...lines,
     ...report.notKnown,
     ...describeSteps(steps, commands),
   ];
@@ -87,6 +93,23 @@ export async function runAssess(invocation: Invocation, ctx: OperationContext): 
     steps: [...commands.flat(), ...(assessment.steps ?? [])],
     result,
   };
+}
+
+async function checkOtherAccounts(
+  { directory: location }: Invocation,
+  systemSettings: ConnectionSettings | undefined,
+  report: RecoveryReport,
+  signal: AbortSignal,
+): Promise<{ otherAccounts: object[]; lines: string[] }> {
+  try {
+    const otherAccounts = systemSettings
+      ? await findOtherAccountsAtRisk({ location, systemSettings }, report, signal)
+      : [];
+    return { otherAccounts, lines: otherAccounts.map(describeAccountAtRisk) };
+  } catch (error) {
+    if (signal.aborted) throw error;
+    return { otherAccounts: [], lines: [`Could not check the other accounts. ${messageOf(error)}`] };
+  }
 }
 
 function parseConsumerPath(path: string): { stream: string; name: string } {

@@ -1,17 +1,22 @@
 import { dirname } from 'node:path';
 import { assessCopy, contextFolderName, copySets, reportReadError, type OperationContext } from '../../engine';
 import { joinPath } from '../../engine/helpers';
+import { runForAccounts } from '../accounts/runForAccounts';
 import { warnOfResult, type Outcome } from '../output';
 import { usageError, type Invocation } from '../readArguments';
 import { resolveBackupName } from '../resolveConnection';
 
 export async function runCopy(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
+  return (await runForAccounts(invocation, ctx, { success: 'Copied', run: copyAccount })).outcome;
+}
+
+async function copyAccount(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { source = '', target = '', extraSets = [], flags } = invocation;
   await assertLocationFlagsApply(invocation, source);
   const full = flags.full === true;
   const request = { source, extraSets, target, full, removesLeftovers: true, acceptsExistingCopy: true };
   if (flags.identity !== undefined && !full) throw usageError('The copy command uses --identity only with --full.');
-  if (invocation.exclude !== undefined && invocation.extraSets === undefined)
+  if (invocation.exclude !== undefined && !invocation.isLatest)
     throw usageError(
       'The copy command uses --exclude only to choose the sets for latest. A set is always copied as a whole.',
     );

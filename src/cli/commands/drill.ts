@@ -4,36 +4,57 @@ import {
   formatDrillReport,
   messageOf,
   type DrillRequest,
+  type DrillResult,
   type OperationContext,
 } from '../../engine';
-import { replaceFile } from '../../engine/helpers';
+import { escapeMarkdown, replaceFile } from '../../engine/helpers';
+import { runForAccounts } from '../accounts/runForAccounts';
+import { readBeforeTime } from '../applyAsOf';
 import { confirmOnTerminal } from '../approvePlan';
+import { readVersion } from '../installation';
 import { printLog, type Outcome } from '../output';
 import { resolveLocalPath, type Invocation } from '../readArguments';
 import { resolveBackupName } from '../resolveConnection';
 
 export async function runDrill(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
+  const { report } = invocation.flags;
+  const reportFile = report && resolveLocalPath(report, '--report');
+  const { outcome, accounts } = await runForAccounts(invocation, ctx, {
+    success: 'The drill passed for',
+    run: drillAccount,
+  });
+  if (reportFile === undefined) return outcome;
+  const reports = accounts.flatMap(({ own }) => (own ? formatDrillReport(own.result) : []));
+  // The drill of an account may not have started, and only the summary names it.
+  const heading = invocation.selection ? [`**${escapeMarkdown(outcome.summary)}**\n`] : [];
+  try {
+    await replaceFile(reportFile, [...heading, ...reports].join('\n'));
+    return outcome;
+  } catch (error) {
+    const details = [...outcome.details, `The report was not written. ${messageOf(error)}`];
+    return { ...outcome, status: outcome.status === 'ok' ? 'incomplete' : outcome.status, details };
+  }
+}
+
+async function drillAccount(invocation: Invocation, ctx: OperationContext): Promise<Outcome & { result: DrillResult }> {
   const { flags, directory, streams, exclude, parallel } = invocation;
-  const reportFile = flags.report && resolveLocalPath(flags.report, '--report');
   const request: DrillRequest = {
     streams,
     exclude,
     parallel,
-    source: invocation.source ?? { location: directory, context: await resolveBackupName(invocation) },
+    source: invocation.source ?? {
+      location: directory,
+      context: await resolveBackupName(invocation),
+      before: readBeforeTime(invocation),
+    },
+    toolVersion: readVersion(),
     serverVersion: flags['server-version'],
     serverBinary: flags['server-binary'] && resolveLocalPath(flags['server-binary'], '--server-binary'),
     releasesUrl: process.env['JETSTREAM_BACKUP_RELEASES_URL'] || undefined,
     approveDownload: (release) => approveDownload(invocation, release, ctx),
   };
   const result = await drill(request, ctx);
-  const outcome = { ...assessDrill(result), result };
-  try {
-    if (reportFile !== undefined) await replaceFile(reportFile, formatDrillReport(result));
-    return outcome;
-  } catch (error) {
-    const details = [...outcome.details, `The report was not written. ${messageOf(error)}`];
-    return { ...outcome, status: outcome.status === 'ok' ? 'incomplete' : outcome.status, details };
-  }
+  return { ...assessDrill(result), result };
 }
 
 async function approveDownload(

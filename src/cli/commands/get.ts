@@ -7,9 +7,10 @@ import {
   type EntrySelector,
   type OperationContext,
 } from '../../engine';
-import { countOf, escapeInvisible, formatBytes, ignoreClosedPipe } from '../../engine/helpers';
-import { clearProgress, formatTable, type Outcome } from '../output';
+import { escapeInvisible, formatBytes, ignoreClosedPipe } from '../../engine/helpers';
+import { clearProgress, type Outcome } from '../output';
 import { resolveLocalPath, usageError, type Invocation } from '../readArguments';
+import { listHistory } from './listHistory';
 
 /** A `get` command whose bucket has been found. */
 interface Lookup {
@@ -30,9 +31,9 @@ export async function runGet(invocation: Invocation, ctx: OperationContext): Pro
     throw usageError('With --json, specify a file for the value with --output.');
   const client = new BucketClient();
   try {
+    if (flags.history) return await listHistory(invocation, client, ctx);
     const location = { source, bucket: await findBucketByName(source, bucketName, ctx.signal) };
     const lookup = { client, location, selector, ctx };
-    if (flags.history) return await listHistory(lookup);
     if (path !== undefined) return await saveValue(lookup, path);
     await (process.stdout.isTTY && flags.output === undefined ? printText(lookup) : pipeValue(lookup));
     return { status: 'ok', details: [], summary: '', result: {}, isPrinted: true };
@@ -52,18 +53,6 @@ export function readOutputPath(output: string | undefined): string | undefined {
 export function readRevision(text: string): bigint {
   if (!/^[1-9]\d{0,18}$/.test(text)) throw usageError('--revision must be a positive whole number.');
   return BigInt(text);
-}
-
-async function listHistory({ client, location, selector: { name }, ctx }: Lookup): Promise<Outcome> {
-  const result = await client.readHistory({ ...location, name }, ctx);
-  const { revisions } = result;
-  const rows = revisions.map(({ revision, time, state, size }) => [String(revision), time, state, formatBytes(size)]);
-  return {
-    status: rows.length === 0 ? 'failed' : 'ok',
-    details: rows.length === 0 ? [] : formatTable([['REVISION', 'TIME', 'STATE', 'SIZE'], ...rows]),
-    summary: `The backup has ${countOf(rows.length, 'revision')} of ${JSON.stringify(name)}.`,
-    result,
-  };
 }
 
 async function saveValue({ client, location, selector, ctx }: Lookup, path: string): Promise<Outcome> {

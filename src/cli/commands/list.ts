@@ -11,11 +11,16 @@ import {
   type SafetyReason,
 } from '../../engine';
 import { asOfTimeOf, countOf, formatBytes, groupBy, groupDigits, joinPath } from '../../engine/helpers';
+import { runForAccounts } from '../accounts/runForAccounts';
 import { formatTable, type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
 
 export async function runList(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
+  return (await runForAccounts(invocation, ctx, { success: 'Listed', concurrency: 4, run: listAccount })).outcome;
+}
+
+async function listAccount(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { directory, streams } = invocation;
   const context = await resolveBackupName(invocation);
   const result = await listBackups(directory, context, streams, ctx.signal);

@@ -1,4 +1,6 @@
 import {
+  CatalogReader,
+  checkEarlierBackup,
   exportMessages,
   parseMessageFilter,
   reportReadError,
@@ -7,14 +9,15 @@ import {
   type OperationContext,
 } from '../../engine';
 import { countOf, formatBytes, ignoreClosedPipe, writeToStream } from '../../engine/helpers';
-import { clearProgress, type Outcome } from '../output';
+import { readBackups } from '../locations';
+import { clearProgress, warnOfResult, type Outcome } from '../output';
 import { usageError, type Invocation } from '../readArguments';
 import { readOutputPath } from './get';
 
-export async function runMessages(
-  { source = '', positionals, flags }: Invocation,
-  ctx: OperationContext,
-): Promise<Outcome> {
+type Selection = Omit<MessageExportRequest, 'output'>;
+
+export async function runMessages(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
+  const { source = '', positionals, flags } = invocation;
   const [, stream = ''] = positionals;
   const filter = parseMessageFilter(flags.until, flags.subject, { until: '--until', subjects: '--subject' });
   const path = readOutputPath(flags.output);
@@ -22,19 +25,45 @@ export async function runMessages(
     throw usageError('The messages are already JSON. Omit --json, or specify a file for them with --output.');
   try {
     if (path === undefined) {
-      await printMessages({ source, stream, filter }, ctx);
-      return { status: 'ok', details: [], summary: '', result: {}, isPrinted: true };
+      const isWhole = await printMessages({ source, stream, filter }, ctx);
+      const status = isWhole ? await checkLatest(invocation, { source, stream, filter }, ctx) : 'ok';
+      return { status, details: [], summary: '', result: {}, isPrinted: true };
     }
     const result = await exportMessages({ source, stream, filter, output: path }, ctx);
     const summary = `Saved ${countOf(result.messages, 'message')} of ${stream} (${formatBytes(result.bytes)}) to ${path}`;
-    return { status: 'ok', details: [], summary, result: { ...result, path } };
+    return {
+      status: await checkLatest(invocation, { source, stream, filter }, ctx),
+      details: [],
+      summary,
+      result: { ...result, path },
+    };
   } catch (error) {
     return reportReadError(error);
   }
 }
 
-/** Shows progress only until the first message, because the output of a reader such as `jq` shares the terminal. */
-async function printMessages(request: Omit<MessageExportRequest, 'output'>, ctx: OperationContext): Promise<void> {
+/** Warns if `latest` has chosen a backup that no longer has all messages from the time of `--until`. */
+async function checkLatest(
+  invocation: Invocation,
+  { filter, ...request }: Selection,
+  ctx: OperationContext,
+): Promise<Outcome['status']> {
+  if (!invocation.isLatest || filter?.until === undefined) return 'ok';
+  const { catalog } = await readBackups(invocation, { signal: ctx.signal }, new CatalogReader());
+  const { status, findings } = await checkEarlierBackup(
+    { ...request, catalog, filter: { ...filter, until: filter.until } },
+    ctx,
+  );
+  for (const { text } of findings) warnOfResult(invocation, text);
+  return status;
+}
+
+/**
+ * Shows progress only until the first message, because the output of a reader such as `jq` shares the terminal.
+ *
+ * @returns False if the reader has closed the pipe.
+ */
+async function printMessages(request: Selection, ctx: OperationContext): Promise<boolean> {
   let hasOutput = false;
   const emit: Emit = (event) => {
     if (event.kind !== 'progress' || !hasOutput) ctx.emit(event);
@@ -44,5 +73,5 @@ async function printMessages(request: Omit<MessageExportRequest, 'output'>, ctx:
     clearProgress();
     return writeToStream(process.stdout, bytes);
   };
-  await exportMessages({ ...request, output }, { ...ctx, emit }).catch(ignoreClosedPipe);
+  return (await exportMessages({ ...request, output }, { ...ctx, emit }).catch(ignoreClosedPipe)) !== undefined;
 }

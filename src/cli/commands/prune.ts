@@ -1,5 +1,6 @@
 import { runPruneJob, type OperationContext, type RetentionRule } from '../../engine';
 import { dayMs } from '../../engine/helpers';
+import { runForAccounts } from '../accounts/runForAccounts';
 import { approvePlan } from '../approvePlan';
 import { findSafetyLocation } from '../locations';
 import type { Outcome } from '../output';
@@ -15,8 +16,14 @@ const ruleFlags = {
 } as const satisfies Partial<Record<keyof RetentionRule, string>>;
 
 export async function runPrune(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
-  const { directory, flags } = invocation;
   const rule = readRetentionRule(invocation);
+  const success = invocation.flags['dry-run'] ? 'Dry run: planned' : 'Pruned';
+  return (await runForAccounts(invocation, ctx, { success, run: (each, own) => pruneAccount(each, rule, own) }))
+    .outcome;
+}
+
+async function pruneAccount(invocation: Invocation, rule: RetentionRule, ctx: OperationContext): Promise<Outcome> {
+  const { directory, flags } = invocation;
   const context = await resolveBackupName(invocation);
   const request = {
     location: directory,

@@ -74,6 +74,7 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
     settings: await resolveWritableSettings(invocation, ctx.signal),
     toolVersion: readVersion(),
     dryRun: flags['dry-run'],
+    allowOtherAccount: flags['allow-other-account'],
     readBackups: () => readBackups(invocation, { signal: ctx.signal }, reader),
     existing,
     approve,

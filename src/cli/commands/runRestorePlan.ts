@@ -115,18 +115,35 @@ export async function runRestorePlan(
   const isDefault = [invocation.source, flags.before, request.filter, request.renameTo].every(
     (each) => each === undefined,
   );
-  const repairSteps = (hasExistingStreams || hasUsedStreams) && isDefault ? [createRepairStep(invocation)] : [];
+  const otherSteps = plan.isOtherAccount
+    ? [createReplaceStep(invocation)]
+    : isDefault
+      ? [createRepairStep(invocation)]
+      : [];
   return {
     ...report,
     details,
     steps: collectSteps([
       ...plan.streams.filter((stream) => !changed.includes(stream)),
-      { steps: repairSteps },
+      { steps: hasExistingStreams || hasUsedStreams ? otherSteps : [] },
       report,
       { steps: listRemainderSteps(invocation, request, changed, result) },
       { steps },
     ]),
     result: { plan: summarizedPlan, ...result },
+  };
+}
+
+/** Returns the step that refreshes the streams of another account, such as one for staging. It has lost nothing to repair. */
+function createReplaceStep({ source, flags: { before } }: Invocation): NextStep {
+  const goal = 'replace the existing streams, after a safety backup';
+  return {
+    kind: 'restore',
+    ...(source && { source }),
+    ...(before && { before }),
+    existing: 'replace',
+    isAlternative: true,
+    goal,
   };
 }
 

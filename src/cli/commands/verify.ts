@@ -1,7 +1,9 @@
 import { basename } from 'node:path';
 import {
   assessVerification,
+  CatalogReader,
   contextFolderName,
+  findLatestSet,
   findNewestSet,
   hasNoSoundSet,
   isSetFolderName,
@@ -11,17 +13,33 @@ import {
   type OperationContext,
 } from '../../engine';
 import { parentOf } from '../../engine/helpers';
+import { runForAccounts } from '../accounts/runForAccounts';
+import { readBeforeTime } from '../applyAsOf';
+import { readBackups } from '../locations';
 import { type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { resolveBackupName } from '../resolveConnection';
 
 export async function runVerify(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
-  const { directory, parallel } = invocation;
-  const source = invocation.source ?? (await findNewestSet(directory, await resolveBackupName(invocation)));
+  return (await runForAccounts(invocation, ctx, { success: 'Verified', run: verifyAccount })).outcome;
+}
+
+async function verifyAccount(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
+  const { parallel, source = await findDefaultSet(invocation, ctx.signal) } = invocation;
   const result = await verifyBackup({ source, parallel }, ctx);
   const report = assessVerification(result);
   const advice = report.status === 'damaged' ? await adviseOnEarlierVersions(source, invocation, ctx.signal) : [];
   return { ...report, details: [...report.details, ...advice], result };
+}
+
+async function findDefaultSet(invocation: Invocation, signal: AbortSignal): Promise<string> {
+  const before = readBeforeTime(invocation);
+  if (before === undefined) return await findNewestSet(invocation.directory, await resolveBackupName(invocation));
+  return await findLatestSet(
+    (options) => readBackups(invocation, { ...options, signal }, new CatalogReader()),
+    undefined,
+    before,
+  );
 }
 
 /** Suggests `--as-of` if a damaged set is in a bucket that has no sound set of the same name. Never throws. */

@@ -13,6 +13,12 @@ const flagColumnWidth = 28;
 /** The common flags that the help of every command lists. The others are in the topics. */
 const mainCommonFlags = ['context', 'directory', 'name'] as const;
 
+/** The help of the flags that select several accounts. */
+const selectorHelp = {
+  context: 'NATS CLI context, .json context file, or folder of such files; * matches any text',
+  name: `${flags.name.help}; * matches any text`,
+};
+
 const exitCodeRows: Row[] = [
   ['0    ok', 'The command completed; run status to check for data loss'],
   ['1    failed', 'The command failed without a result'],
@@ -103,14 +109,14 @@ function formatCommandHelp(name: CommandName, spec: CommandSpec): string {
   const grouped = [...Object.values(groups).flat(), ...modes.flatMap(({ ownFlags = [] }) => ownFlags)];
   const others = [...spec.flags.filter((flag) => !grouped.includes(flag)), ...mainCommonFlags, 'json' as const];
   const topics = [...(spec.connects ? ['connection'] : []), ...(spec.isLocal ? [] : ['storage']), 'output'];
-  const hasLists = spec.flags.some((flag) => 'multiple' in flags[flag]);
+  const hasLists = spec.selectsAccounts !== undefined || spec.flags.some((flag) => 'multiple' in flags[flag]);
   return joinSections([
     `Usage: ${[toolName, name, ...spec.arguments].join(' ')} [options]`,
     formatParagraph(spec.description),
     ['Examples:', ...spec.examples.map(formatExample)].join('\n'),
     ...Object.entries({ ...groups, Options: others })
       .filter(([, names]) => names.length > 0)
-      .map(([title, names]) => formatFlags(title, names, spec.flagHelp)),
+      .map(([title, names]) => formatFlags(title, names, spec)),
     [
       ...(hasLists ? ['An option with "..." may be repeated.'] : []),
       `More options: ${toolName} ${topics.map((topic) => `help ${topic}`).join(', ')}`,
@@ -127,8 +133,17 @@ function formatExample(example: string): string {
   return `${text.slice(0, end)} \\\n     ${text.slice(end)}`;
 }
 
-function formatFlags(title: string, names: readonly FlagName[], flagHelp: CommandSpec['flagHelp'] = {}): string {
-  const rows = names.map((name): Row => [formatFlagSyntax(name), flagHelp[name] ?? flags[name].help]);
+function formatFlags(
+  title: string,
+  names: readonly FlagName[],
+  { flagHelp = {}, selectsAccounts = [] }: Partial<CommandSpec> = {},
+): string {
+  const rows = names.map((name): Row => {
+    const selector = selectsAccounts.find((each) => each === name);
+    return selector
+      ? [`${formatFlagSyntax(name)}...`, selectorHelp[selector]]
+      : [formatFlagSyntax(name), flagHelp[name] ?? flags[name].help];
+  });
   return formatTable(title, rows, flagColumnWidth);
 }
 

@@ -1,4 +1,4 @@
-import { connectionFlags, outputFlags, storageFlags, type FlagName } from '../flags';
+import { connectionFlags, flagVariables, outputFlags, storageFlags, type FlagName } from '../flags';
 
 /** A page of the help about the flags that many commands share. */
 interface HelpTopic {
@@ -21,7 +21,10 @@ export const helpTopics: ReadonlyMap<string, HelpTopic> = new Map([
     'storage',
     {
       description:
-        'Backups are stored in <directory>/<name>/<UTC time>. The directory is a folder, by default jetstream-backups, or an address in S3-compatible storage. Its credentials come from the standard AWS variables and profiles. For SFTP, Azure or Google Cloud Storage, see "Other storage services" in the manual.',
+        'Backups are stored in <directory>/<name>/<UTC time>. The directory is a folder, by default jetstream-backups, or an address in S3-compatible storage. Its credentials come from the standard AWS variables and profiles. For SFTP, Azure or Google Cloud Storage, see "Other storage services" in the manual.' +
+        ` These variables stand in for their flags: ${Object.values(flagVariables)
+          .map((name) => `$${name}`)
+          .join(', ')}.`,
       flags: ['directory', 'name', 'allow-programs', ...namesOf(storageFlags)],
     },
   ],

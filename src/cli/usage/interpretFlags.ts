@@ -4,6 +4,7 @@ import { BackupError, parseDuration } from '../../engine';
 import { dayMs, formatDuration, parseAddress, parseUserTime, toUtcTime, quoteShellWord } from '../../engine/helpers';
 import { addPlanNote, printLog, warnOfResult } from '../output';
 import type { Invocation } from '../readArguments';
+import { originOf } from '../readVariables';
 
 /** Matches the start of a location of scp or restic, such as `user@host:`, `host:/` or `sftp:`, but not a drive letter. */
 export const remotePrefixPattern =
@@ -37,11 +38,11 @@ export function interpretFlags(invocation: Invocation): Invocation {
 
 /** Prevents a local folder that the user believes to be on another machine. */
 function checkLocations(invocation: Invocation): void {
-  const { command, flags, positionals } = invocation;
+  const { command, flags, variables, positionals } = invocation;
   const mayCreate = commandsThatCreateLocations.includes(command);
   const locations = [
-    { label: '--directory', path: flags.directory, mayCreate },
-    { label: '--safety-directory', path: flags['safety-directory'], mayCreate },
+    { label: originOf('directory', variables), path: flags.directory ?? variables.directory, mayCreate },
+    { label: originOf('safety-directory', variables), path: flags['safety-directory'], mayCreate },
     { label: 'The target', path: command === 'copy' ? positionals[1] : undefined, mayCreate: true },
     { label: 'The folder', path: command === 'export' ? positionals[0] : undefined, mayCreate },
   ];

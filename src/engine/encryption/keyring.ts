@@ -9,7 +9,10 @@ export interface Keyring {
   recipients(): Promise<readonly string[]>;
   /** Returns the private keys. Called only when an encrypted archive must be read. */
   identities(): Promise<readonly string[]>;
-  /** Returns the public keys of {@link identities}. Called only if there are no recipients. */
+  /**
+   * Returns the public keys of {@link identities}. Called only if there are no recipients. It may return none until
+   * {@link identities} has been called, so that the private key is not needed as long as nothing is encrypted.
+   */
   ownRecipients(): Promise<readonly string[]>;
   /** Sentence for error messages that explains how the user provides a private key in this front end. */
   missingKeyHint: string;

@@ -19,6 +19,7 @@ export const assessRecovery = lazy(loadReading, 'assessRecovery');
 export const backup = lazy(loadReading, 'backup');
 export const backupAccounts = lazy(loadReading, 'backupAccounts');
 export const backupConfiguration = lazy(loadReading, 'backupConfiguration');
+export const checkEarlierBackup = lazy(loadReading, 'checkEarlierBackup');
 export const compareBackups = lazy(loadReading, 'compareBackups');
 export const compareConfiguration = lazy(loadReading, 'compareConfiguration');
 export const exportMessages = lazy(loadReading, 'exportMessages');

@@ -4,6 +4,7 @@ export { backupAccounts } from '../jobs/backup/backup';
 export { backupConfiguration } from '../jobs/configuration/backupConfiguration';
 export { compareBackups } from '../jobs/configuration/compare/compareBackups';
 export { compareConfiguration } from '../jobs/configuration/compare/compareLive';
+export { checkEarlierBackup } from '../jobs/messages/checkEarlierBackup';
 export { exportMessages } from '../jobs/messages/exportMessages';
 export { planServerRemoval } from '../jobs/recovery/peers/planServerRemoval';
 export { assessRecovery } from '../jobs/recovery/risks/assessRecovery';

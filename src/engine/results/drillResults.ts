@@ -57,11 +57,17 @@ export interface DrilledBackup {
   source: string;
   /** Start of the backup (RFC 3339, UTC). Absent without a manifest. */
   started?: string;
+  /** The name under which the backup is stored. Absent without a manifest. */
+  context?: string;
+  /** The name and the ID of its account. Absent if the backup does not record them. */
+  account?: string;
+  /** SHA-256 of its `manifest.json`, in lowercase hex. Absent without a manifest. */
+  manifestSha256?: string;
   /** Version of the server that wrote the backup. Absent without a manifest. */
   backupVersion?: string;
   /** Version and absolute path of the nats-server that the drill used. */
   server: { version: string; path: string };
-  /** Time to download, verify and restore the streams, without the comparison. */
+  /** Time to download, verify and restore the streams on this machine, without the comparison. It is no recovery time. */
   restoreSeconds: number;
 }
 
@@ -69,6 +75,8 @@ export interface DrillResult {
   /** Start of the drill (RFC 3339, UTC). */
   started: string;
   seconds: number;
+  /** Version of JetStream Backup that ran the drill. */
+  toolVersion?: string;
   backups: DrilledBackup[];
   /** Sorted by name. */
   streams: StreamDrillResult[];

@@ -283,6 +283,8 @@ export interface StreamRepair {
   loss?: OpenLoss;
   /** Present if the stream or its server does not seem to be the one that was backed up. */
   mismatch?: StreamMismatch;
+  /** The sentence that names both accounts, if the backup is known to be of another one. The repair then needs the user's consent. */
+  otherAccount?: string;
   /** Present if the configuration of the live stream rules out a merge. */
   isUnmergeable?: true;
   /** Present for a memory stream of a server before 2.15, which cannot restore it into memory or take its safety backup. */

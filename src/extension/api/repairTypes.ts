@@ -33,6 +33,8 @@ export interface RepairOptions extends Cancellable, SavingMessages, Writing {
    * call rejects with `confirmationRequired` before it changes anything. `*` confirms every merge, but no replace.
    */
   confirm?: string | string[];
+  /** Whether the backups may be those of another account than the context's. Otherwise, the call then rejects with `invalidOption`. Default: false. */
+  allowOtherAccount?: boolean;
   /** The sequence of each stream's first new message, as in `restoreStream`. Default: `auto`. */
   nextSequence?: string;
   /** Stream configuration fields to change. Null removes a field. */

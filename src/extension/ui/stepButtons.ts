@@ -57,9 +57,13 @@ export function actionOfStep({ existing = 'fail', renameTo }: RestoreStep): RowA
  */
 export function toStepButtons(steps: readonly NextStep[], context?: string): StepButton[] {
   const buttons = new Map<string, StepButton>();
-  // The confirmation of a plan offers the choice of `repeatWithoutBackup`.
+  // The confirmation of a plan offers the choices of `repeatWithoutBackup` and `repeatConfirmed`.
   const runnable = steps.filter(
-    (step) => step.kind !== 'deleteKey' && step.kind !== 'resetConsumer' && step.kind !== 'repeatWithoutBackup',
+    (step) =>
+      step.kind !== 'deleteKey' &&
+      step.kind !== 'resetConsumer' &&
+      step.kind !== 'repeatWithoutBackup' &&
+      step.kind !== 'repeatConfirmed',
   );
   for (const button of runnable.map((step) => toButton(toCommand(step, context), context, step)))
     if (!buttons.has(button.title)) buttons.set(button.title, button);
@@ -94,7 +98,7 @@ function toButton(command: StepCommand, context: string | undefined, step?: Next
 }
 
 function toCommand(
-  step: Exclude<NextStep, { kind: 'deleteKey' | 'resetConsumer' | 'repeatWithoutBackup' }>,
+  step: Exclude<NextStep, { kind: 'deleteKey' | 'resetConsumer' | 'repeatWithoutBackup' | 'repeatConfirmed' }>,
   context: string | undefined,
 ): StepCommand {
   const select = (streams: readonly string[] | undefined) => streams?.map((stream) => ({ stream })) ?? [{}];

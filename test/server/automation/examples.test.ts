@@ -17,6 +17,7 @@ import {
 } from '../../support/cli/readExamples';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
+import { testKey } from '../../support/encryption/testKeys';
 import { toolFile } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
 import { startNatsServer } from '../../support/servers/natsServer';
@@ -36,9 +37,12 @@ describe('the deployment examples', () => {
   beforeEach(function () {
     // Other systems lack the program `timeout`.
     if (process.platform !== 'linux') this.skip();
-    for (const name of ['storage', 'bin']) mkdirSync(folder(name));
+    for (const name of ['storage', 'bin', 'accounts', 'cluster']) mkdirSync(folder(name));
     symlinkSync(toolFile, folder('bin', 'jetstream-backup'));
-    writeFileSync(folder('user.creds'), creds);
+    for (const name of ['user.creds', 'restore.creds']) writeFileSync(folder(name), creds);
+    writeFileSync(folder('system.creds'), operator.createSystemUser().creds);
+    writeFileSync(folder('cluster', 'recipients.txt'), testKey.recipient);
+    writeFileSync(folder('key.txt'), testKey.identity);
     writeFileSync(folder('backup-job.sh'), script, { mode: 0o755 });
   });
 
@@ -58,19 +62,27 @@ describe('the deployment examples', () => {
   }
 
   /** Starts an example's command. Only the server's address and the mounted paths differ from the example. */
-  function startJob({ command, env, storage, credentialsFile, scriptFile }: ExampleJob, url: string) {
+  function startJob({ command, env, storage, secrets, scriptFile }: ExampleJob, url: string) {
     assert.ok(command.includes(`--directory=${storage}`), 'The job does not use the persistent folder.');
-    assert.equal(env['NATS_CREDS'], credentialsFile);
+    for (const [path] of [...command, ...Object.values(env)].join(' ').matchAll(/\/etc\/\S+/g))
+      assert.ok(
+        secrets.some((each) => path.startsWith(each)),
+        `The job lacks ${path}`,
+      );
+    writeFileSync(folder('accounts', 'orders.json'), JSON.stringify({ url, creds: folder('user.creds') }));
+    writeFileSync(folder('cluster', 'system.json'), JSON.stringify({ url, creds: folder('system.creds') }));
+    const toLocalPath = (word: string) =>
+      word.replace('/etc/jetstream-backup', folder()).replace(`=${storage}`, `=${folder('storage')}`);
     const variables = {
-      ...env,
-      NATS_URL: url,
-      NATS_CREDS: folder('user.creds'),
+      ...Object.fromEntries(
+        Object.entries(env).map(([name, value]) => [name, name === 'NATS_URL' ? url : toLocalPath(value)]),
+      ),
       HOME: folder('home'),
       XDG_CONFIG_HOME: folder('home'),
       PATH: [folder('bin'), dirname(process.execPath), '/usr/bin', '/bin'].join(delimiter),
     };
     const [program = '', ...args] = command.map((word) =>
-      word === scriptFile ? folder('backup-job.sh') : word.replace(`=${storage}`, `=${folder('storage')}`),
+      word === scriptFile ? folder('backup-job.sh') : toLocalPath(word),
     );
     const child = spawn(program, args, { cwd: folder(), env: variables });
     const ended = Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
@@ -83,10 +95,21 @@ describe('the deployment examples', () => {
     return output;
   }
 
-  const listSets = () => readdirSync(folder('storage', 'prod')).filter(isSetFolderName);
+  const listSets = () => readdirSync(folder('storage', 'orders')).filter(isSetFolderName);
 
   const backUpByHand = (job: ExampleJob, url: string) =>
-    runJob(0, { ...job, command: ['jetstream-backup', 'backup', `--directory=${job.storage}`, '--name=prod'] }, url);
+    runJob(
+      0,
+      {
+        ...job,
+        command: [
+          'jetstream-backup',
+          'backup',
+          ...job.command.filter((word) => /^--(context|directory|recipients-file)=/.test(word)),
+        ],
+      },
+      url,
+    );
 
   /** Writes two sets more than the job's `--keep-last`, and returns the name of one that its rule does not keep. */
   async function createPrunableSet(job: ExampleJob, url: string): Promise<string> {
@@ -143,7 +166,7 @@ describe('the deployment examples', () => {
       blockCredentials();
       const output = await runJob(124, readJob(), url);
       assert.match(output, /backup was canceled, because it did not finish within 3s/);
-      assert.match(output, /^The backups /m);
+      assert.match(output, /^orders: The backups /m);
       assert.ok(!listSets().includes(prunable));
     });
 
@@ -156,6 +179,13 @@ describe('the deployment examples', () => {
       assert.ok(secondsPerAttempt < toSeconds('12h'));
     });
   }
+
+  it('give each command of the script only its own flags, with their separate values', async () => {
+    const { url } = await startServerWithOrder();
+    const job = readSystemdJob('jetstream-backup.service');
+    const command = [...job.command, '--exclude', 'TMP_*', '--exclude-account', 'test', '--incremental', '--quiet'];
+    await runJob(0, { ...job, command }, url);
+  });
 
   it('keep a backup that was taken by hand earlier on the same day', async () => {
     const job = readSystemdJob('jetstream-backup.service');

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { withJobMetrics } from '../../../src/engine/jobs/unattended/status/metrics';
 import { readFileSync } from 'node:fs';
 import {
   checkStatus,
@@ -57,13 +58,14 @@ describe('jobs and schedules in a bucket', () => {
     const { parallel, checkMessages, keepPartial, toolVersion } = backupRequest(settings, location);
     const request = { ...scope, parallel, checkMessages, keepPartial, toolVersion, backupFolder: location };
     const warnings: string[] = [];
-    const { status } = await runBackupJob(
-      { ...request, context: 'test', resolveSettings: () => Promise.resolve(settings), metricsFile: temp('job.prom') },
+    const outcome = await runBackupJob(
+      { ...request, context: 'test', resolveSettings: () => Promise.resolve(settings) },
       createContext(
         signal,
         (event) => void (event.kind === 'message' && event.level === 'warning' && warnings.push(event.text)),
       ),
     );
+    const { status } = await withJobMetrics(outcome, temp('job.prom'), [{ context: 'test', job: outcome.job }], signal);
     return [status, ...warnings];
   }
   const backUp = async () => (await runBackup(backupRequest(plainSettings(server.url), location))).result;

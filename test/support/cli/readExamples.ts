@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { repositoryRoot } from '../servers/tools';
 
 /** The command that an example runs. */
@@ -10,8 +10,8 @@ export interface ExampleJob {
   env: Record<string, string>;
   /** The persistent folder that the command can write to. */
   storage: string;
-  /** The file in which the command receives credentials. */
-  credentialsFile: string;
+  /** The files and folders in which the example's instructions put credentials and keys. */
+  secrets: string[];
   /** The path at which the example's instructions put `backup-job.sh`, if any. */
   scriptFile: string | undefined;
   /** Time after which the platform ends the job, divided by the number of attempts. Infinity if there is none. */
@@ -78,15 +78,21 @@ export function readKubernetesJob(name: string): ExampleJob {
   const { command = entryPoint, args, env = [], volumeMounts } = containers[0] ?? assert.fail();
   const findMount = (isMatch: (volume: (typeof volumes)[number]) => boolean) =>
     volumeMounts.find((mount) => mount.name === volumes.find(isMatch)?.name)?.mountPath;
-  // The instructions at the top of the file create the secret and the ConfigMap.
-  const [, secretName, secretFile] = /create secret generic (\S+) --from-file=(\S+)/.exec(text) ?? [];
+  // The instructions at the top of the file create the secrets and the ConfigMap.
+  const secrets = [...text.matchAll(/create secret generic (\S+) (.*)/g)].flatMap(([, secretName, flags = '']) => {
+    const mount = findMount((volume) => volume.secret?.secretName === secretName) ?? '';
+    // A folder contributes its files, without its own name.
+    return [...flags.matchAll(/--from-file=(\S+)/g)].map(([, file = '']) =>
+      file.includes('.') ? `${mount}/${file}` : mount,
+    );
+  });
   const [, configMapName] = /create configmap (\S+) --from-file=backup-job\.sh/.exec(text) ?? [];
   const scriptFolder = configMapName && findMount((volume) => volume.configMap?.name === configMapName);
   return {
     command: [...command, ...args],
     env: Object.fromEntries(env.map((variable) => [variable.name, variable.value])),
     storage: findMount((volume) => volume.persistentVolumeClaim !== undefined) ?? assert.fail(`${name} has no storage`),
-    credentialsFile: `${findMount((volume) => volume.secret?.secretName === secretName)}/${secretFile}`,
+    secrets,
     scriptFile: scriptFolder && `${scriptFolder}/backup-job.sh`,
     secondsPerAttempt: (spec.activeDeadlineSeconds ?? Infinity) / (spec.backoffLimit + 1),
   };
@@ -94,8 +100,7 @@ export function readKubernetesJob(name: string): ExampleJob {
 
 /** Reads the only command of a systemd service. */
 export function readSystemdJob(name: string): ExampleJob {
-  const credentialsFolder = `/run/credentials/${basename(name)}`;
-  const text = readExample(name).replaceAll('%d', credentialsFolder);
+  const text = readExample(name).replaceAll(/\\\n */g, '');
   const valuesOf = (key: string) => [...text.matchAll(new RegExp(`^${key}=(.*)`, 'gm'))].map(([, value = '']) => value);
   assert.equal(valuesOf('ExecStart').length, 1);
   const [timeout] = valuesOf('TimeoutStartSec');
@@ -103,7 +108,7 @@ export function readSystemdJob(name: string): ExampleJob {
     command: valuesOf('ExecStart').join().split(' '),
     env: Object.fromEntries(valuesOf('Environment').map((entry) => entry.split('=') as [string, string])),
     storage: `/var/lib/${valuesOf('StateDirectory').join()}`,
-    credentialsFile: `${credentialsFolder}/${valuesOf('LoadCredential').join().split(':')[0]}`,
+    secrets: [/chown -R \S+ (\S+)/.exec(text)?.[1] ?? ''],
     scriptFile: `${/install backup-job\.sh (\S+)/.exec(text)?.[1]}backup-job.sh`,
     secondsPerAttempt: timeout === undefined ? Infinity : toSeconds(timeout),
   };

@@ -87,6 +87,25 @@ export function createOperatorSetup(tiers?: TieredLimits): Operator {
   };
 }
 
+/** Creates an operator with a JetStream account for each name, and with the system account `SYS`. */
+export function createOperatorWithAccounts(names: readonly string[]) {
+  const operator = createOperator();
+  const system = createAccount();
+  const keys = new Map([['SYS', system], ...names.map((name) => [name, createAccount()] as const)]);
+  const entries = [...keys].map(([name, key]) => {
+    const limits = { ...accountLimits, ...(key !== system && jetStreamLimits) };
+    return `${key.getPublicKey()}: ${encodeJwt(operator, key, name, { type: 'account', limits })}`;
+  });
+  return {
+    config: `
+      operator: ${encodeJwt(operator, operator, 'O', { type: 'operator', system_account: system.getPublicKey() })}
+      system_account: ${system.getPublicKey()}
+      resolver: MEMORY
+      resolver_preload: { ${entries.join(', ')} }`,
+    createUser: (account: string, options: UserOptions = {}) => createOperatorUser(keys.get(account)!, 'user', options),
+  };
+}
+
 function createCallout(operator: KeyPair, target: KeyPair, config: string, token: string): Callout {
   const account = createAccount();
   const service = createUser();

@@ -133,12 +133,8 @@ export function unescapeStreamName(part: string): string | undefined {
   return unescapeName(part, escapeStreamName);
 }
 
-/** Returns the consumer name that was escaped to `part`. Undefined if the part ends in a hash or is not a valid escape. */
-export function unescapeConsumerName(part: string): string | undefined {
-  return unescapeName(part, escapeName);
-}
-
-function unescapeName(part: string, escape: (name: string) => string): string | undefined {
+/** Returns the consumer or context name that was escaped to `part`. Undefined if the part ends in a hash or is not a valid escape. */
+export function unescapeName(part: string, escape = escapeName): string | undefined {
   try {
     const name = decodeURIComponent(part);
     return escape(name) === part ? name : undefined;

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { writePrivateFile } from '../../disk/privateFile';
+import { sha256Of, writePrivateFile } from '../../disk/privateFile';
 import { toBackupError } from '../../errors';
 import type { JsonObject } from '../../model';
 import { joinPath } from '../../storage/address';
-import { readStoredJson } from '../../storage/storageOf';
+import { readStoredJson, storageOf } from '../../storage/storageOf';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { stringifyJsonInSlices } from '../../util/json/jsonInSlices';
 import { manifestName } from '../layout/layout';
@@ -35,6 +35,12 @@ export async function writeManifest(folder: string, manifest: Manifest): Promise
 export async function readManifest(folder: string): Promise<Manifest> {
   const path = joinPath(folder, manifestName);
   return await checkManifest(await readStoredJson(path, manifestLimits), path);
+}
+
+/** Returns the SHA-256 of a set's manifest in lowercase hex. It identifies the whole set, because the manifest has the hash of every file. */
+export async function hashManifest(folder: string): Promise<string> {
+  const path = joinPath(folder, manifestName);
+  return sha256Of(await storageOf(path).read(path, manifestLimits.maxBytes));
 }
 
 function serializeManifestStream(stream: ManifestStream): JsonObject {

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { firstUnacknowledgedSequence, isOnHold } from '../../config/fields/consumerSettings';
 import { isUsersDurableConsumer } from '../../config/names/serverOwned';
 import type { ConsumerSnapshot } from '../../model';
-import { parseConfigurationFileName, unescapeConsumerName } from '../layout/names';
+import { parseConfigurationFileName, unescapeName } from '../layout/names';
 import { createStreamLookup, type Manifest, type ManifestStream } from './manifest';
 
 /** The first unacknowledged sequence of each durable consumer, by name. Undefined if the manifest does not record it. */
@@ -39,7 +39,7 @@ function buildIndex({ streams, files }: Manifest): Map<string, SavedConsumers> {
   for (const { path } of recorded.size === streams.length ? [] : files) {
     const part = parseConfigurationFileName(basename(path))?.consumer;
     const stream = part === undefined ? undefined : streamOf(path);
-    const consumer = stream === undefined || recorded.has(stream) ? undefined : unescapeConsumerName(part ?? '');
+    const consumer = stream === undefined || recorded.has(stream) ? undefined : unescapeName(part ?? '');
     if (stream === undefined || consumer === undefined) continue;
     index.set(stream, (index.get(stream) ?? new Map<string, undefined>()).set(consumer, undefined));
   }

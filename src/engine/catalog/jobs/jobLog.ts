@@ -24,6 +24,8 @@ export interface JobRun {
   outcomes: Record<JobOutcome, number>;
   /** The only streams that the run did not save completely. Undefined if any stream of its scope may be affected. */
   failedStreams?: string[];
+  /** Present if the run saved nothing, because the account has never had a selected stream. */
+  isSkipped?: true;
 }
 
 /** A run that did not succeed. */
@@ -147,7 +149,16 @@ function keepFailures(runs: readonly JobFailure[]): Pick<JobRecord, 'earlierFail
   return earlierFailures.length === 0 ? {} : { earlierFailures };
 }
 
-function toJobRun({ ended, durationMs, exitCode, summary, bytes, outcomes, failedStreams }: JsonObject): JobRun {
+function toJobRun({
+  ended,
+  durationMs,
+  exitCode,
+  summary,
+  bytes,
+  outcomes,
+  failedStreams,
+  isSkipped,
+}: JsonObject): JobRun {
   const { complete, incomplete, failed } = objectOf(outcomes);
   return {
     ended: toTime(ended),
@@ -157,6 +168,7 @@ function toJobRun({ ended, durationMs, exitCode, summary, bytes, outcomes, faile
     bytes: numberOf(bytes),
     outcomes: { complete: numberOf(complete), incomplete: numberOf(incomplete), failed: numberOf(failed) },
     ...(failedStreams !== undefined && { failedStreams: listOf(failedStreams).map(textOf) }),
+    ...(isSkipped === true && { isSkipped }),
   };
 }
 

@@ -1,4 +1,4 @@
-import type { JsonValue } from '../../model';
+import type { AccountIdentity, JsonValue } from '../../model';
 import { listOf, objectOf, textOf } from '../../nats/api/replies';
 import { isLoopbackAddress } from '../../util/isLoopbackAddress';
 
@@ -12,9 +12,22 @@ export type Deployment = {
   name: string;
   /** ID of the connected server, which changes at every start. */
   serverId: string;
-  /** The account, if the credentials name one. A user name does not identify an account. */
+  /** The account that the credentials name, if any. Under an auth callout, it is the sentinel's and not that of the streams. */
   account?: string;
+  /** The account of the streams, if the server has reported it. Release 0.10.0 does not record it. */
+  owner?: AccountIdentity;
 };
+
+/** Compares two accounts. A `rebuilt` one has a new key and the same name, as after the loss of the operator's keys. */
+export function compareAccounts(a: AccountIdentity, b: AccountIdentity): 'same' | 'rebuilt' | 'other' {
+  if (a.id === b.id) return 'same';
+  return (a.name ?? a.id) === (b.name ?? b.id) ? 'rebuilt' : 'other';
+}
+
+/** Formats an account as `billing`, or in operator mode as `billing (ADX…)` with its whole key. */
+export function formatAccount({ id, name = id }: AccountIdentity): string {
+  return name === id ? id : `${name} (${id})`;
+}
 
 /** Returns whether two operations are known to have reached the same streams. */
 export function isSameDeployment(a: Deployment, b: Deployment | undefined): boolean {
@@ -38,7 +51,8 @@ export function isOtherDomain(a: Deployment, b: Deployment): boolean {
 }
 
 export function decodeDeployment(value: JsonValue | undefined): Deployment {
-  const { addresses, apiPrefix, domain, name, serverId, account } = objectOf(value);
+  const { addresses, apiPrefix, domain, name, serverId, account, owner } = objectOf(value);
+  const { id: ownerId, name: ownerName } = objectOf(owner);
   return {
     addresses: listOf(addresses).map(textOf),
     apiPrefix: textOf(apiPrefix),
@@ -46,6 +60,9 @@ export function decodeDeployment(value: JsonValue | undefined): Deployment {
     name: textOf(name),
     serverId: textOf(serverId),
     ...(typeof account === 'string' && { account }),
+    ...(typeof ownerId === 'string' && {
+      owner: { id: ownerId, ...(typeof ownerName === 'string' && { name: ownerName }) },
+    }),
   };
 }
 

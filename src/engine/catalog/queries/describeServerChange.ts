@@ -1,6 +1,14 @@
 import type { Manifest } from '../../backupSet/manifest/manifest';
 import { isCommandLine } from '../../util/userTerms';
-import { decodeDeployment, isOtherDomain, mayBeSameDeployment, type Deployment } from '../judgement/deployment';
+import {
+  compareAccounts,
+  decodeDeployment,
+  formatAccount,
+  isOtherDomain,
+  mayBeSameDeployment,
+  mayShareAddress,
+  type Deployment,
+} from '../judgement/deployment';
 import type { CatalogSet } from '../restorePoint';
 
 /**
@@ -14,21 +22,45 @@ export function describeServerChange(
   after: Deployment | undefined,
 ): string | undefined {
   const earlier = before?.verdict?.deployment;
-  if (earlier === undefined || after === undefined || mayBeSameDeployment(earlier, after)) return undefined;
   // The mismatch names the domains.
-  if (isOtherDomain(earlier, after)) return undefined;
-  return (
-    `The backup that found the loss came from another server or account: ${describe(after)} instead of ${describe(earlier)}. ` +
-    'If that was a mistake, back up the right one again.'
-  );
+  if (earlier === undefined || after === undefined || isOtherDomain(earlier, after)) return undefined;
+  const describeChange = (change: string) =>
+    `The backup that found the loss came from ${change}. If that was a mistake, back up the right one again.`;
+  if (earlier.owner && after.owner && compareAccounts(earlier.owner, after.owner) === 'other')
+    return describeChange(`another account: ${formatAccount(after.owner)} instead of ${formatAccount(earlier.owner)}`);
+  if (mayBeSameDeployment(earlier, after)) return undefined;
+  return describeChange(`another server or account: ${describe(after)} instead of ${describe(earlier)}`);
+}
+
+/** Returns the sentence that names both accounts, if a backup is known to be of another account than the live one. */
+export function describeOtherAccount(
+  { owner: origin }: Pick<Deployment, 'owner'> = {},
+  { owner: live }: Pick<Deployment, 'owner'> = {},
+): string | undefined {
+  if (origin === undefined || live === undefined || compareAccounts(origin, live) !== 'other') return undefined;
+  return `The backup is of account ${formatAccount(origin)}, but the connection uses another account: ${formatAccount(live)}.`;
 }
 
 /** Returns a sentence about a set that was not taken from the live deployment, if it was not. */
 export function describeForeignSet(set: CatalogSet | undefined, live: Deployment | undefined): string | undefined {
   const origin = set?.verdict?.deployment;
-  if (origin === undefined || live === undefined || mayBeSameDeployment(origin, live)) return undefined;
+  if (origin === undefined || live === undefined) return undefined;
   if (isOtherDomain(origin, live)) return `The backup came from ${describeDomain(origin)}.`;
-  return `The backup came from another server or account: ${describe(origin)}.`;
+  const { owner } = origin;
+  if (owner === undefined || live.owner === undefined)
+    return mayBeSameDeployment(origin, live)
+      ? undefined
+      : `The backup came from another server or account: ${describe(origin)}.`;
+  switch (compareAccounts(owner, live.owner)) {
+    case 'other':
+      return describeOtherAccount(origin, live);
+    case 'rebuilt':
+      return `The backup is of account ${formatAccount(owner)}. The target has that name, but a new ID: ${live.owner.id}.`;
+    case 'same':
+      return mayShareAddress(origin, live) || origin.serverId === live.serverId
+        ? undefined
+        : `The backup came from another server: ${origin.addresses.join(', ')}.`;
+  }
 }
 
 /** Returns the sentences that name both deployments, if a set was taken from one with another configured name. */

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { formatSetFolderName } from '../../backupSet/layout/layout';
+import { formatSetFolderName, parseSetFolderTime } from '../../backupSet/layout/layout';
 import { BackupError } from '../../errors';
 import { bucketOf } from '../../util/bucketNames';
 import { groupBy } from '../../util/groupBy';
@@ -9,7 +9,7 @@ import type { Catalog } from '../catalog';
 import { isDeleted } from '../judgement/streamHistory';
 import { isDataRestorePoint, type CatalogSet } from '../restorePoint';
 import { describeIgnoredSets } from './explainRestorePoints';
-import type { ReadBackups } from './selectDefaultRestorePoints';
+import { selectPoint, type ReadBackups } from './selectDefaultRestorePoints';
 
 /** The stream or bucket of which a set must have an archive. A bucket can also have the name of its stream. */
 export interface RequiredArchive {
@@ -29,23 +29,35 @@ export interface ExtraSet {
  * Returns the newest set, and the regular sets with the other restore points that recover the streams: the latest good one, and
  * the last good one before each open loss. Deleted streams are left out. An excluded stream keeps only the points before its losses.
  *
+ * @param before A time in milliseconds since 1970. The sets are then those that a restore from before it uses.
  * @throws BackupError as {@link findLatestSet}. The choice of the extra sets never fails.
  */
 export async function findSetsToCopy(
   readBackups: ReadBackups,
   exclude?: readonly string[],
+  before = Infinity,
 ): Promise<{ newest: string; extraSets: ExtraSet[]; warning: string | undefined }> {
-  const backups = await readBackups({ selectsChecked: ({ regularSets }) => regularSets.slice(0, 1) });
-  const newest = await findLatestSet(() => Promise.resolve(backups));
+  const listPoints = (catalog: Catalog) =>
+    [...catalog.histories.values()]
+      .filter((history) => !isDeleted(history) || (history.missingSince ?? 0) >= before)
+      .flatMap((history) => {
+        const latest = before === Infinity ? history.latest : selectPoint(catalog, history, before);
+        const resets = history.resets.filter(({ seenAt }) => seenAt < before);
+        return [
+          latest && isStreamSelected(latest.stream, { exclude }) ? latest : undefined,
+          ...resets.map((reset) => reset.before),
+        ];
+      })
+      .filter((point) => point !== undefined);
+  const backups = await readBackups({
+    selectsChecked: (catalog) => [
+      ...catalog.regularSets.filter(({ started }) => started < before).slice(0, 1),
+      ...listPoints(catalog).map(({ set }) => set),
+    ],
+  });
+  const newest = await findLatestSet(() => Promise.resolve(backups), undefined, before);
   const { histories, regularSets } = backups.catalog;
-  const points = [...histories.values()]
-    .filter((history) => !isDeleted(history))
-    .flatMap(({ latest, resets }) => [
-      latest && isStreamSelected(latest.stream, { exclude }) ? latest : undefined,
-      ...resets.map(({ before }) => before),
-    ])
-    .filter((point) => point !== undefined);
-  const bySet = groupBy(points, ({ set }) => set.directory);
+  const bySet = groupBy(listPoints(backups.catalog), ({ set }) => set.directory);
   const extraSets = regularSets.flatMap(({ directory }) => {
     const streams = bySet.get(directory)?.map(({ stream }) => stream);
     if (streams === undefined || directory === newest) return [];
@@ -59,22 +71,36 @@ export async function findSetsToCopy(
  * Returns the directory of the newest set that is neither a safety backup nor salvaged. Unlike a default restore, it does not
  * pass over an archive that is empty or damaged, because the caller asked for the latest state.
  *
+ * @param before Time before which the set, or its required archive, must have been started, in milliseconds since 1970.
  * @throws BackupError `streamNotFound`; `notABackup` if there is no such set, or if a newer one cannot be read.
  */
-export async function findLatestSet(readBackups: ReadBackups, required?: RequiredArchive): Promise<string> {
-  const select = ({ regularSets }: Catalog) =>
-    regularSets.find((set) => required === undefined || listArchives(set).some((each) => matches(each, required)));
+export async function findLatestSet(
+  readBackups: ReadBackups,
+  required?: RequiredArchive,
+  before = Infinity,
+): Promise<string> {
+  const timeOf = ({ started, points }: CatalogSet) =>
+    required ? points.find((point) => isDataRestorePoint(point) && matches(point.stream, required))?.time : started;
+  const select = ({ regularSets }: Catalog) => regularSets.find((set) => (timeOf(set) ?? Infinity) < before);
   const { contextFolder, catalog, unreadableSets } = await readBackups({
     selectsChecked: (each) => [select(each) ?? []].flat(),
   });
   const latest = select(catalog);
-  const [unreadable] = unreadableSets;
+  const unreadable = unreadableSets.find(({ directory }) => parseSetFolderTime(basename(directory)) < before);
   if (unreadable && (!latest || basename(unreadable.directory) >= formatSetFolderName(new Date(latest.started)))) {
     const advice = latest ? ` To use the newest readable one, specify ${latest.directory} as the source.` : '';
     const text = `The latest backup is unknown, because set ${basename(unreadable.directory)} cannot be read.`;
     throw new BackupError('notABackup', `${text} ${unreadable.problem}${advice}`);
   }
   if (latest !== undefined) return latest.directory;
+  const oldest = catalog.regularSets.flatMap((set) => timeOf(set) ?? []).at(-1);
+  if (oldest !== undefined) {
+    const text = `${contextFolder} has no such backup from before ${new Date(before).toISOString()}.`;
+    throw new BackupError(
+      'notABackup',
+      `${text} For the oldest one, specify a time after ${new Date(oldest).toISOString()}.`,
+    );
+  }
   if (required === undefined || catalog.regularSets.length === 0) {
     const text = `${contextFolder} has only safety backups, salvaged sets or sets that are dated in the future.`;
     throw new BackupError('notABackup', `${text} Specify a set by its name.`);

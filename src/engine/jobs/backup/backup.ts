@@ -29,6 +29,7 @@ import { findTemporaryLimitWarnings } from '../journal/operationWarnings';
 import { assertStaysEncrypted } from '../run/assertStaysEncrypted';
 import type { OperationContext } from '../run/operationContext';
 import { identifyDeployment } from '../server/knownServer';
+import { readOwner } from '../server/readOwner';
 import { nameOf, Reconnection } from '../server/reconnection';
 import { ServerWatch } from '../server/serverWatch';
 import { adviseOnShortLeaders } from '../server/shortLeader';
@@ -207,13 +208,15 @@ async function readAccount(
     const reason = `after an outage, the connection leads to a different server: it is ${nameOf(connection.info)} instead of ${name}. Check the server.`;
     throw new ContextError('changedMeanwhile', connection.settings.context, reason);
   }
-  const deployment = identifyDeployment(api);
+  const server = identifyDeployment(api);
+  // A safety backup records no deployment.
+  const owner = request.safety === undefined ? readOwner(api) : undefined;
   const selected = await (request.selection
     ? selectMatchingStreams(api, request.selection, emit)
     : readSelectedStreams(api, request.streams, request.safety !== undefined));
   const interrupted = selected.unreachable.find(({ error }) => error?.code === 'connectionLost')?.error;
   if (interrupted !== undefined && request.safety === undefined) throw fromPlainError(interrupted);
-  return { api, deployment, selected };
+  return { api, deployment: { ...server, ...(await owner) }, selected };
 }
 
 /** Backs up the streams into the set, then keeps or discards the set as described in {@link backup}. */

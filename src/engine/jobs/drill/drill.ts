@@ -1,6 +1,7 @@
 import { basename, dirname } from 'node:path';
 import { contextFolderIn } from '../../backupSet/layout/names';
 import { serverVersionOf } from '../../backupSet/manifest/serverVersionOf';
+import { decodeDeployment, formatAccount } from '../../catalog/judgement/deployment';
 import { appendDrillRecord, updateDrillFailures } from '../../catalog/logs/drillLog';
 import { readFreeDiskBytes } from '../../disk/freeSpace';
 import { BackupError, messageOf, toPlainError } from '../../errors';
@@ -63,6 +64,7 @@ async function runDrill(request: DrillRequest, selection: BackupSelection, run: 
   const result: DrillResult = {
     started,
     seconds: (performance.now() - startTime) / 1000,
+    ...(request.toolVersion && { toolVersion: request.toolVersion }),
     backups: parts.map(({ backup }) => backup),
     streams: [...parts.flatMap(({ streams }) => streams), ...unavailable].sort((a, b) => compareNames(a.name, b.name)),
     gaps,
@@ -84,10 +86,17 @@ async function drillBackup(
   program: ServerProgram,
   run: DrillRun,
 ): Promise<{ backup: DrilledBackup; streams: StreamDrillResult[] }> {
-  const { source, opened, manifest } = backup;
+  const { source, opened, manifest, manifestSha256 } = backup;
   const { signal } = run;
   const backupVersion = serverVersionOf(manifest);
-  const recorded = manifest && { started: manifest.started, ...(backupVersion !== undefined && { backupVersion }) };
+  const { owner } = decodeDeployment(manifest?.verdict?.['deployment']);
+  const recorded = manifest && {
+    started: manifest.started,
+    context: manifest.context,
+    ...(owner && { account: formatAccount(owner) }),
+    ...(manifestSha256 && { manifestSha256 }),
+    ...(backupVersion !== undefined && { backupVersion }),
+  };
   const drilled: DrilledBackup = { source, ...recorded, server: program, restoreSeconds: 0 };
   // A salvaged set may need another version than the drill's, so a rejection does not mark it as damaged.
   const isOtherVersion = manifest !== undefined && backupVersion !== program.version;

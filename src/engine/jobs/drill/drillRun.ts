@@ -8,9 +8,11 @@ import type { ServerChoice } from './server/findServer';
 export interface DrillRequest extends StreamSelection, ServerChoice {
   /**
    * The backup to drill: the absolute path or address of any source of a restore, or a location and a context, which
-   * selects each stream's latest good restore point.
+   * selects each stream's latest good restore point, optionally from before a time in milliseconds since 1970.
    */
-  source: string | { location: string; context: string };
+  source: string | { location: string; context: string; before?: number | undefined };
+  /** Version of this product, for the report. */
+  toolVersion?: string;
   /** Number of streams that are restored or compared concurrently. At least 1. */
   parallel: number;
 }

@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import type { DrillResult, StreamDrillResult, WriteProbe } from '../../results/drillResults';
 import { escapeMarkdown } from '../../util/text/escape';
 import { formatAge, groupDigits } from '../../util/text/format';
@@ -17,9 +18,13 @@ const method =
   'and every consumer by its position. A test message was then published to each stream that accepts one. ' +
   'The limits and placement of a real cluster were not tested.';
 
+const timeCaveat =
+  'The local load time covers only the download, the verification and the upload into that temporary server. ' +
+  'It is not a recovery time: a cluster also needs time for its network, its replicas and its consumers, and can take a hundred times as long.';
+
 /** Formats the result of a drill as a Markdown document. Names and messages are escaped, and secrets are redacted. */
 export function formatDrillReport(result: DrillResult): string {
-  const { started, seconds, backups, streams, gaps, notes } = result;
+  const { started, seconds, toolVersion, backups, streams, gaps, notes } = result;
   const ageOf = (time?: string) => (time === undefined ? 'unknown' : formatAge(Date.parse(started) - Date.parse(time)));
   const listByStream = (describe: (stream: StreamDrillResult) => string[]) =>
     streams.flatMap((stream) => describe(stream).map((text) => `${stream.name}: ${text}`));
@@ -34,14 +39,22 @@ export function formatDrillReport(result: DrillResult): string {
   const blocks = [
     '# Restore drill',
     `**${escapeMarkdown(assessDrill(result).summary)}**`,
-    `The drill started at ${started} and took ${seconds.toFixed(1)} s. ${method}`,
+    `The drill started at ${started} and took ${seconds.toFixed(1)} s${toolVersion ? `, with JetStream Backup ${toolVersion}` : ''}. ${method}`,
     ...formatList('Problems', [...problems, ...gaps]),
     ...formatTable(
       'Backups',
-      ['Backup', 'Age', 'Written by', 'Restored on', 'Restore time'],
+      ['Backup', 'Age', 'Written by', 'Restored on', 'Local load time'],
       backups.map(({ source, started, backupVersion = 'unknown', server, restoreSeconds }) => {
         return [source, ageOf(started), backupVersion, server.version, `${restoreSeconds.toFixed(1)} s`];
       }),
+    ),
+    ...(backups.length === 0 ? [] : [timeCaveat]),
+    ...formatTable(
+      'Origin',
+      ['Backup', 'Name', 'Account', 'SHA-256 of the manifest'],
+      backups.flatMap(({ source, context, account = 'not recorded', manifestSha256 = '' }) =>
+        context === undefined ? [] : [[basename(source), context, account, manifestSha256]],
+      ),
     ),
     ...formatTable(
       'Streams',

@@ -1,9 +1,10 @@
 import { contextFolderIn } from '../../backupSet/layout/names';
 import type { Manifest } from '../../backupSet/manifest/manifest';
+import { hashManifest } from '../../backupSet/manifest/manifestFile';
 import { suggestAsOf } from '../../backupSet/read/listContextSets';
 import { backupSetFolderOf, type SourceStream } from '../../backupSet/read/source';
 import { CatalogReader } from '../../catalog/catalogReader';
-import { selectDefaultRestorePoints } from '../../catalog/queries/selectDefaultRestorePoints';
+import { readDefaultRestorePoints, type ReadBackups } from '../../catalog/queries/selectDefaultRestorePoints';
 import { hasNoSoundSet, readLocation } from '../../catalog/readLocation';
 import { BackupError, toPlainError } from '../../errors';
 import type { StreamDrillResult } from '../../results/drillResults';
@@ -21,6 +22,8 @@ export interface SelectedBackup {
   /** The set that is or contains the source. Undefined for other backups, and for a set in a tar file. */
   setFolder: string | undefined;
   manifest: Manifest | undefined;
+  /** SHA-256 of the manifest's file, in lowercase hex. */
+  manifestSha256?: string | undefined;
   streams: SourceStream[];
 }
 
@@ -65,14 +68,14 @@ export async function selectBackups(
 }
 
 async function selectLatest(
-  { location, context }: { location: string; context: string },
+  { location, context, before }: Exclude<DrillRequest['source'], string>,
   selection: StreamSelection,
   signal: AbortSignal,
 ): Promise<BackupSelection> {
   const reader = new CatalogReader();
-  const stored = await readLocation(location, context, { signal }, reader);
-  const found = await selectDefaultRestorePoints(stored, selection);
-  const advice = hasNoSoundSet(stored) ? suggestAsOf(location).trim() : '';
+  const read: ReadBackups = (options) => readLocation(location, context, options, reader);
+  const found = await readDefaultRestorePoints(read, { ...selection, before }, signal);
+  const advice = hasNoSoundSet(found) ? suggestAsOf(location).trim() : '';
   if (advice !== '') found.notes.push(advice);
   const backups: SelectedBackup[] = [];
   const unavailable = [...found.unavailable].map(([name, error]) => createUnavailableResult(name, error));
@@ -82,7 +85,7 @@ async function selectLatest(
     backups.push(...part.backups);
     unavailable.push(...part.unavailable);
   }
-  const known = [...stored.catalog.histories.keys(), ...stored.catalog.listFailedStreams()];
+  const known = [...found.catalog.histories.keys(), ...found.catalog.listFailedStreams()];
   // A drill tests the backups that it selects. `status` reports those that it passes over.
   return { backups, unavailable, known, gaps: found.gaps, notes: [...found.notes, ...found.omissions] };
 }
@@ -110,9 +113,11 @@ async function selectFromSource(
       const text = `${source} has no messages of stream ${name}. ${entries.get(name)?.error?.message ?? ''}`;
       return createUnavailableResult(name, new BackupError('streamNotFound', text.trim()));
     });
-  const setFolder = manifest === undefined || packedFile !== undefined ? undefined : backupSetFolderOf(inspected);
+  const folder = manifest === undefined ? undefined : backupSetFolderOf(inspected);
+  const setFolder = packedFile === undefined ? folder : undefined;
+  const manifestSha256 = folder && (await hashManifest(folder));
   return {
-    backups: streams.length === 0 ? [] : [{ source, opened, setFolder, manifest, streams }],
+    backups: streams.length === 0 ? [] : [{ source, opened, setFolder, manifest, manifestSha256, streams }],
     unavailable,
     known: [...inspected.streams.map(({ name }) => name), ...entries.keys(), ...configurationOnly],
     gaps: problem === undefined ? [] : [`The set could not be checked against its manifest. ${problem.message}`],

@@ -1,3 +1,4 @@
+import type { ContextBackups } from '../../catalog/readLocation';
 import type { Bucket, ConnectionSettings } from '../../model';
 import type { BucketEntry, EntrySelector, PlannedEntry } from '../../results/bucketResults';
 import type { KnownServer } from '../server/knownServer';
@@ -19,7 +20,7 @@ export interface BackedUpBucket {
 
 export type BucketPlace = LiveBucket | BackedUpBucket;
 
-/** A request for the revisions of a key or object. Specify `source`, `catalog` or both. */
+/** A request for the revisions of a key or object. Specify `source`, `catalog` or both, or else `backups`. */
 export interface EntryHistoryRequest {
   bucket: Bucket;
   name: string;
@@ -27,6 +28,10 @@ export interface EntryHistoryRequest {
   source?: string;
   /** A context whose backups are all read, and the absolute paths of the backup locations that contain them. */
   catalog?: { locations: readonly string[]; context: string };
+  /** The backups of a context, of which only those that can add a revision are read. */
+  backups?: ContextBackups;
+  /** Time before which `backups` must have been taken, in milliseconds since 1970. Default: any time. */
+  before?: number | undefined;
 }
 
 export interface CompareBucketRequest extends LiveBucket, BackedUpBucket {

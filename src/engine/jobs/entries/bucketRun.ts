@@ -89,7 +89,21 @@ export async function findBucketStream(
  * @throws BackupError `streamNotFound`; `invalidOption` if a KV bucket and an object store both have the name
  */
 export async function findBucketByName(source: string, name: string, signal: AbortSignal): Promise<Bucket> {
-  const buckets = (await inspectSource(source, signal)).streams.flatMap((stream) => bucketOf(stream.name) ?? []);
+  const { streams } = await inspectSource(source, signal);
+  return selectBucket(
+    streams.map((stream) => stream.name),
+    name,
+    source,
+  );
+}
+
+/**
+ * Selects a bucket among the streams of a backup or a location, which is `source`.
+ *
+ * @throws BackupError as {@link findBucketByName}
+ */
+export function selectBucket(streams: Iterable<string>, name: string, source: string): Bucket {
+  const buckets = [...streams].flatMap((stream) => bucketOf(stream) ?? []);
   const [named, other] = buckets.filter((bucket) => bucket.name === name);
   if (other !== undefined) {
     const text = `${source} has both a KV bucket and an object store named ${name}. Specify KV_${name} or OBJ_${name}.`;

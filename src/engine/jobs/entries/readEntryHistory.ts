@@ -1,13 +1,14 @@
 import { readdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { isSetFolderName, overwrittenFolderName, parseSetFolderTime } from '../../backupSet/layout/layout';
 import { contextFolderName } from '../../backupSet/layout/names';
 import { readBackupJson } from '../../backupSet/read/backupJson';
 import { CatalogReader } from '../../catalog/catalogReader';
+import type { ContextBackups } from '../../catalog/readLocation';
 import { isDataRestorePoint } from '../../catalog/restorePoint';
 import { ifExists } from '../../disk/readJson';
 import { isCancelled, toPlainError } from '../../errors';
-import type { BackedUpRevision, EntryHistory } from '../../results/bucketResults';
+import type { BackedUpRevision, BucketEntry, EntryHistory } from '../../results/bucketResults';
 import { traitsOf } from '../../storage/address';
 import { isStorageFailure } from '../../storage/storage';
 import { streamNameOf } from '../../util/bucketNames';
@@ -16,6 +17,7 @@ import { openBackup, type OpenedBackup } from '../source/openBackup';
 import type { EntryHistoryRequest } from './bucketRequests';
 import { fetchBucketArchive, findBucketStream, taskBaseOf, type BucketRun } from './bucketRun';
 import { compareRevisions, keyOfRevision } from './mergeRevisions';
+import { readNecessaryPoints, type PointReading } from './readNecessaryPoints';
 import type { RevisionCache } from './revisionCache';
 
 /** A backup and its time in milliseconds since 1970. */
@@ -23,6 +25,9 @@ interface DatedSource {
   source: string;
   time: number;
 }
+
+/** Adds the revisions of a backup to a history. Returns undefined if the backup is unreadable. */
+type ReadSource = (source: string) => Promise<PointReading | undefined>;
 
 /** Returns the folder for a context's overwritten values: `<location>/<context>/overwritten`. */
 export function overwrittenFolderOf(location: string, context: string): string {
@@ -32,46 +37,83 @@ export function overwrittenFolderOf(location: string, context: string): string {
 /**
  * Lists the revisions of an entry in the requested backups. A context's backups include the saved overwritten values.
  *
- * @throws BackupError `cancelled`, a failure of the store, or the error of `source` if no catalog is requested
+ * @throws BackupError `cancelled`, a failure of the store, or the error of `source` if it is the only backup
  */
 export async function readEntryHistory(
   request: EntryHistoryRequest,
   cache: RevisionCache,
   run: BucketRun,
 ): Promise<EntryHistory> {
-  const { bucket, name, catalog } = request;
-  const found = catalog === undefined ? [] : await findSources(catalog, streamNameOf(bucket), run.signal);
-  const sources = new Set([...found, ...(request.source === undefined ? [] : [request.source])]);
+  const { bucket, name, catalog, backups } = request;
   const revisions = new Map<string, BackedUpRevision>();
-  const unreadable: EntryHistory['unreadable'] = [];
-  const listRevisions = async (backup: OpenedBackup) => {
+  const history: EntryHistory = { revisions: [], backups: 0, unreadable: [] };
+  const listRevisions = async (backup: OpenedBackup): Promise<PointReading & { revisions: readonly BucketEntry[] }> => {
     const stream = await findBucketStream(backup, bucket, run);
-    return await cache.get(buildVerifyTask(stream), name, async () => {
+    const listed = await cache.get(buildVerifyTask(stream), name, async () => {
       const from = await fetchBucketArchive(backup, stream, run);
       return await run.runTask({ kind: 'listRevisions', ...taskBaseOf(bucket), from, name });
     });
+    return { revisions: listed, config: stream.config };
   };
-  for (const source of sources) {
+  const read: ReadSource = async (source) => {
     const isBrowsed = source === request.source;
     const backup = isBrowsed ? run.open(source) : openBackup(source);
     try {
-      for (const entry of await backup.use(() => listRevisions(backup))) {
+      const reading = await backup.use(() => listRevisions(backup));
+      for (const entry of reading.revisions) {
         const key = keyOfRevision(entry);
         revisions.set(key, { ...entry, sources: [...(revisions.get(key)?.sources ?? []), source] });
       }
+      history.backups++;
+      return reading;
     } catch (error) {
-      if (catalog === undefined || isCancelled(error) || isStorageFailure(error)) throw error;
-      unreadable.push({ source, error: toPlainError(error) });
+      if ((catalog ?? backups) === undefined || isCancelled(error) || isStorageFailure(error)) throw error;
+      return void history.unreadable.push({ source, error: toPlainError(error) });
     } finally {
       // A history can cover hundreds of backups, so only the copy of the one that the user is browsing is kept.
       if (!isBrowsed) await backup.close();
     }
-  }
-  return {
-    revisions: [...revisions.values()].sort(compareRevisions),
-    backups: sources.size - unreadable.length,
-    unreadable,
   };
+  if (backups === undefined) {
+    const found = catalog === undefined ? [] : await findSources(catalog, streamNameOf(bucket), run.signal);
+    for (const source of new Set([...found, ...(request.source === undefined ? [] : [request.source])]))
+      await read(source);
+  } else {
+    await readNecessarySources(backups, request, read, run);
+    for (const { directory: source, problem: message, isArchived } of backups.unreadableSets)
+      if (parseSetFolderTime(basename(source)) < (request.before ?? Infinity))
+        history.unreadable.push({ source, error: { code: isArchived ? 'archived' : 'archiveDamaged', message } });
+  }
+  return { ...history, revisions: [...revisions.values()].sort(compareRevisions) };
+}
+
+/** Reads the regular sets that can add a revision, and then every other backup of the bucket. */
+async function readNecessarySources(
+  { catalog, contextFolder }: ContextBackups,
+  { bucket, before = Infinity }: EntryHistoryRequest,
+  read: ReadSource,
+  { emit }: BucketRun,
+): Promise<void> {
+  const stream = streamNameOf(bucket);
+  const points = (catalog.histories.get(stream)?.points ?? [])
+    .filter(isDataRestorePoint)
+    .filter(({ time }) => time < before)
+    .reverse();
+  const others = [
+    ...points.flatMap(({ set, time }) => (set.safety === undefined ? [] : { source: set.directory, time })),
+    ...(traitsOf(contextFolder).isOnDisk
+      ? await findOverwritten(join(contextFolder, overwrittenFolderName), stream)
+      : []),
+  ].filter(({ time }) => time < before);
+  const regular = points.filter(({ set }) => set.safety === undefined);
+  let count = 0;
+  const readWithProgress: ReadSource = (source) => {
+    const text = `Reading ${basename(source)} (${++count} of at most ${regular.length + others.length})`;
+    emit({ kind: 'message', level: 'info', text });
+    return read(source);
+  };
+  await readNecessaryPoints(regular, ({ set }) => readWithProgress(set.directory));
+  for (const { source } of others) await readWithProgress(source);
 }
 
 /** Returns the backups of a context that have messages of a stream, newest first. */

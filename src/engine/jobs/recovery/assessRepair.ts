@@ -126,7 +126,7 @@ function findMismatch(repairs: readonly StreamRepair[]): Finding[] {
     overlapping.length > 0 &&
     `Both servers wrote to ${joinFirstNames(overlapping, maxListedStreams)} in the same period, and a merge cannot order such messages.`;
   return toFindings('error', [[mismatch.text, origins?.text ?? advice, rule, obstacle].filter(Boolean).join(' ')], {
-    steps: listMismatchSteps(repairs),
+    steps: repairs.some(({ otherAccount }) => otherAccount) ? [] : listMismatchSteps(repairs),
   });
 }
 

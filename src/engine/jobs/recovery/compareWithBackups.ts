@@ -18,6 +18,7 @@ import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import { readLiveAccount } from '../server/knownServer';
 import { listLoadedStreams } from '../server/loadedStreams';
 import { addMessageTimes } from '../server/readMessageTimes';
+import { readOwner } from '../server/readOwner';
 import { awaitStreamLeader, electionTimeoutMs } from '../server/streamAvailability';
 import { withApi } from '../server/withApi';
 import { countAbsentMessages, listLostSettings, MissingConsumers } from './absences';
@@ -53,7 +54,11 @@ export async function compareWithBackups(request: ComparisonRequest, ctx: Operat
     const listed = await readAfterElections(api, request.isFollowUp ? [] : (streams ?? []), ctx.signal);
     const backups = await request.readBackups();
     const { catalog, doubts = [] } = backups;
-    const live = await addMessageTimes(api, catalog, listed, ctx.signal);
+    const [timed, owner] = await Promise.all([
+      addMessageTimes(api, catalog, listed, ctx.signal),
+      catalog.regularSets.some(({ verdict }) => verdict?.deployment.owner) ? readOwner(api) : undefined,
+    ]);
+    const live = { ...timed, deployment: { ...timed.deployment, ...owner } };
     const obstacles = new Map(request.obstacles);
     for (const [name, error] of listLoadedStreams(live, catalog))
       if (isStreamSelected(name, request)) obstacles.set(name, { text: error.message, ...stepsFieldOf([error]) });

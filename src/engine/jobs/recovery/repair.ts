@@ -1,11 +1,13 @@
 import { Catalog } from '../../catalog/catalog';
 import type { StreamObservation } from '../../catalog/judgement/records';
-import { messageOf, toBackupError } from '../../errors';
+import { BackupError, messageOf, toBackupError } from '../../errors';
 import type { NextStep } from '../../nextStep';
 import type { RepairAction, StreamRepair } from '../../results/recoveryResults';
 import type { RepairResult } from '../../results/repairResults';
 import type { StreamRestoreResult } from '../../results/runResults';
 import type { StreamSelection } from '../../util/streamSelection';
+import { joinFirstNames } from '../../util/text/format';
+import { optionName } from '../../util/userTerms';
 import { isOvertaken, listSecondAttempts } from '../repairPlan/isOvertaken';
 import { describeRestorePlan } from '../restore/assessRestore';
 import { mayRemoveMessages } from '../restore/outlinePlan';
@@ -34,6 +36,8 @@ export interface RepairRequest
     Pick<ReplaceRequest, 'otherLocations' | 'toolVersion'> {
   /** Whether to plan the repair and change nothing. Default: false. */
   dryRun?: boolean | undefined;
+  /** Whether the backups may be those of another account than the target. Default: false. */
+  allowOtherAccount?: boolean | undefined;
   /**
    * Returns once the user has approved a plan and has confirmed its names, and throws otherwise. It is called again if
    * an application creates or uses a stream first, so that the stream needs another action.
@@ -157,11 +161,13 @@ async function withOwnChanges(catalog: Catalog, { recordedChanges }: RepairRun):
 async function preview(comparison: Comparison, request: RepairRun, ctx: OperationContext) {
   const restorePlan = await planRepairRestore(comparison.plan, request, ctx);
   await discardRestorePlan(restorePlan);
+  const lines =
+    request.formatPreview && restorePlan.streams.some(isChanged)
+      ? request.formatPreview(withReasons(restorePlan, comparison), describeOmissions(comparison))
+      : describeRepairPlan(comparison, restorePlan);
+  const obstacle = describeAccountObstacle(comparison, request);
   return {
-    preview:
-      request.formatPreview && restorePlan.streams.some(isChanged)
-        ? request.formatPreview(withReasons(restorePlan, comparison), describeOmissions(comparison))
-        : describeRepairPlan(comparison, restorePlan),
+    preview: obstacle === undefined ? lines : [...lines, `The repair would change nothing. ${obstacle}`],
     streams: restorePlan.streams.filter(({ action }) => action === 'refused').map(createNotRestoredResult),
   };
 }
@@ -172,6 +178,9 @@ async function approveAndRestore(
   ctx: OperationContext,
 ) {
   const { settings, overrides, parallel, safetyFolder, otherLocations = [], toolVersion, recordedChanges } = request;
+  const obstacle = describeAccountObstacle(comparison, request);
+  if (obstacle !== undefined)
+    throw new BackupError('invalidOption', `Nothing was repaired. ${obstacle}`, { option: 'allowOtherAccount' });
   const restorePlan = await planRepairRestore(comparison.plan, request, ctx);
   const toConfirm = restorePlan.streams.filter(needsConfirmation).map(({ name }) => name);
   const streams = restorePlan.streams.filter(isChanged).map(({ name }) => name);
@@ -206,6 +215,17 @@ async function approveAndRestore(
     restorePlan,
     ctx,
   );
+}
+
+/** Explains why a plan cannot run, if it would give one account's messages to another without the user's consent. */
+function describeAccountObstacle({ plan }: Comparison, { allowOtherAccount }: RepairRun): string | undefined {
+  const foreign = plan.filter((each) => !isLeftOut(each) && each.otherAccount !== undefined);
+  if (allowOtherAccount || foreign.length === 0) return undefined;
+  const names = joinFirstNames(
+    foreign.map(({ name }) => name),
+    3,
+  );
+  return `${foreign[0]?.otherAccount} Check the credentials. If ${names} should move to that account, pass ${optionName('allowOtherAccount')}.`;
 }
 
 /** Adds the losses that remain to a result, and repairs the streams that an application created or used first. */

@@ -6,6 +6,7 @@ import { adviseOnRepairedQueue } from '../../catalog/queries/adviseOnRepairedQue
 import {
   describeForeignSet,
   describeNameChange,
+  describeOtherAccount,
   describeServerChange,
 } from '../../catalog/queries/describeServerChange';
 import { findMismatches } from '../../catalog/queries/findMismatches';
@@ -136,12 +137,15 @@ function toStreamRepair(
   const offers = listOffers(catalog, history, choice, info).filter(
     ({ backup }) => !isCovered(Date.parse(backup.takenAt)),
   );
+  const otherAccount = [choice.base, ...kept]
+    .map((point) => describeOtherAccount(point?.set.verdict?.deployment, live?.deployment))
+    .find((text) => text !== undefined);
   const doubts = [isNamed && mismatch?.text, choice.base && describeNameChange(choice.base.set, live?.deployment)];
   const cautions =
     remedy.reason === 'intact'
       ? []
       : [
-          ...listCautions(catalog, history, choice, { action: remedy.action, foreignSet, doubts }),
+          ...listCautions(catalog, history, choice, { action: remedy.action, otherAccount, foreignSet, doubts }),
           ...(mismatch ? [] : warnOfEarlierRepair(decision, live)),
         ];
   const hasOnlyConfiguration = presence.kind === 'missing' && !history.points.some(isDataRestorePoint);
@@ -167,6 +171,7 @@ function toStreamRepair(
     ...(configuration && { configuration }),
     ...(loss && { loss }),
     ...(mismatch && { mismatch }),
+    ...(otherAccount && { otherAccount }),
     ...(presence.kind === 'unresponsive' && presence.offlineReason !== undefined && { isKeptOffline: true }),
     ...(info && findMergeObstacle(info.config) !== undefined && { isUnmergeable: true }),
     ...(isInMemory && live?.supportsMemorySnapshots === false && { needsFileStorage: true }),
@@ -187,16 +192,19 @@ const filledFirst: Remedy & Pick<StreamRepair, 'actionIfNamed'> = {
   why: 'The stream lost data. It receives messages as soon as its origins are repaired, and cannot be merged.',
 };
 
+interface CautionFacts {
+  action: RepairAction;
+  otherAccount: string | undefined;
+  foreignSet: string | undefined;
+  doubts: (string | false | undefined)[];
+}
+
 /** Returns the facts that the user should know before an action uses the chosen restore point. */
 function listCautions(
   catalog: Catalog,
   history: StreamHistory,
   { point, base }: RepairChoice,
-  {
-    action,
-    foreignSet,
-    doubts,
-  }: { action: RepairAction; foreignSet: string | undefined; doubts: (string | false | undefined)[] },
+  { action, otherAccount, foreignSet, doubts }: CautionFacts,
 ): RepairCaution[] {
   if (point === undefined || base === undefined) return [];
   const createsStream = action !== 'merge' && action !== 'none';
@@ -204,7 +212,7 @@ function listCautions(
     .map(({ before, after }) => describeServerChange(before?.set, after?.set.verdict?.deployment))
     .findLast((text) => text !== undefined);
   const texts: [RepairCaution['kind'], string | false | undefined][] = [
-    ['otherServer', [serverChange ?? foreignSet, ...doubts].filter(Boolean).join(' ')],
+    ['otherServer', [otherAccount ?? serverChange ?? foreignSet, ...doubts].filter(Boolean).join(' ')],
     ['olderBackup', describeUnusableBackup(catalog, history, base, point)],
     ['noConsumers', createsStream && point.consumers === undefined && 'The backup was taken without consumers.'],
   ];

@@ -53,7 +53,10 @@ export async function assertStaysEncrypted(write: PlannedWrite, ctx: OperationCo
   // An outage elsewhere must not prevent a backup. Any other operation can wait for the user.
   if (purpose === 'backup') for (const text of problems) ctx.emit({ kind: 'message', level: 'warning', text });
   const reason = describeEncryptedStreams(encrypted) ?? (purpose === 'backup' ? undefined : problems[0]);
-  if (reason !== undefined) await assertPlaintextAllowed(ctx.plaintextPolicy, purpose, reason);
+  if (reason !== undefined) {
+    if (purpose === 'safetyBackup' && write.hasKeys === undefined && (await findsPrivateKeys(ctx))) return;
+    await assertPlaintextAllowed(ctx.plaintextPolicy, purpose, reason);
+  }
   for (const stream of streams) ctx.plaintextStreams?.add(keyOf(stream));
 }
 
@@ -61,6 +64,12 @@ export async function assertStaysEncrypted(write: PlannedWrite, ctx: OperationCo
 async function hasKeysFor(purpose: PlannedWrite['purpose'], { keyring }: OperationContext): Promise<boolean> {
   const kind = purpose === 'backup' ? 'recipients' : 'safetyRecipients';
   return (await readKeys(keyring, kind).catch(() => undefined))?.length !== 0;
+}
+
+/** Requests the private keys, which a keyring may hold back until something is encrypted, and checks for keys again. */
+async function findsPrivateKeys(ctx: OperationContext): Promise<boolean> {
+  await ctx.keyring.identities().catch(() => undefined);
+  return await hasKeysFor('safetyBackup', ctx);
 }
 
 /** @throws BackupError `storageUnavailable`, `cancelled` */

@@ -189,6 +189,8 @@ export interface ServerRules {
    * to that field.
    */
   supportsMirrorPromotion: boolean;
+  /** Whether a user can request its own account with `$SYS.REQ.USER.INFO` (2.10+). */
+  supportsUserInfo: boolean;
   /** Whether a step-down request can name the preferred new leader (2.11+). */
   supportsPreferredLeader: boolean;
   /** Whether a meta group that lost its quorum can be forced to continue with the remaining servers (2.15+). */
@@ -307,6 +309,7 @@ function buildRules(version: string): ServerRules {
     removalReleasesUsage: isVersionAtLeast(14),
     removalResetsSingleReplicaConsumers: !isVersionAtLeast(15),
     supportsMirrorPromotion: isVersionAtLeast(12),
+    supportsUserInfo: isVersionAtLeast(10),
     supportsPreferredLeader: isVersionAtLeast(11),
     supportsMetaRescue: isVersionAtLeast(15),
     supportsServerEvacuation: isVersionAtLeast(15),

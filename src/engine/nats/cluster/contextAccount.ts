@@ -1,3 +1,4 @@
+import type { AccountIdentity } from '../../model';
 import type { ServerConnection } from '../connection/serverConnection';
 import { parseSubject, appendSubjectTokens } from '../connection/subject';
 import { readReply } from '../api/apiRequest';
@@ -32,14 +33,19 @@ export async function findClientAccount(
 }
 
 /**
- * Reads the ID of the user's account from the server.
+ * Reads the user's account from the connected server.
  *
  * @returns Undefined before 2.10, or if the user lacks permission for the request.
  */
-export async function readUserAccount(connection: ServerConnection): Promise<string | undefined> {
+export async function readUserAccount(connection: ServerConnection): Promise<AccountIdentity | undefined> {
   try {
     const reply = await connection.request(parseSubject('$SYS.REQ.USER.INFO'), '', replyTimeoutMs);
-    return textOf(objectOf(readReply(reply, "Reading the user's account")['data'])['account']) || undefined;
+    const { server, data } = readReply(reply, "Reading the user's account");
+    const id = textOf(objectOf(data)['account']);
+    const name = textOf(objectOf(data)['account_name']);
+    // The request can also cross a leaf node connection, which leads to another account.
+    if (id === '' || objectOf(server)['id'] !== connection.info.serverId) return undefined;
+    return { id, ...(name !== '' && { name }) };
   } catch {
     return undefined;
   }

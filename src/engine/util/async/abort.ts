@@ -127,3 +127,8 @@ export async function settledWithin(work: Promise<unknown>, milliseconds: number
     clearTimeout(timer);
   }
 }
+
+/** Waits for work that never throws. After an abort, waits at most `graceMs` milliseconds. */
+export async function waitUnlessAborted(work: Promise<void>, signal: AbortSignal, graceMs: number): Promise<void> {
+  await raceWithAbort(work, signal, 'The work').catch(() => settledWithin(work, graceMs));
+}

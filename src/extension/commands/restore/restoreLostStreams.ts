@@ -10,14 +10,17 @@ import {
   type RepairComparison,
   type RepairRequest,
   type RepairResult,
+  type RestorePlan,
   type RunOptions,
   type StreamRepair,
 } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import { summarizeJudgement } from '../../ui/describeFindings';
 import { formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, createStepActions, type Notifier } from '../../ui/notify';
+import { confirm } from '../../ui/questions/ask';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { RowCommand } from '../options/command';
 import { getSingleContext } from '../options/selection';
@@ -95,6 +98,7 @@ async function reviewRepair(
     config,
     steps: runOptions && [{ kind: 'repair', streams: plan.map(({ name }) => name), options: runOptions }],
     retry,
+    confirmFirst: (approved) => confirmOtherAccount(context, reviewed.plan, approved),
     listUnrecordedLosses: () => reviewed.unrecordedLosses,
     findRemainder: (restored) =>
       compare(true).then(
@@ -117,6 +121,19 @@ async function reviewRepair(
   );
   if (overtaken.length > 0)
     await reviewRepair(services, restores, context, { ...options, ...(config && { config }), streams: overtaken });
+}
+
+/** Prompts if a repair would give the messages of one account to another. */
+async function confirmOtherAccount(
+  context: string,
+  repairs: readonly StreamRepair[],
+  { streams }: RestorePlan,
+): Promise<boolean> {
+  const chosen = new Set(streams.map(({ name, renamedFrom = name }) => renamedFrom));
+  const reason = repairs.find(({ name, otherAccount }) => chosen.has(name) && otherAccount)?.otherAccount;
+  if (reason === undefined) return true;
+  const detail = t('{0} Check the credentials of {1}.', reason, context);
+  return await confirm(t('Repair into another account?'), escapeInvisible(detail), t('Repair into Other Account'));
 }
 
 /** Returns what the server still lacks, without the findings of the restore itself. */

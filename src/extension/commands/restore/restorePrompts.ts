@@ -51,6 +51,8 @@ export interface Remainder {
 interface RestoreOptions extends ReviewOptions {
   /** Starts the command again. It is offered after a rollback. */
   retry?: () => Promise<void>;
+  /** Prompts before the other confirmations. Resolves to false if the user declines. */
+  confirmFirst?: (plan: RestorePlan) => Promise<boolean>;
   /** Returns the losses that the latest repair plan has found. */
   listUnrecordedLosses?: () => RestoreRequest['unrecordedLosses'];
   /** Checks the server before the result is reported. It must not throw. */
@@ -130,8 +132,11 @@ export class RestorePrompts {
       context,
       sources,
       // A configuration plan has its own confirmations.
-      confirm: async ({ plan }) =>
-        plan === undefined ? null : await this.confirm(context, plan, options.repair !== undefined),
+      confirm: async ({ plan }) => {
+        if (plan === undefined) return null;
+        if ((await options.confirmFirst?.(plan)) === false) return undefined;
+        return await this.confirm(context, plan, options.repair !== undefined);
+      },
       run: async ({ plan, updates, sourceNames }, permit) => {
         if (options.steps !== undefined) await this.forgetSkipped(context, options.steps, plan);
         const result = plan && permit ? await this.run(permit, plan, sourceNames, options) : undefined;

@@ -19,12 +19,14 @@ export class Drills {
     private readonly settings: Settings,
     private readonly runner: Runner,
     private readonly requests: RefreshRequests,
+    private readonly toolVersion: string,
   ) {}
 
   /** @throws BackupError if the drill cannot start. */
   async run({ download, token, ...options }: DrillOptions): Promise<DrillResult> {
     const request: DrillRequest = {
       ...options,
+      toolVersion: this.toolVersion,
       serverBinary: this.settings.drillServerPath(),
       approveDownload: download === 'prompt' ? confirmDownload : () => Promise.resolve(download),
       parallel: this.settings.maxParallelTransfers(),

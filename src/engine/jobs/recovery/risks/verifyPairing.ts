@@ -62,7 +62,7 @@ async function identifyLocalJetStream(
   system: ServerConnection,
 ): Promise<JetStreamIdentity> {
   const { serverId, domain = '' } = connection.info;
-  const account = (await findClientAccount(system, connection)) ?? (await readUserAccount(connection));
+  const account = (await findClientAccount(system, connection)) ?? (await readUserAccount(connection))?.id;
   return {
     account: await accountUnlessImported(connection, domain, account),
     isOwnServer: ({ id }) => id === serverId,

@@ -19,6 +19,7 @@ export function mergeRestorePlans(plans: readonly RestorePlan[]): RestorePlan {
     repeated: plans.flatMap(({ repeated = [] }) => repeated),
     requests: new Map(plans.flatMap(({ requests = [] }) => [...requests])),
     ...(plans.some(({ isRepair }) => isRepair) && { isRepair: true }),
+    ...(plans.some(({ isOtherAccount }) => isOtherAccount) && { isOtherAccount: true }),
     nameChange: plans.find(({ nameChange }) => nameChange !== undefined)?.nameChange,
     ...(caution !== undefined && { caution }),
     ...(configurations.length > 0 && { configuration: configurations.reduce(mergeConfigurationPlans) }),

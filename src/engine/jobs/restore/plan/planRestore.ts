@@ -21,6 +21,7 @@ import type { OperationContext } from '../../run/operationContext';
 import { connectForRun } from '../../server/connectForRun';
 import { describeSkippedEmptyStream, isUnusedStream } from '../../server/emptyStreams';
 import { assignedStreamsOf } from '../../server/findAssignedStream';
+import { isOtherAccount } from '../../server/readOwner';
 import { identifyDeployment, identifyServer } from '../../server/knownServer';
 import { releaseConnection, takeIdleConnection } from '../../server/reuseConnections';
 import { statisticsOfArchive } from '../../sets/verify/archiveStatistics';
@@ -273,6 +274,8 @@ async function createPlan(
       requests: new Map(restored.map((name) => [name, request])),
       nameChange: describeOwnNameChange(manifest, request.settings.context, identifyDeployment(api)),
       ...(request.isRepair && { isRepair: true }),
+      ...(restored.some((name) => listed.has(name)) &&
+        (await isOtherAccount(api, manifest)) && { isOtherAccount: true }),
       streams: [...merges.finished, ...streams, ...(update?.planned ?? []), ...absent].map((each) =>
         withRepairDetails(
           withConfig(each),

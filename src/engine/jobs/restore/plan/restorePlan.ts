@@ -482,6 +482,8 @@ export interface RestorePlan {
   caution?: string;
   /** Warning that the context's own backup came from a server or cluster with another name. A repair has it among its cautions too. */
   nameChange?: string | undefined;
+  /** Present if the target has a stream of the backup, but is known to be another account, so that it has lost nothing. */
+  isOtherAccount?: true;
   /** Configuration plan for the streams whose action is `update`. */
   configuration?: ConfigurationPlan;
   /** The handles of the backups that the plan reads. Running the plan closes them. */

@@ -44,5 +44,5 @@ export async function planServerOwnedObjects(
 /** Reads the target's account and domain. Behind a leaf node, the user's account can have another name than the stream's. */
 async function readLocation(api: JetStreamApi, accountDomain: string | undefined): Promise<StreamLocation> {
   if (!api.isHandledLocally) return { account: undefined, domain: accountDomain };
-  return { account: await readUserAccount(api.connection), domain: api.server.domain ?? '' };
+  return { account: (await readUserAccount(api.connection))?.id, domain: api.server.domain ?? '' };
 }

@@ -1,6 +1,6 @@
 import { contextFolderIn } from '../../../backupSet/layout/names';
 import { canWriteToFolder } from '../../../disk/canWriteToFolder';
-import type { PlainError } from '../../../errors';
+import { toPlainError, type PlainError } from '../../../errors';
 import type { ConnectionSettings, StreamInfo } from '../../../model';
 import { isApiImported } from '../../../nats/api/importedApi';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
@@ -16,11 +16,12 @@ import type { RunReport } from '../../run/assessment';
 import type { OperationContext } from '../../run/operationContext';
 import { connectForRun } from '../../server/connectForRun';
 import { describeKnownServer, identifyServer } from '../../server/knownServer';
+import { skipIfUnused, type SkippableRequest, type SkippedBackup } from './skipIfUnused';
 
-interface PreviewRequest extends Pick<
-  BackupRequest,
-  'backupFolder' | 'data' | 'consumers' | 'checkMessages' | 'memoryStreams'
-> {
+interface PreviewRequest
+  extends
+    Pick<BackupRequest, 'backupFolder' | 'data' | 'consumers' | 'checkMessages' | 'memoryStreams'>,
+    Pick<SkippableRequest, 'context' | 'skipsUnused'> {
   settings: ConnectionSettings;
   streams: string[] | undefined;
   exclude: string[] | undefined;
@@ -44,7 +45,21 @@ type BackupPreview = RunReport & { result: { plan: PreviewedStream[] } };
  *
  * @throws BackupError if the streams cannot be listed; an error of {@link assertStaysEncrypted}.
  */
-export async function previewBackup(request: PreviewRequest, ctx: OperationContext): Promise<BackupPreview> {
+export async function previewBackup(
+  request: PreviewRequest,
+  ctx: OperationContext,
+): Promise<BackupPreview | SkippedBackup> {
+  try {
+    const preview = await previewAccount(request, ctx);
+    return (await skipIfUnused(request, { streams: preview.result.plan }, ctx.signal)) ?? preview;
+  } catch (error) {
+    const skipped = await skipIfUnused(request, { error: toPlainError(error) }, ctx.signal);
+    if (skipped === undefined) throw error;
+    return skipped;
+  }
+}
+
+async function previewAccount(request: PreviewRequest, ctx: OperationContext): Promise<BackupPreview> {
   const { settings, backupFolder } = request;
   assertNotAsOf(backupFolder);
   const connection = await connectForRun(settings, ctx.signal);

@@ -7,7 +7,7 @@ import { messageOf, toPlainError, type PlainError } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
 import type { BackupResult, StreamBackupResult } from '../../../results/runResults';
 import { assertNotAsOf } from '../../../storage/address';
-import { raceWithAbort, settledWithin } from '../../../util/async/abort';
+import { raceWithAbort, waitUnlessAborted } from '../../../util/async/abort';
 import { hasPatternsOrExclusions } from '../../../util/streamSelection';
 import { assessBackup, isCompleteBackup } from '../../backup/assessBackup';
 import { backup } from '../../backup/backup';
@@ -16,45 +16,45 @@ import { reportError, toStoredSummary, type RunReport } from '../../run/assessme
 import { exitCodes } from '../../run/exitCodes';
 import type { OperationContext } from '../../run/operationContext';
 import { removeLeftovers } from '../../sets/removeLeftovers';
-import { addMetricsFailure, writeJobMetrics } from '../status/metrics';
+import { skipIfUnused, type SkippableRequest } from './skipIfUnused';
 
-interface BackupJobRequest extends Omit<BackupRequest, 'settings' | 'streams' | 'selection' | 'safety'>, BackupScope {
-  /** Name of the backups' folder in the location. */
-  context: string;
+interface BackupJobRequest
+  extends
+    Omit<BackupRequest, 'settings' | 'streams' | 'selection' | 'safety'>,
+    BackupScope,
+    Pick<SkippableRequest, 'context' | 'skipsUnused'> {
   /** Returns the connection settings. If it throws, the run is recorded as failed. */
   resolveSettings: () => Promise<ConnectionSettings>;
-  /** Absolute path of the Prometheus file to write. */
-  metricsFile?: string | undefined;
   /** Whether a user sees the result on a terminal. A mistyped selection then creates no job. Default: false. */
   isAttended?: boolean;
 }
 
 type BackupJobOutcome = RunReport & ({ result: BackupResult } | { error: PlainError });
 
-/**
- * Times to wait for the record and the metrics file of a canceled run, in milliseconds. A hung disk or bucket must not
- * block the cancellation.
- */
+/** Time to wait for the record of a canceled run, in milliseconds. A hung disk or bucket must not block the cancellation. */
 const canceledRecordTimeoutMs = 2000;
-const canceledMetricsTimeoutMs = 500;
 
 /**
- * Runs an unattended backup: removes the leftovers of killed runs, backs up, and records the outcome in the location and
- * in the metrics file. Never throws.
+ * Runs an unattended backup: removes the leftovers of killed runs, backs up, and records the outcome in the location.
+ * Never throws.
  */
-export async function runBackupJob(request: BackupJobRequest, ctx: OperationContext): Promise<BackupJobOutcome> {
+export async function runBackupJob(
+  request: BackupJobRequest,
+  ctx: OperationContext,
+): Promise<BackupJobOutcome & { job: JobRecord; isSkipped?: true }> {
   const started = Date.now();
   const startTime = performance.now();
-  const { context, streams, exclude, data, consumers, metricsFile } = request;
+  const { context, streams, exclude, data, consumers } = request;
   const scope = { ...(streams && { streams }), ...(exclude && { exclude }), data, consumers };
   const contextFolder = contextFolderIn(request.backupFolder, context);
   let marked: Promise<(() => Promise<void>) | undefined> | undefined;
   let outcome: BackupJobOutcome;
   let isReadOnly = true;
+  let settings: ConnectionSettings | undefined;
   try {
     assertNotAsOf(request.backupFolder);
     isReadOnly = false;
-    const settings = await request.resolveSettings();
+    settings = await request.resolveSettings();
     // If the location is not writable, the backup reports that.
     marked = removeLeftovers(contextFolder, ctx)
       .then(() => markRunInProgress(contextFolder, context, scope))
@@ -64,7 +64,15 @@ export async function runBackupJob(request: BackupJobRequest, ctx: OperationCont
   } catch (error) {
     outcome = { ...reportError(error), error: toPlainError(error) };
   }
-  const lastRun = toJobRun(outcome, Math.round(performance.now() - startTime));
+  const found = 'error' in outcome ? outcome : outcome.result;
+  const skipped =
+    settings && !('mayLackStreams' in found)
+      ? await skipIfUnused({ ...request, settings }, found, ctx.signal)
+      : undefined;
+  const lastRun: JobRun = {
+    ...toJobRun(skipped ?? outcome, Math.round(performance.now() - startTime)),
+    ...(skipped && { isSkipped: true }),
+  };
   const saved = listSavedStreams(outcome).map(({ name }) => name);
   const lastSet = saved.length === 0 ? undefined : { started, streams: saved };
   const deleted = 'result' in outcome ? listDeletedStreams(outcome.result) : [];
@@ -85,17 +93,15 @@ export async function runBackupJob(request: BackupJobRequest, ctx: OperationCont
         text: `Could not record this run for status: ${messageOf(error)}`,
       });
     const isMistyped =
-      request.isAttended && lacksOnlyUnknownStreams(outcome, scope) && (await isNewJob(contextFolder, context, scope));
+      !skipped &&
+      request.isAttended &&
+      lacksOnlyUnknownStreams(outcome, scope) &&
+      (await isNewJob(contextFolder, context, scope));
     if (!isMistyped) job = await recordJobRun(contextFolder, context, { scope, lastRun, lastSet, deleted }, warn);
     await removeMarker?.();
   };
-  if (!isReadOnly) await waitUnlessCanceled(record(), ctx.signal, canceledRecordTimeoutMs);
-  if (metricsFile === undefined) return outcome;
-  const written = writeJobMetrics(metricsFile, context, job).catch((error: unknown) => {
-    if (!ctx.signal.aborted) outcome = addMetricsFailure(outcome, error);
-  });
-  await waitUnlessCanceled(written, ctx.signal, canceledMetricsTimeoutMs);
-  return outcome;
+  if (!isReadOnly) await waitUnlessAborted(record(), ctx.signal, canceledRecordTimeoutMs);
+  return { ...(skipped ?? outcome), job };
 }
 
 /** Returns whether a run failed only because its names or patterns match no stream. */
@@ -112,11 +118,6 @@ function lacksOnlyUnknownStreams(outcome: BackupJobOutcome, scope: BackupScope):
 async function isNewJob(contextFolder: string, context: string, scope: BackupScope): Promise<boolean> {
   const jobs = await readJobs(contextFolder, context).catch(() => undefined);
   return jobs?.every((job) => scopeFileNameOf(job.scope) !== scopeFileNameOf(scope)) ?? false;
-}
-
-/** Waits for work that never throws. After a cancellation, waits at most `graceMs` milliseconds. */
-async function waitUnlessCanceled(work: Promise<void>, signal: AbortSignal, graceMs: number): Promise<void> {
-  await raceWithAbort(work, signal, 'The backup').catch(() => settledWithin(work, graceMs));
 }
 
 async function backUpScope(

@@ -105,3 +105,22 @@ export interface BackupStatus {
   /** Probable mistakes in the request. They do not affect the exit code. */
   warnings: string[];
 }
+
+/** An account that has streams, but no recent backup in a location. */
+export interface UnprotectedAccount {
+  id: string;
+  name: string;
+  /** Absent if its servers have no JetStream domain. */
+  domain?: string;
+  /** Number of its selected streams. */
+  streams: number;
+  /** The name and the end (RFC 3339, UTC) of its latest backup, which is too old. Absent if it has none. */
+  lastBackup?: { context: string; finished: string };
+}
+
+/** The result of comparing a cluster's accounts with the backups in a location. */
+export interface Coverage {
+  unprotected: UnprotectedAccount[];
+  /** The reason why accounts may be missing from `unprotected`. Absent if the cluster has reported all of them. */
+  problem?: string;
+}

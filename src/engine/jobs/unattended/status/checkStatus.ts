@@ -8,7 +8,6 @@ import { findOperationWarnings } from '../../journal/operationWarnings';
 import { isFinishedByRepair, mayHaveLeftStreamClosed } from '../../journal/resolutionsOf';
 import { reportError, type RunReport } from '../../run/assessment';
 import type { BackupStatus, StreamFindings, StreamNote } from './backupStatus';
-import { addMetricsFailure, describeMetricsFailure, writeStatusMetrics } from './metrics';
 import { readStatus, type StatusRequest } from './readStatus';
 import { reportStatus } from './reportStatus';
 
@@ -19,8 +18,6 @@ export interface CheckedStatus extends RunReport, StreamFindings {
 }
 
 interface CheckRequest extends StatusRequest {
-  /** Absolute path of the metrics file, which is also written if the check fails. */
-  metricsFile?: string | undefined;
   /** Absolute path of the folder that holds the records of unfinished operations. Default: `location`. */
   safetyFolder?: string;
 }
@@ -29,19 +26,10 @@ type StatusOutcome = CheckedStatus | (RunReport & { error: PlainError });
 
 /** Checks a context's backups and reports their status. Never throws. */
 export async function checkStatus(request: CheckRequest, signal?: AbortSignal): Promise<StatusOutcome> {
-  const outcome: StatusOutcome = await readStatus(request, signal)
+  return await readStatus(request, signal)
     .then(addDiskState)
     .then((status) => reportWithOperations(status, request))
     .catch((error: unknown) => ({ ...reportError(error), error: toPlainError(error) }));
-  if (request.metricsFile === undefined) return outcome;
-  const result = 'result' in outcome ? outcome.result : undefined;
-  return await writeStatusMetrics(request.metricsFile, request.context, outcome.status, result).then(
-    () => outcome,
-    (error: unknown) => ({
-      ...addMetricsFailure(outcome, error),
-      ...('result' in outcome && { locationNotes: [...outcome.locationNotes, describeMetricsFailure(error)] }),
-    }),
-  );
 }
 
 async function addDiskState<Status extends BackupStatus>(status: Status): Promise<Status> {

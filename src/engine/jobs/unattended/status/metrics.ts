@@ -5,12 +5,16 @@ import { readSmallFile } from '../../../disk/readJson';
 import { replaceFile } from '../../../disk/replaceFile';
 import { messageOf } from '../../../errors';
 import { redactName } from '../../../redact';
+import { waitUnlessAborted } from '../../../util/async/abort';
 import type { RunReport } from '../../run/assessment';
 import { exitCodes, type RunStatus } from '../../run/exitCodes';
-import type { BackupStatus } from './backupStatus';
+import type { BackupStatus, Coverage } from './backupStatus';
 
 const prefix = 'jetstream_backup_';
 const maxPreviousFileBytes = 16 * 1024 * 1024;
+
+/** Time to wait for the file of a canceled run, in milliseconds. A hung disk must not block the cancellation. */
+const canceledTimeoutMs = 500;
 
 /** The collector usually runs as another user. */
 const metricsFileMode = 0o644;
@@ -38,63 +42,107 @@ interface Sample {
   value: number;
 }
 
-/**
- * Writes the gauges of one backup job. The last success is kept from the previous file if the location has lost it, as
- * happens if its disk is not mounted or its bucket is unreachable.
- *
- * @throws BackupError `fileAccess`, `diskFull`
- */
-export async function writeJobMetrics(path: string, context: string, job: JobRecord): Promise<void> {
-  const samples = buildJobSamples(context, job);
-  const success = samples.find(({ gauge }) => gauge === 'last_success_timestamp_seconds');
-  if (success?.value === 0) success.value = await readPreviousValue(path, success);
-  await writeSamples(path, samples);
+/** The outcome of a status check for one name. */
+export interface CheckedName {
+  context: string;
+  status: RunStatus;
+  /** Absent if the check failed. */
+  result?: BackupStatus | undefined;
 }
 
 /**
- * Writes the gauges of a status check and of every job in the location.
+ * Writes the gauges of the backup jobs of one run. A last success is kept from the previous file if the location has lost it, as
+ * happens if its disk is not mounted or its bucket is unreachable.
  *
- * @param status Undefined if the check failed.
- * @throws BackupError `fileAccess`, `diskFull`
+ * @returns The report, with the reason if the file was not written.
  */
-export async function writeStatusMetrics(
+export async function withJobMetrics<Report extends RunReport>(
+  report: Report,
   path: string,
-  context: string,
-  runStatus: RunStatus,
-  status: BackupStatus | undefined,
-): Promise<void> {
-  const labels = { context };
-  const samples: Sample[] = [
-    { gauge: 'status_timestamp_seconds', labels, value: Date.now() / 1000 },
-    { gauge: 'status_exit_code', labels, value: exitCodes[runStatus] },
+  jobs: readonly { context: string; job: JobRecord }[],
+  signal: AbortSignal,
+): Promise<Report> {
+  const write = async () => {
+    const samples = jobs.flatMap(({ context, job }) => buildJobSamples(context, job));
+    const lost = samples.filter(({ gauge, value }) => gauge === 'last_success_timestamp_seconds' && value === 0);
+    if (lost.length > 0) await restorePreviousValues(path, lost);
+    await writeSamples(path, samples);
+  };
+  let result = report;
+  const written = write().catch((error: unknown) => {
+    if (!signal.aborted) result = addMetricsFailure(report, error);
+  });
+  await waitUnlessAborted(written, signal, canceledTimeoutMs);
+  return result;
+}
+
+/**
+ * Writes the gauges of a status check, and of every job of its names.
+ *
+ * @param coverage The result for the cluster's accounts, if they were checked.
+ * @returns The report, with the reason if the file was not written.
+ */
+export async function withStatusMetrics<Report extends RunReport>(
+  report: Report,
+  path: string,
+  names: readonly CheckedName[],
+  coverage?: Coverage,
+): Promise<Report> {
+  const samples = [
+    ...names.flatMap(buildStatusSamples),
+    // Without any series, no alert would fire for a location that is empty or cannot be listed.
+    ...(names.length === 0 ? buildCheckSamples({}, report.status) : []),
+    ...(coverage ? buildCoverageSamples(coverage) : []),
   ];
-  if (status !== undefined) {
-    const { jobs, streams } = status;
-    const times = streams
-      .filter(({ state }) => state !== 'missing')
-      .map(({ takenAt }) => Date.parse(takenAt ?? '') || 0);
-    const oldest = times.reduce((min, time) => Math.min(min, time), times[0] ?? 0);
-    samples.push(
-      ...jobs.flatMap((job) => buildJobSamples(context, job)),
-      { gauge: 'oldest_stream_timestamp_seconds', labels, value: oldest / 1000 },
-      { gauge: 'open_resets', labels, value: streams.filter(({ hasOpenReset }) => hasOpenReset).length },
-      ...buildDrillSamples(status),
-    );
-  }
-  await writeSamples(path, samples);
+  return await writeSamples(path, samples).then(
+    () => report,
+    (error: unknown) => addMetricsFailure(report, error),
+  );
 }
 
 /** Adds to a report that its metrics file was not written. An otherwise successful run becomes incomplete. */
-export function addMetricsFailure<Report extends RunReport>(report: Report, error: unknown): Report {
+function addMetricsFailure<Report extends RunReport>(report: Report, error: unknown): Report {
   return {
     ...report,
     status: report.status === 'ok' ? 'incomplete' : report.status,
-    details: [...report.details, describeMetricsFailure(error)],
+    details: [...report.details, `The metrics file was not written. ${messageOf(error)}`],
   };
 }
 
-export function describeMetricsFailure(error: unknown): string {
-  return `The metrics file was not written. ${messageOf(error)}`;
+function buildCheckSamples(labels: Sample['labels'], status: RunStatus): Sample[] {
+  return [
+    { gauge: 'status_timestamp_seconds', labels, value: Date.now() / 1000 },
+    { gauge: 'status_exit_code', labels, value: exitCodes[status] },
+  ];
+}
+
+function buildStatusSamples({ context, status, result }: CheckedName): Sample[] {
+  const labels = { context };
+  if (result === undefined) return buildCheckSamples(labels, status);
+  const { jobs, streams } = result;
+  const times = streams.filter(({ state }) => state !== 'missing').map(({ takenAt }) => Date.parse(takenAt ?? '') || 0);
+  const oldest = times.reduce((min, time) => Math.min(min, time), times[0] ?? 0);
+  const hasNeverRun = jobs.length === 0 && streams.every(({ takenAt }) => takenAt === undefined);
+  return [
+    ...buildCheckSamples(labels, status),
+    ...(hasNeverRun ? [{ gauge: 'last_success_timestamp_seconds', labels, value: 0 } as const] : []),
+    ...jobs.flatMap((job) => buildJobSamples(context, job)),
+    { gauge: 'oldest_stream_timestamp_seconds', labels, value: oldest / 1000 },
+    { gauge: 'open_resets', labels, value: streams.filter(({ hasOpenReset }) => hasOpenReset).length },
+    ...buildDrillSamples(result),
+  ];
+}
+
+function buildCoverageSamples({ unprotected, problem }: Coverage): Sample[] {
+  return [
+    ...buildCheckSamples({ check: 'accounts' }, problem === undefined ? 'ok' : 'incomplete'),
+    ...unprotected.flatMap(({ id, name, domain }) =>
+      buildCheckSamples(
+        { account: name, ...(id !== name && { account_id: id }), ...(domain && { domain }) },
+        'overdue',
+      ),
+    ),
+  ];
 }
 
 async function writeSamples(path: string, samples: readonly Sample[]): Promise<void> {
@@ -146,9 +194,10 @@ function formatSeries({ gauge, labels }: Sample): string {
   return `${prefix}${gauge}{${pairs.join(',')}}`;
 }
 
-async function readPreviousValue(path: string, sample: Sample): Promise<number> {
-  const series = `${formatSeries(sample)} `;
-  const text = await readSmallFile(path, maxPreviousFileBytes).then(String, () => '');
-  const line = text.split('\n').find((each) => each.startsWith(series));
-  return Number(line?.slice(series.length)) || 0;
+async function restorePreviousValues(path: string, samples: readonly Sample[]): Promise<void> {
+  const lines = (await readSmallFile(path, maxPreviousFileBytes).then(String, () => '')).split('\n');
+  for (const sample of samples) {
+    const series = `${formatSeries(sample)} `;
+    sample.value = Number(lines.find((each) => each.startsWith(series))?.slice(series.length)) || 0;
+  }
 }
