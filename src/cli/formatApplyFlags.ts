@@ -39,7 +39,7 @@ export function repeatCommand({ command, source, flags }: Invocation, changes: F
 }
 
 /** Has a command repeat only the keys that the invocation has, so that a safety backup, if it takes one, is encrypted in the same way. */
-export function keepKeys({ flags }: Invocation): { archives?: 'reads' | 'writes' } {
-  if (flags.identity !== undefined) return { archives: 'reads' };
+export function keepKeys({ flags, variables }: Invocation): { archives?: 'reads' | 'writes' } {
+  if ((flags.identity ?? variables.identity) !== undefined) return { archives: 'reads' };
   return recipients.some((name) => flags[name] !== undefined) ? { archives: 'writes' } : {};
 }

@@ -94,7 +94,8 @@ describe('the account that a backup records', () => {
   };
 
   it('only causes a warning if it has a new key and the same name @quick', async () => {
-    const [lost, rebuilt] = [createOperatorSetup(), createOperatorSetup()];
+    const lost = createOperatorSetup();
+    const rebuilt = createOperatorSetup();
     const url = await startServer(lost.config);
     const { creds } = lost.createUser('app');
     await addStream(url, creds);

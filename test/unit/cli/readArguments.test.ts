@@ -16,7 +16,7 @@ describe('readArguments', () => {
     [['status', '--exclude', '* *'], /"\* \*"/],
     [['backup', '--steam', 'A'], /--steam/],
     [['backup', '--context', ''], /--context must not be empty/],
-    [['backup', '--context', 'a', '--context', 'b'], /more than once/],
+    [['restore', '--context', 'a', '--context', 'b'], /more than once/],
     [['backup', '--parallel', '9'], /1 to 8/],
     [['verify', '--stream', 'A'], /no option --stream/],
     [['verify', 'a', 'b'], /one source/],

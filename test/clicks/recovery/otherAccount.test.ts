@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { useCleanUp } from '../../support/disk/cleanUp';
+import { useTenants } from '../../support/servers/useTenants';
+import { openWithContexts } from '../../support/vscode/openWithContexts';
+
+describe('the repair of a context whose credentials belong to another account', () => {
+  const site = useTenants();
+  const cleanUp = useCleanUp();
+
+  it('names both accounts, and changes nothing until the user confirms that', async () => {
+    await site.run(0, 'backup', '--context', 'accounts/billing.json', '--directory', 'workspace/jetstream-backups');
+    const billing = { url: site.server().url, user: 'staging', password: 'secret' };
+    const vscode = cleanUp(await openWithContexts(site.folder(), { billing }), (each) => each.close());
+    await vscode.openContainer('JetStream');
+    await vscode.widenSideBar(480);
+    await vscode.expandTreeRow('Contexts', /^billing/);
+    await vscode.treeRow('Contexts', /^billing.*lost data/);
+    await vscode.clickRowButton('Contexts', /^billing/, 'Restore Lost Streams…');
+    await vscode.review.waitFor(/another account: STAGING/);
+    await vscode.review.press('Restore');
+    await vscode.waitForDialog(/Repair into another account\?[^]*account BILLING/);
+    await vscode.screenshot('other-account');
+    await vscode.answerDialog('Cancel');
+    assert.deepEqual(await site.listStreams('staging'), []);
+
+    await vscode.review.press('Restore');
+    await vscode.answerDialog('Repair into Other Account');
+    await vscode.waitForInputPrompt(/Type the name of the context/);
+    await vscode.typeInput('billing');
+    await vscode.waitForNotification(/Restored/);
+    assert.deepEqual(await site.listStreams('staging'), ['LEDGER']);
+  });
+});
