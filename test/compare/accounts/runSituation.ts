@@ -129,8 +129,10 @@ class SituationRun {
       '--yes',
       ...names.flatMap((name) => ['--confirm', name]),
     ]);
-    if (followsKill && choice === 'finish' && this.situation.earlier === 'a killed replace')
-      for (const stream of this.streams) if (names.includes(stream.name)) stream.waiveNewMessages();
+    // A confirmed rollback returns the messages from before the kill, and removes those since. Their number depends only on time.
+    if (followsKill && this.situation.earlier === 'a killed replace')
+      for (const stream of this.streams)
+        if (names.includes(stream.name)) stream.waiveNewMessages(choice === 'finish' ? undefined : 'meanwhile');
     return { label, names, codes: [code, (await site.runInSurroundings(buildArgs(true))).code] };
   }
 

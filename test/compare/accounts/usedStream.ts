@@ -147,10 +147,11 @@ export class UsedStream {
     );
   }
 
-  /** Makes the new messages so far optional, because the user has chosen to remove them. */
-  waiveNewMessages(): void {
-    for (const { payload, isNew } of this.owed) if (isNew) this.optional.add(payload);
-    this.owed = this.owed.filter(({ isNew }) => !isNew);
+  /** Makes the new messages so far optional, or those with one label, because the user has chosen to remove them. */
+  waiveNewMessages(label?: Label): void {
+    const waived = this.owed.filter(({ payload, isNew }) => isNew && (!label || payload.includes(` ${label} `)));
+    for (const { payload } of waived) this.optional.add(payload);
+    this.owed = this.owed.filter((each) => !waived.includes(each));
   }
 
   private createPayload(label: Label): string {
