@@ -17,6 +17,7 @@ step() {
     shift
     case ${argument%%=*} in
       --recipient | --recipients-file | --no-encryption | --incremental | --check | --expect-resets | --parallel) users=backup ;;
+      --no-consumers | --memory-streams | --no-memory-streams | --window-size | --server | --creds | --js-domain) users=backup ;;
       --stream | --exclude) users='backup status' ;;
       --safety-directory) users='prune status' ;;
       --system-context | --exclude-account | --metrics-file) users=status ;;

@@ -107,8 +107,9 @@ export async function approvePlan(invocation: Invocation, plan: PlanToApprove, s
 }
 
 function describeWildcard({ command }: Invocation): string {
-  const scope = command === 'repair' ? 'no stream that can lose messages' : 'nothing here, only the merges of a repair';
-  return `--confirm '*' confirms ${scope}, so each stream must be named.`;
+  return command === 'repair'
+    ? "--confirm '*' confirms no stream that can lose messages, so each stream must be named."
+    : "Only repair accepts --confirm '*'. Name each stream.";
 }
 
 /** Returns the effects on a stream. A restore either recreates it in a merge, or deletes its messages. */

@@ -9,7 +9,7 @@ import {
   readContextFile,
   type ContextFile,
 } from '../engine';
-import { resolveLocalPath, usageError, type Invocation } from './readArguments';
+import { isContextFolder, resolveLocalPath, usageError, type Invocation } from './readArguments';
 
 /** A context of the NATS CLI, or a context file anywhere else. */
 export interface ContextReference {
@@ -58,7 +58,9 @@ export function parseContextReference(value: string, option: string): ContextRef
   // The value is not quoted, because it could be a server's URL with a password.
   if (!hasExtension)
     throw usageError(
-      `${option} must be a context's name, or the path of a file that ends with .json${option === '--context' ? ', or for several accounts an existing folder' : ''}.`,
+      isContextFolder(value)
+        ? `${option} is a folder, but only one context is possible here. Specify one of its files.`
+        : `${option} must be a context's name, or the path of a file that ends with .json. No folder has that path either.`,
     );
   const name = basename(value).replace(/(?<=.)\.json$/, '');
   const problem = findContextNameProblem(name);

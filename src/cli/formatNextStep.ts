@@ -285,7 +285,7 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
       };
     case 'repeatConfirmed':
       return {
-        goal: 'run this plan',
+        goal: 'confirm this plan',
         words: repeatCommand(invocation, { confirm: step.confirm, yes: true }),
         ...keepKeys(invocation),
         saves: 'records',

@@ -78,6 +78,10 @@ export function readArguments(args: string[]): Invocation {
   const placeholder = [source, values['safety-directory']].find((path = '') => /^<[A-Z ]+>$/.test(path));
   if (placeholder !== undefined) throw usageError(`${placeholder} is a placeholder. Replace it with a path.`);
   const variables = readVariables(command, values, process.env);
+  // A printed command repeats the keys' paths, and may be run in another folder.
+  for (const flag of ['identity', 'recipients-file'] as const)
+    if (variables[flag] !== undefined && variables[flag] !== '-')
+      variables[flag] = resolveLocalPath(variables[flag], originOf(flag, variables));
   const { 'recipients-file': recipientsFile, 'safety-directory': safetyDirectory } = variables;
   return {
     command,
@@ -151,7 +155,8 @@ function checkPaths(command: CommandName, paths: readonly string[]): void {
   const spec: CommandSpec = commandTable[command];
   if (paths.length > 0 && spec.arguments.length === 0) {
     const example = spec.flags.includes('stream') ? '--stream' : '--directory';
-    throw usageError(`The ${command} command accepts only options, such as ${example}.`);
+    const advice = spec.selectsAccounts ? ' Quote a pattern, so that the shell does not expand it.' : '';
+    throw usageError(`The ${command} command accepts only options, such as ${example}.${advice}`);
   }
   const requiredCount = spec.arguments.filter((name) => name.startsWith('<')).length;
   if (paths.length < requiredCount || paths.length > spec.arguments.length) {

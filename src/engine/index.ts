@@ -376,6 +376,7 @@ export type { StreamNote } from './jobs/unattended/status/backupStatus';
 export { assessAccounts, type AccountsTask, type AccountStatus } from './jobs/unattended/accounts/assessAccounts';
 export { addCoverage, checkCoverage } from './jobs/unattended/accounts/checkCoverage';
 export { describeAccountAtRisk, findOtherAccountsAtRisk } from './jobs/unattended/accounts/findOtherAccountsAtRisk';
+export { describeLaterRevision } from './jobs/entries/describeLaterRevision';
 export { findSkipNote } from './jobs/unattended/accounts/findSkipNote';
 export { listBackupNames } from './jobs/unattended/accounts/listBackupNames';
 export { scheduleAccounts, type AccountSchedule } from './jobs/unattended/accounts/scheduleAccounts';

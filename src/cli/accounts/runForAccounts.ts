@@ -1,5 +1,6 @@
 import {
   assessAccounts,
+  BackupError,
   exitCodes,
   findSkipNote,
   runOperation,
@@ -10,6 +11,7 @@ import {
   type Emit,
   type OperationContext,
 } from '../../engine';
+import { applyAsOf } from '../applyAsOf';
 import { withCommandLines } from '../formatNextStep';
 import { createEventLogger, toErrorOutcome, type Outcome } from '../output';
 import { usageError, type Invocation } from '../readArguments';
@@ -51,16 +53,17 @@ export async function runForAccounts<Own extends Outcome>(
   if (invocation.flags['accept-reset'] !== undefined && selected.length !== 1)
     throw usageError('--accept-reset needs exactly one account. Select it with --name or --context.');
   // A declined prompt cancels the accounts that follow it.
-  const declined = new AbortController();
-  const signal = AbortSignal.any([ctx.signal, declined.signal]);
+  let declined: string | undefined;
+  const { signal } = ctx;
   const accounts = await scheduleAccounts(selected, { concurrency: 1, ...command }, signal, async (each, turn) => {
+    if (declined !== undefined) return notStarted(each.account, declined);
     const log = createEventLogger(each);
     const emit: Emit = (event) => {
       turn.keepAlive();
       if (event.kind !== 'progress' || turn.isFirst()) log(event);
     };
-    const account = await runAccount(each, { ...ctx, signal, emit }, command);
-    if (account.status === 'cancelled') declined.abort();
+    const account = await runAccount(each, { ...ctx, emit }, command);
+    if (account.status === 'cancelled' && !signal.aborted) declined = each.account;
     return account;
   });
   const outcome = combineOutcomes(accounts, command);
@@ -69,15 +72,23 @@ export async function runForAccounts<Own extends Outcome>(
   return { outcome: { ...outcome, summary: `${invocation.directory} has no backups.${hint}` }, accounts };
 }
 
+function notStarted(context: string, declined: string): AccountOutcome<never> {
+  const summary = `Not started, because the plan for ${declined} was declined.`;
+  return { context, status: 'cancelled', outcome: toErrorOutcome(new BackupError('cancelled', summary)) };
+}
+
 /** Never throws. */
 async function runAccount<Own extends Outcome>(
   invocation: AccountInvocation,
   ctx: OperationContext,
   { kind, run, maxSkipAgeMs }: AccountCommand<Own>,
 ): Promise<AccountOutcome<Own>> {
-  const { account: context, directory } = invocation;
-  const note =
-    kind === 'backup' ? undefined : await findSkipNote(directory, context, maxSkipAgeMs).catch(() => undefined);
+  const { account: context, streams, exclude } = invocation;
+  const findNote = async () => {
+    const { directory: location } = applyAsOf({ ...invocation, source: undefined });
+    return await findSkipNote({ location, context, streams, exclude }, ctx.signal, maxSkipAgeMs);
+  };
+  const note = kind === 'backup' ? undefined : await findNote().catch(() => undefined);
   if (note !== undefined)
     return {
       context,

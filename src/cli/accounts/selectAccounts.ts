@@ -5,6 +5,7 @@ import { foldCase, groupBy, joinNames, matchesPattern } from '../../engine/helpe
 import { applyAsOf } from '../applyAsOf';
 import { listCredentialSources } from '../connectionFields';
 import { findContext, parseContextReference } from '../findContext';
+import { warnOfResult } from '../output';
 import { isContextFolder, resolveLocalPath, usageError, type Invocation } from '../readArguments';
 
 /** The invocation of a command for one of several accounts. */
@@ -38,7 +39,7 @@ export async function selectAccounts(
     const names = selection.values.length === 0 ? known : selection.values.flatMap((value) => match(known, value));
     return [...new Set(names)].map((name) => toInvocation(name, name));
   }
-  const values = (await Promise.all(selection.values.map(expandContext))).flat();
+  const values = (await Promise.all(selection.values.map((value) => expandContext(value, invocation)))).flat();
   const references = values.map((value) => parseContextReference(value, '--context'));
   const accounts = new Map(references.map(({ name, path }) => [path ?? name, name]));
   for (const [first, second] of groupBy([...accounts], ([, name]) => foldCase(name)).values())
@@ -80,13 +81,13 @@ function checkSelection(
 }
 
 /** Returns the values of `--context` that a name, a pattern, a path or a folder stands for. */
-async function expandContext(value: string): Promise<string[]> {
+async function expandContext(value: string, invocation: Invocation): Promise<string[]> {
   const hasFolder = value.includes('/') || value.includes(sep);
   if (isContextFolder(value)) {
     const folder = resolveLocalPath(value, '--context');
-    const files = await listContextFiles(folder);
+    const files = await listContextFiles(folder, invocation);
     if (files.length === 0)
-      throw usageError(`The folder ${folder} has no context file, whose name must end with .json.`);
+      throw new BackupError('fileAccess', `The folder ${folder} has no context file, whose name must end with .json.`);
     return files.map((file) => join(folder, file));
   }
   if (!(hasFolder ? basename(value) : value).includes('*')) return [value];
@@ -96,17 +97,20 @@ async function expandContext(value: string): Promise<string[]> {
       value,
     );
   const folder = resolveLocalPath(dirname(value), '--context');
-  return match(await listContextFiles(folder), basename(value)).map((file) => join(folder, file));
+  return match(await listContextFiles(folder, invocation), basename(value)).map((file) => join(folder, file));
 }
 
 /** Hidden files are omitted, because editors and archives leave them next to the originals. */
-async function listContextFiles(folder: string): Promise<string[]> {
+async function listContextFiles(folder: string, invocation: Invocation): Promise<string[]> {
   const files = await readdir(folder).catch((error: unknown) => {
     throw new BackupError('fileAccess', `Could not list the context files in ${folder}. ${messageOf(error)}`, {
       cause: error,
     });
   });
-  return files.filter((file) => file.endsWith('.json') && !file.startsWith('.')).sort();
+  const visible = files.filter((file) => !file.startsWith('.')).sort();
+  for (const file of visible.filter((each) => /\.json(\.txt)?$/i.test(each) && !each.endsWith('.json')))
+    warnOfResult(invocation, `${join(folder, file)} is ignored, because its name does not end with .json. Rename it.`);
+  return visible.filter((file) => file.endsWith('.json'));
 }
 
 /** A name can contain `*`, and then selects only itself. */

@@ -24,9 +24,11 @@ export async function runDrill(invocation: Invocation, ctx: OperationContext): P
     run: drillAccount,
   });
   if (reportFile === undefined) return outcome;
-  const reports = accounts.flatMap(({ own }) => (own ? formatDrillReport(own.result) : []));
+  const reports = accounts.flatMap(({ own, context }) =>
+    own ? formatDrillReport(own.result, invocation.selection && context) : [],
+  );
   // The drill of an account may not have started, and only the summary names it.
-  const heading = invocation.selection ? [`**${escapeMarkdown(outcome.summary)}**\n`] : [];
+  const heading = invocation.selection ? [`# Restore drills\n\n**${escapeMarkdown(outcome.summary)}**\n`] : [];
   try {
     await replaceFile(reportFile, [...heading, ...reports].join('\n'));
     return outcome;

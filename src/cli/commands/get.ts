@@ -1,6 +1,10 @@
 import { isUtf8 } from 'node:buffer';
 import {
+  BackupError,
   BucketClient,
+  CatalogReader,
+  describeLaterRevision,
+  isBackupError,
   findBucketByName,
   reportReadError,
   type BackedUpBucket,
@@ -8,7 +12,9 @@ import {
   type OperationContext,
 } from '../../engine';
 import { escapeInvisible, formatBytes, ignoreClosedPipe } from '../../engine/helpers';
-import { clearProgress, type Outcome } from '../output';
+import { readBeforeTime } from '../applyAsOf';
+import { readBackups } from '../locations';
+import { clearProgress, warnOfResult, type Outcome } from '../output';
 import { resolveLocalPath, usageError, type Invocation } from '../readArguments';
 import { listHistory } from './listHistory';
 
@@ -34,14 +40,26 @@ export async function runGet(invocation: Invocation, ctx: OperationContext): Pro
     if (flags.history) return await listHistory(invocation, client, ctx);
     const location = { source, bucket: await findBucketByName(source, bucketName, ctx.signal) };
     const lookup = { client, location, selector, ctx };
+    await warnOfLaterRevision(invocation, lookup);
     if (path !== undefined) return await saveValue(lookup, path);
     await (process.stdout.isTTY && flags.output === undefined ? printText(lookup) : pipeValue(lookup));
     return { status: 'ok', details: [], summary: '', result: {}, isPrinted: true };
   } catch (error) {
+    if (invocation.isLatest && isBackupError(error) && error.code === 'entryNotFound')
+      throw new BackupError(error.code, `${error.message} To search all backups, pass --history.`);
     return reportReadError(error);
   } finally {
     await client.dispose();
   }
+}
+
+/** `--before` selects a backup, whose value can be older than the one at that time. */
+async function warnOfLaterRevision(invocation: Invocation, { client, location, selector, ctx }: Lookup): Promise<void> {
+  const before = readBeforeTime({ ...invocation, source: undefined });
+  if (before === undefined || selector.revision !== undefined) return;
+  const { catalog } = await readBackups(invocation, { signal: ctx.signal }, new CatalogReader());
+  const text = await describeLaterRevision({ ...location, catalog, name: selector.name, before }, client, ctx);
+  if (text !== undefined) warnOfResult(invocation, text);
 }
 
 /** Returns the absolute path of `--output`, or undefined for standard output. */

@@ -20,7 +20,7 @@ export async function runList(invocation: Invocation, ctx: OperationContext): Pr
   return (await runForAccounts(invocation, ctx, { success: 'Listed', concurrency: 4, run: listAccount })).outcome;
 }
 
-async function listAccount(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
+async function listAccount(invocation: Invocation, ctx: OperationContext): Promise<Outcome & { isSkipped?: true }> {
   const { directory, streams } = invocation;
   const context = await resolveBackupName(invocation);
   const result = await listBackups(directory, context, streams, ctx.signal);
@@ -32,8 +32,11 @@ async function listAccount(invocation: Invocation, ctx: OperationContext): Promi
     const summary = `${countOf(setCount, 'backup set')} (${size}) in ${contextFolder}`;
     return { status: 'ok', details: [...formatSets(result), ...listAdvice(result)], summary, result };
   }
-  if (restorePoints.length === 0)
-    throw new BackupError('notABackup', `${contextFolder} has no backup of ${streams?.join(' or ')}. Check the name.`);
+  if (restorePoints.length === 0) {
+    const summary = `${contextFolder} has no backup of ${streams?.join(' or ')}.`;
+    if (invocation.account === undefined) throw new BackupError('notABackup', `${summary} Check the name.`);
+    return { status: 'ok', details: [], summary, result, isSkipped: true };
+  }
   const heading = ['STREAM', 'SET', 'MESSAGES', 'SEQUENCES', 'CONSUMERS', 'STATE', 'NOTES'];
   const details = [...formatTable([heading, ...restorePoints.map(toRestorePointRow)]), ...listAdvice(result)];
   const summary = `${countOf(restorePoints.length, 'restore point')} in ${contextFolder}`;

@@ -35,7 +35,11 @@ async function pruneAccount(invocation: Invocation, rule: RetentionRule, ctx: Op
     isDryRun: flags['dry-run'] === true,
     isPreapproved: flags.yes === true,
     approve: async (lines: string[], extent: string) => {
-      await approvePlan(invocation, { lines, question: `Permanently delete ${extent}?` }, ctx.signal);
+      await approvePlan(
+        invocation,
+        { lines, question: `Permanently delete ${extent}${invocation.account === undefined ? '' : ` of ${context}`}?` },
+        ctx.signal,
+      );
     },
   };
   const report = await runPruneJob(request, ctx);

@@ -12,7 +12,7 @@ import {
   verifyBackup,
   type OperationContext,
 } from '../../engine';
-import { parentOf } from '../../engine/helpers';
+import { countOf, parentOf } from '../../engine/helpers';
 import { runForAccounts } from '../accounts/runForAccounts';
 import { readBeforeTime } from '../applyAsOf';
 import { readBackups } from '../locations';
@@ -21,10 +21,17 @@ import type { Invocation } from '../readArguments';
 import { resolveBackupName } from '../resolveConnection';
 
 export async function runVerify(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
-  return (await runForAccounts(invocation, ctx, { success: 'Verified', run: verifyAccount })).outcome;
+  const { outcome, accounts } = await runForAccounts(invocation, ctx, { success: 'Verified', run: verifyAccount });
+  const locked = accounts.filter(({ own }) => own?.result.archives.some(({ notDecrypted }) => notDecrypted));
+  if (invocation.selection === undefined || locked.length === 0) return outcome;
+  const gap = `No private key decrypts the messages of ${countOf(locked.length, 'account')}, so only the checksums were verified.`;
+  return { ...outcome, summary: `${outcome.summary} ${gap}` };
 }
 
-async function verifyAccount(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
+async function verifyAccount(
+  invocation: Invocation,
+  ctx: OperationContext,
+): Promise<Outcome & { result: Awaited<ReturnType<typeof verifyBackup>> }> {
   const { parallel, source = await findDefaultSet(invocation, ctx.signal) } = invocation;
   const result = await verifyBackup({ source, parallel }, ctx);
   const report = assessVerification(result);

@@ -51,6 +51,12 @@ describe('status with a system context', () => {
     assert.match(out, /Account BILLING has 1 stream, but its last backup, under the name billing, is from/);
   });
 
+  it('does not count a backup without messages', async () => {
+    await site.addStream('staging', 'LEDGER');
+    await run(0, 'backup', '--context', site.writeContext('staging.json', 'staging'), '--no-data');
+    assert.match((await run(6, 'status', '--name', 'orders', ...system)).out, /^No backup protects account STAGING/m);
+  });
+
   it('does not take the backup of another server for that of an account with the same name', async () => {
     const other = cleanUp(await startNatsServer({ version: newestVersion, config: tenantsConfig }), (each) =>
       each.stop(),
@@ -137,7 +143,10 @@ describe('assess with a system context, after the loss of a server', () => {
     assert.match((await run(0, 'backup', '--context', './')).out, /Backed up 3 of 3 accounts\. Skipped: sys\./);
     const assess = ['assess', '--context', 'billing.json', '--system-context', 'sys.json'];
     assert.doesNotMatch((await run(0, ...assess)).out, /may need a restore/);
+    const status = ['status', '--system-context', 'sys.json'];
+    await run(0, ...status);
     await cluster.servers[2]!.end();
+    assert.match((await run(3, ...status)).out, /1 server that did not respond/);
     const { out } = await eventually(() =>
       run(0, ...assess).then((each) => (assert.match(each.out, /do not respond: n3/), each)),
     );

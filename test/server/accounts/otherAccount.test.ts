@@ -33,11 +33,20 @@ describe("a command with another account's backups", () => {
     assert.deepEqual(await site.listStreams('staging'), ['LEDGER']);
   });
 
-  it('shows in a dry run that the repair would change nothing', async () => {
-    assert.match(
-      (await run(0, 'repair', ...target, '--dry-run')).out,
-      /would change nothing.*another account: STAGING/,
-    );
+  it('is named by a dry run and an assessment, and for a backup without messages', async () => {
+    assert.match((await run(2, 'repair', ...target, '--dry-run')).log, /another account: STAGING/);
+    assert.match((await site.start('assess', ...target).ended).out, /another account: STAGING/);
+    const bare = ['--directory', 'bare'];
+    await run(0, 'backup', '--context', 'accounts/billing.json', '--no-data', ...bare);
+    assert.match((await run(2, 'repair', ...target, ...bare, '--yes')).log, /another account: STAGING/);
+  });
+
+  it("does not take the sequences of a refreshed copy for the original's @quick", async () => {
+    await run(0, 'restore', ...target, '--yes');
+    await site.as('staging', (nc) => nc.jetstream().publish('LEDGER'));
+    await run(0, 'restore', ...target, '--existing', 'replace', '--yes', '--confirm', 'LEDGER');
+    assert.doesNotMatch((await run(0, 'backup', '--context', 'accounts/billing.json')).out, /lost/);
+    await run(0, 'status', '--name', 'billing');
   });
 
   it('advises no repair of a stream with the same name', async () => {
@@ -60,7 +69,7 @@ describe("a command with another account's backups", () => {
   it("explains that --confirm '*' does not confirm a restore", async () => {
     await site.addStream('staging', 'LEDGER');
     const { log } = await run(2, 'restore', ...target, '--existing', 'replace', '--yes', '--confirm', '*');
-    assert.match(log, /--confirm '\*' confirms nothing here[^]*jetstream-backup restore .*--confirm LEDGER --yes/);
+    assert.match(log, /Only repair accepts --confirm '\*'[^]*jetstream-backup restore .*--confirm LEDGER --yes/);
     await runPrinted(0, log);
   });
 

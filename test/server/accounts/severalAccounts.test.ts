@@ -88,12 +88,28 @@ describe('a command for several accounts', () => {
     writeFileSync(folder('accounts', '._billing.json'), 'resource fork');
     assert.deepEqual(await dryRun(0, 'accounts/'), { billing: 0, orders: 0, sys: 'skipped' });
     mkdirSync(folder('empty'));
-    assert.match((await run(2, 'backup', '--context', './empty')).log, /has no context file/);
+    assert.match((await run(1, 'backup', '--context', './empty')).log, /has no context file/);
   });
 
   it('skips the accounts that have never had a selected stream', async () => {
     const codes = await readCodes(0, 'backup', ...all, '--stream', 'LEDGER');
     assert.deepEqual(codes, { billing: 0, orders: 'skipped', sys: 'skipped' });
+  });
+
+  it('agrees with the backup about an account that has only other streams', async () => {
+    await run(0, 'backup', ...all);
+    const expected = { billing: 0, orders: 'skipped', sys: 'skipped' };
+    assert.deepEqual(await readCodes(0, 'list', ...all, '--stream', 'LEDGER'), expected);
+    for (const command of ['backup', 'status'])
+      assert.deepEqual(await readCodes(0, command, ...all, '--stream', 'LEDGER'), expected);
+  });
+
+  it('names a context file with a wrong ending, and reports an empty folder in the metrics', async () => {
+    mkdirSync(folder('others'));
+    site.writeContext('others/staging.json.txt', 'staging');
+    const { log } = await run(1, 'status', '--context', './others', '--metrics-file', 'status.prom');
+    assert.match(log, /staging\.json\.txt is ignored/);
+    assert.equal(readGauges(folder('status.prom'))['status_exit_code{}'], 1);
   });
 
   it('saves the others while more accounts hang than run at a time, and records those at a cancellation', async () => {

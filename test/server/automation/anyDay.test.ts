@@ -30,6 +30,20 @@ describe('the backups of an earlier day', () => {
     assert.equal(await readOutput('get', 'latest', 'CONFIG', 'url', '--before', evening), 'tuesday');
   });
 
+  it('are named if they have a value from between the last backup and the time', async () => {
+    await passDay({ a: '1', url: 'monday' }, 2);
+    await withBucket((kv) => kv.put('url', 'tuesday'));
+    const noon = new Date(Date.now() + 1).toISOString();
+    const { set } = await passDay({});
+    const get = (key: string) => site.run(0, 'get', 'latest', 'CONFIG', key, '--before', noon);
+    assert.ok((await get('url')).includes(`The backup ${basename(set)} has that change as revision 3.`));
+    assert.doesNotMatch(await get('a'), /changed/);
+    await withBucket((kv) => kv.put('url', 'wednesday'));
+    await passDay({ url: 'thursday' });
+    const output = await site.run(3, 'messages', 'latest', 'KV_CONFIG', '--until', noon);
+    assert.ok(output.includes(`The backup ${basename(set)} has selected messages`));
+  });
+
   it('are selected by --before in messages, verify, drill and copy', async () => {
     const { set, evening } = await passDay({ url: 'tuesday' });
     await passDay({ url: 'wednesday' });

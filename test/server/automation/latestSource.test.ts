@@ -31,8 +31,8 @@ describe('the source latest', () => {
     await site.backUp('--stream', 'ORDERS');
     for (const bucket of ['A', 'KV_A'])
       assert.ok((await site.run(0, 'get', 'latest', bucket, 'key')).includes(`The latest backup is ${withBucket}`));
-    assert.match(await site.run(1, 'get', 'latest', 'B', 'key'), /archive of bucket B\. Choose one of A\./);
-    assert.match(await site.run(1, 'messages', 'latest', 'A'), /stream A\. Choose one of KV_A and ORDERS\./);
+    assert.match(await site.run(1, 'get', 'latest', 'B', 'key'), /archive of bucket B\. The backups have A\./);
+    assert.match(await site.run(1, 'messages', 'latest', 'A'), /stream A\. The backups have KV_A and ORDERS\./);
   });
 
   it('is never a safety backup @quick', async () => {

@@ -50,7 +50,7 @@ describe('a drill with the command-line tool', () => {
       '--report',
       'drill.md',
     );
-    assert.match(summary, /^The drill passed \(1 stream passed, 2 messages compared, backup .+ old, restore time/);
+    assert.match(summary, /^The drill passed \(1 stream passed, 2 messages compared, backup .+ old, local load time/);
     assert.equal(result.streams[0]?.write, 'accepted');
     assert.match(readFileSync(folder('drill.md'), 'utf8'), /\| ORDERS \| passed \|/);
     assert.deepEqual(listStores(), []);

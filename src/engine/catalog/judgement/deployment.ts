@@ -24,6 +24,11 @@ export function compareAccounts(a: AccountIdentity, b: AccountIdentity): 'same' 
   return (a.name ?? a.id) === (b.name ?? b.id) ? 'rebuilt' : 'other';
 }
 
+/** Returns whether the streams of two operations are known to be in different accounts. */
+export function hasOtherOwner(a: Pick<Deployment, 'owner'> = {}, b: Pick<Deployment, 'owner'> = {}): boolean {
+  return a.owner !== undefined && b.owner !== undefined && compareAccounts(a.owner, b.owner) === 'other';
+}
+
 /** Formats an account as `billing`, or in operator mode as `billing (ADX…)` with its whole key. */
 export function formatAccount({ id, name = id }: AccountIdentity): string {
   return name === id ? id : `${name} (${id})`;
@@ -77,7 +82,7 @@ function sharesAddress(a: Deployment, b: Deployment): boolean {
 }
 
 function isSameAccount(a: Deployment, b: Deployment): boolean {
-  return isSameApi(a, b) && (a.account ?? b.account) === (b.account ?? a.account);
+  return isSameApi(a, b) && (a.account ?? b.account) === (b.account ?? a.account) && !hasOtherOwner(a, b);
 }
 
 function isSameApi(a: Deployment, b: Deployment): boolean {

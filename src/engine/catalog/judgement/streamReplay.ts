@@ -16,7 +16,7 @@ import {
   isSameStreamAgain,
   type TimedState,
 } from './compareStates';
-import { isSameDeployment, mayBeSameDeployment, mayBeSameServer, type Deployment } from './deployment';
+import { hasOtherOwner, isSameDeployment, mayBeSameDeployment, mayBeSameServer, type Deployment } from './deployment';
 import { findExpectedMessage } from './findExpectedMessage';
 import { findLegacyLoss } from './findLegacyLoss';
 import { hasUnreadMessage } from './lastMessage';
@@ -320,7 +320,9 @@ export class StreamReplay {
     for (const group of groups.values()) {
       const last = group.at(-1);
       if (last?.target === undefined) continue;
-      const isProven = isSameDeployment(last.target, run.deployment) || (state && this.continuesResult(group, state));
+      const isProven =
+        isSameDeployment(last.target, run.deployment) ||
+        (state && !hasOtherOwner(last.target, run.deployment) && this.continuesResult(group, state));
       if (isProven || (!isJudged && hasRepairedQueue(group, run.deployment, known, state?.sample))) {
         for (const observation of group) this.applyObservation(observation, isJudged);
         if (!isProven) this.tracker.addUnprovenRepair(this.findLastDataPoint(), last.time);

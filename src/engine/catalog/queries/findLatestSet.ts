@@ -95,7 +95,7 @@ export async function findLatestSet(
   if (latest !== undefined) return latest.directory;
   const oldest = catalog.regularSets.flatMap((set) => timeOf(set) ?? []).at(-1);
   if (oldest !== undefined) {
-    const text = `${contextFolder} has no such backup from before ${new Date(before).toISOString()}.`;
+    const text = `${contextFolder} has no backup${required ? ` of ${required.kind} ${required.name}` : ''} from before ${new Date(before).toISOString()}.`;
     throw new BackupError(
       'notABackup',
       `${text} For the oldest one, specify a time after ${new Date(oldest).toISOString()}.`,
@@ -107,7 +107,7 @@ export async function findLatestSet(
   }
   const streams = [...new Set(catalog.regularSets.flatMap(listArchives))].sort();
   const names = required.kind === 'stream' ? streams : streams.flatMap((stream) => bucketOf(stream)?.name ?? []);
-  const choice = names.length === 0 ? '' : `Choose one of ${joinFirstNames(names, 10)}. `;
+  const choice = names.length === 0 ? '' : `The backups have ${joinFirstNames(names, 10)}. `;
   const text = `No regular backup in ${contextFolder} has an archive of ${required.kind} ${required.name}.`;
   throw new BackupError('streamNotFound', `${text} ${choice}To read a safety backup, specify its name as the source.`);
 }

@@ -77,7 +77,7 @@ function listFacts({ streams, backups, started }: DrillResult): string[] {
     ...counts,
     ...(messages === 0 ? [] : [`${countOf(messages, 'message')} compared`]),
     ...(oldest === Infinity ? [] : [`backup ${formatAge(Date.parse(started) - oldest)} old`]),
-    ...(seconds === 0 ? [] : [`restore time ${seconds.toFixed(1)} s`]),
+    ...(seconds === 0 ? [] : [`local load time ${seconds.toFixed(1)} s`]),
     ...(versions.length === 0 ? [] : [`nats-server ${joinNames(versions)}`]),
   ];
 }

@@ -23,7 +23,7 @@ const timeCaveat =
   'It is not a recovery time: a cluster also needs time for its network, its replicas and its consumers, and can take a hundred times as long.';
 
 /** Formats the result of a drill as a Markdown document. Names and messages are escaped, and secrets are redacted. */
-export function formatDrillReport(result: DrillResult): string {
+export function formatDrillReport(result: DrillResult, account?: string): string {
   const { started, seconds, toolVersion, backups, streams, gaps, notes } = result;
   const ageOf = (time?: string) => (time === undefined ? 'unknown' : formatAge(Date.parse(started) - Date.parse(time)));
   const listByStream = (describe: (stream: StreamDrillResult) => string[]) =>
@@ -37,7 +37,7 @@ export function formatDrillReport(result: DrillResult): string {
     ...explained.map((each) => `${describeDifference(each)} Cause: ${each.because}.`),
   ]);
   const blocks = [
-    '# Restore drill',
+    account === undefined ? '# Restore drill' : `# Restore drill of ${escapeMarkdown(account)}`,
     `**${escapeMarkdown(assessDrill(result).summary)}**`,
     `The drill started at ${started} and took ${seconds.toFixed(1)} s${toolVersion ? `, with JetStream Backup ${toolVersion}` : ''}. ${method}`,
     ...formatList('Problems', [...problems, ...gaps]),

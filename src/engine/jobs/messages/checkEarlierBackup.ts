@@ -19,7 +19,7 @@ interface CheckRequest extends BackedUpStream {
 }
 
 /**
- * Checks whether the backup from the end of a filter has selected messages that a later backup has lost since. The export of a
+ * Checks whether the backups around the end of a filter have selected messages that a later backup has lost since. The export of a
  * bucket is then incomplete, because it would show keys as absent that had a value.
  *
  * @throws BackupError `cancelled`
@@ -28,34 +28,40 @@ export async function checkEarlierBackup(request: CheckRequest, ctx: OperationCo
   const { catalog, source, stream, filter } = request;
   const points = (catalog.histories.get(stream)?.points ?? []).filter(isDataRestorePoint);
   const latest = points.find(({ set }) => set.directory === source);
-  const earlier = latest && selectEarlierPoint(points, latest, filter.until);
-  if (latest === undefined || earlier === undefined) return { status: 'ok', findings: [] };
-  const name = basename(earlier.set.directory);
-  let text: string | undefined;
-  try {
-    if (await lacksMessages(latest, earlier, request, withoutEvents(ctx)))
-      text = `The backup ${name} has selected messages that this one no longer has. To read them, specify it as the source.`;
-  } catch (error) {
-    if (isCancelled(error)) throw error;
-    text = `The backup ${name} may have selected messages that this one no longer has, but cannot be read. ${messageOf(error)}`;
+  if (latest === undefined) return { status: 'ok', findings: [] };
+  const texts: string[] = [];
+  for (const earlier of selectEarlierPoints(points, latest, filter.until)) {
+    const name = basename(earlier.set.directory);
+    try {
+      if (await lacksMessages(latest, earlier, request, withoutEvents(ctx)))
+        texts.push(
+          `The backup ${name} has selected messages that this one no longer has. To read them, specify it as the source.`,
+        );
+    } catch (error) {
+      if (isCancelled(error)) throw error;
+      texts.push(
+        `The backup ${name} may have selected messages that this one no longer has, but cannot be read. ${messageOf(error)}`,
+      );
+    }
   }
-  return { status: text && bucketOf(stream) ? 'incomplete' : 'ok', findings: toFindings('warning', [text]) };
+  return { status: texts.length > 0 && bucketOf(stream) ? 'incomplete' : 'ok', findings: toFindings('warning', texts) };
 }
 
-/** Returns the last regular restore point before a position, or else the first one after it. */
-function selectEarlierPoint(
+/** Returns the regular restore points on both sides of a position, apart from the latest one. */
+function selectEarlierPoints(
   points: readonly DataRestorePoint[],
   latest: DataRestorePoint,
   until: Position,
-): DataRestorePoint | undefined {
-  if (endsBefore(latest, until)) return undefined;
+): DataRestorePoint[] {
+  if (endsBefore(latest, until)) return [];
   const earlier = points.filter(
     (point) =>
       point.set.safety === undefined &&
       point.time < latest.time &&
       ('time' in until || continuesLineage(latest, point)),
   );
-  return earlier.findLast((point) => endsBefore(point, until)) ?? earlier[0];
+  const next = earlier.findLastIndex((point) => endsBefore(point, until)) + 1;
+  return earlier.slice(Math.max(next - 1, 0), next + 1);
 }
 
 function endsBefore({ time, sample }: DataRestorePoint, until: Position): boolean {

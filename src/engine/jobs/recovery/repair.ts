@@ -119,6 +119,7 @@ async function repairLosses(request: RepairRun, ctx: OperationContext): Promise<
     [],
   );
   const result: RepairResult = { ...comparison, streams: [], remaining, seconds: 0 };
+  assertOwnBackups(comparison, request);
   if (comparison.plan.every(isLeftOut)) return result;
   if (request.dryRun) return { ...result, ...(await preview(comparison, request, ctx)) };
 
@@ -165,9 +166,8 @@ async function preview(comparison: Comparison, request: RepairRun, ctx: Operatio
     request.formatPreview && restorePlan.streams.some(isChanged)
       ? request.formatPreview(withReasons(restorePlan, comparison), describeOmissions(comparison))
       : describeRepairPlan(comparison, restorePlan);
-  const obstacle = describeAccountObstacle(comparison, request);
   return {
-    preview: obstacle === undefined ? lines : [...lines, `The repair would change nothing. ${obstacle}`],
+    preview: lines,
     streams: restorePlan.streams.filter(({ action }) => action === 'refused').map(createNotRestoredResult),
   };
 }
@@ -178,9 +178,7 @@ async function approveAndRestore(
   ctx: OperationContext,
 ) {
   const { settings, overrides, parallel, safetyFolder, otherLocations = [], toolVersion, recordedChanges } = request;
-  const obstacle = describeAccountObstacle(comparison, request);
-  if (obstacle !== undefined)
-    throw new BackupError('invalidOption', `Nothing was repaired. ${obstacle}`, { option: 'allowOtherAccount' });
+  assertOwnBackups(comparison, request);
   const restorePlan = await planRepairRestore(comparison.plan, request, ctx);
   const toConfirm = restorePlan.streams.filter(needsConfirmation).map(({ name }) => name);
   const streams = restorePlan.streams.filter(isChanged).map(({ name }) => name);
@@ -217,15 +215,16 @@ async function approveAndRestore(
   );
 }
 
-/** Explains why a plan cannot run, if it would give one account's messages to another without the user's consent. */
-function describeAccountObstacle({ plan }: Comparison, { allowOtherAccount }: RepairRun): string | undefined {
-  const foreign = plan.filter((each) => !isLeftOut(each) && each.otherAccount !== undefined);
-  if (allowOtherAccount || foreign.length === 0) return undefined;
+/** Rejects a plan that would give one account's streams to another without the user's consent, or advise that. */
+function assertOwnBackups({ plan }: Comparison, { allowOtherAccount }: RepairRun): void {
+  const foreign = plan.filter((each) => each.otherAccount !== undefined && (!isLeftOut(each) || each.configuration));
+  if (allowOtherAccount || foreign.length === 0) return;
   const names = joinFirstNames(
     foreign.map(({ name }) => name),
     3,
   );
-  return `${foreign[0]?.otherAccount} Check the credentials. If ${names} should move to that account, pass ${optionName('allowOtherAccount')}.`;
+  const text = `Nothing was repaired. ${foreign[0]?.otherAccount} Check the credentials. If ${names} should move to that account, pass ${optionName('allowOtherAccount')}.`;
+  throw new BackupError('invalidOption', text, { option: 'allowOtherAccount' });
 }
 
 /** Adds the losses that remain to a result, and repairs the streams that an application created or used first. */

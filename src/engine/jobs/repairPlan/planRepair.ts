@@ -137,7 +137,7 @@ function toStreamRepair(
   const offers = listOffers(catalog, history, choice, info).filter(
     ({ backup }) => !isCovered(Date.parse(backup.takenAt)),
   );
-  const otherAccount = [choice.base, ...kept]
+  const otherAccount = [choice.base ?? history.points.at(-1), ...kept]
     .map((point) => describeOtherAccount(point?.set.verdict?.deployment, live?.deployment))
     .find((text) => text !== undefined);
   const doubts = [isNamed && mismatch?.text, choice.base && describeNameChange(choice.base.set, live?.deployment)];

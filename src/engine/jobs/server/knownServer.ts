@@ -3,7 +3,7 @@ import type { Deployment } from '../../catalog/judgement/deployment';
 import { toLiveAccount, type LiveAccount } from '../../catalog/liveState';
 import { hasPlaceholderSubject } from '../../config/names/pausedSubject';
 import { BackupError, isBackupError } from '../../errors';
-import type { ConnectionSettings, Credentials, StreamConfig, StreamInfo } from '../../model';
+import type { AccountIdentity, ConnectionSettings, Credentials, StreamConfig, StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
 import { listRoutes } from '../../nats/connection/listRoutes';
@@ -39,6 +39,8 @@ export interface KnownServer {
   account?: string;
   /** Phrase for credentials that `account` does not fully describe, such as `with a token`. It is never compared. */
   login?: string;
+  /** The account of the streams, for the catalog's records. It is never compared. */
+  owner?: AccountIdentity;
   /** Creation time of each stream, as formatted by the server. */
   created: ReadonlyMap<string, string>;
   /**
@@ -112,9 +114,16 @@ export function identifyServer({ connection }: JetStreamApi, streams: readonly S
 
 /** Returns the part of a server's identity that the catalog records. */
 export function deploymentOf(server: KnownServer): Deployment {
-  const { addresses, apiPrefix, serverId, clusterName, serverName = serverId, account } = server;
+  const { addresses, apiPrefix, serverId, clusterName, serverName = serverId, account, owner } = server;
   const isAccountKnown = account?.startsWith(accountPrefix) === true;
-  return { addresses, apiPrefix, name: clusterName ?? serverName, serverId, ...(isAccountKnown && { account }) };
+  return {
+    addresses,
+    apiPrefix,
+    name: clusterName ?? serverName,
+    serverId,
+    ...(isAccountKnown && { account }),
+    ...(owner && { owner }),
+  };
 }
 
 /** Returns the deployment of the connected server. */

@@ -1,5 +1,4 @@
-import type { Manifest } from '../../backupSet/manifest/manifest';
-import { decodeDeployment, type Deployment } from '../../catalog/judgement/deployment';
+import type { Deployment } from '../../catalog/judgement/deployment';
 import { describeOtherAccount } from '../../catalog/queries/describeServerChange';
 import { isApiImported } from '../../nats/api/importedApi';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
@@ -18,8 +17,12 @@ export async function readOwner(api: JetStreamApi): Promise<Pick<Deployment, 'ow
   return owner === undefined ? {} : { owner };
 }
 
-/** Returns whether a set is known to be of another account than the connection's streams. Never throws. */
-export async function isOtherAccount(api: JetStreamApi, manifest: Manifest | undefined): Promise<boolean> {
-  const origin = decodeDeployment(manifest?.verdict?.['deployment']);
-  return origin.owner !== undefined && describeOtherAccount(origin, await readOwner(api)) !== undefined;
+/** Reads the owner only if a backup has recorded one to compare it with, which saves other users a denied request. Never throws. */
+export async function compareOwner(
+  api: JetStreamApi,
+  origin: Deployment | undefined,
+): Promise<Pick<Deployment, 'owner'> & { otherAccount?: string }> {
+  const live = origin?.owner === undefined ? {} : await readOwner(api);
+  const otherAccount = describeOtherAccount(origin, live);
+  return { ...live, ...(otherAccount && { otherAccount }) };
 }

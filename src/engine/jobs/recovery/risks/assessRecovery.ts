@@ -22,6 +22,7 @@ import { planRepair } from '../../repairPlan/planRepair';
 import type { OperationContext } from '../../run/operationContext';
 import { assignedStreamsOf } from '../../server/findAssignedStream';
 import { identifyDeployment } from '../../server/knownServer';
+import { compareOwner } from '../../server/readOwner';
 import { listLoadedStreams } from '../../server/loadedStreams';
 import { ServerWatch } from '../../server/serverWatch';
 import { assessStreams } from './assessStreams';
@@ -256,6 +257,8 @@ async function buildReport(
   const checked = await checkConsumers(run, observedStreams, reports.suspects);
   const clusters = new Map(listed.streams.map(({ config, cluster }) => [config.name, cluster?.name]));
   const tracked = await trackLostConsumers(run.request, clusterState, { ...checked, clusters });
+  const { otherAccount } = await compareOwner(api, catalog?.regularSets[0]?.verdict?.deployment);
+  if (otherAccount) clusterState.notKnown.push(`${otherAccount} Check the credentials before you follow any step.`);
   clusterState.notKnown.push(...checked.notKnown, ...tracked.notKnown);
   // Only the servers' own reports have the tags to compare a placement with.
   const streams = clusterState.allServers ? await withSavedPlacements(tracked.streams, run.signal) : tracked.streams;

@@ -1,4 +1,5 @@
 import type { SourceStream } from '../../../backupSet/read/source';
+import { decodeDeployment } from '../../../catalog/judgement/deployment';
 import { describeOwnNameChange } from '../../../catalog/queries/describeServerChange';
 import { assertFieldSpelling } from '../../../config/fields/overrides';
 import { originStreamNamesOf, sortOriginsFirst } from '../../../config/names/origins';
@@ -21,7 +22,7 @@ import type { OperationContext } from '../../run/operationContext';
 import { connectForRun } from '../../server/connectForRun';
 import { describeSkippedEmptyStream, isUnusedStream } from '../../server/emptyStreams';
 import { assignedStreamsOf } from '../../server/findAssignedStream';
-import { isOtherAccount } from '../../server/readOwner';
+import { compareOwner } from '../../server/readOwner';
 import { identifyDeployment, identifyServer } from '../../server/knownServer';
 import { releaseConnection, takeIdleConnection } from '../../server/reuseConnections';
 import { statisticsOfArchive } from '../../sets/verify/archiveStatistics';
@@ -152,7 +153,10 @@ async function createPlan(
     );
     const origins = chosen.flatMap(({ config }) => (config === undefined ? [] : originStreamNamesOf(config)));
     const restored = chosen.map(restoredNameOf);
-    const target = await readTarget(api, { restored, origins }, toReplace, ctx);
+    const [target, { otherAccount, ...owner }] = await Promise.all([
+      readTarget(api, { restored, origins }, toReplace, ctx),
+      compareOwner(api, decodeDeployment(manifest?.verdict?.['deployment'])),
+    ]);
     const repeated = request.isRepair || request.followsDeletion ? [] : listRepeatedRestores(target, restored);
     const found = withoutClosedUploads(target, request.followsDeletion === true ? restored : repeated);
     const { account, listing } = found;
@@ -268,14 +272,13 @@ async function createPlan(
     const withConfig = (stream: PlannedStream) => ({ ...stream, knownConfig: configs.get(stream.name) });
     const plan = earlier.addTo({
       context: request.settings.context,
-      server: { ...known, ...(found.isUnlisted && { isUnlisted: true }) },
+      server: { ...known, ...owner, ...(found.isUnlisted && { isUnlisted: true }) },
       source: request.source,
       backups: [backup],
       requests: new Map(restored.map((name) => [name, request])),
       nameChange: describeOwnNameChange(manifest, request.settings.context, identifyDeployment(api)),
       ...(request.isRepair && { isRepair: true }),
-      ...(restored.some((name) => listed.has(name)) &&
-        (await isOtherAccount(api, manifest)) && { isOtherAccount: true }),
+      ...(otherAccount && { isOtherAccount: true }),
       streams: [...merges.finished, ...streams, ...(update?.planned ?? []), ...absent].map((each) =>
         withRepairDetails(
           withConfig(each),

@@ -1,6 +1,7 @@
 import type { Catalog } from '../../../catalog/catalog';
 import { readCatalog } from '../../../catalog/catalogReader';
 import type { Deployment } from '../../../catalog/judgement/deployment';
+import { isDataRestorePoint } from '../../../catalog/restorePoint';
 import { inParallel } from '../../../util/async/inParallel';
 import type { ClusterAccount, ClusterSurvey } from './surveyCluster';
 
@@ -8,7 +9,7 @@ import type { ClusterAccount, ClusterSurvey } from './surveyCluster';
 export interface BackedUpAccount {
   context: string;
   catalog: Catalog;
-  /** End of the latest regular backup, in milliseconds since 1970. */
+  /** End of the latest such backup, in milliseconds since 1970. */
   finished: number;
   /** The deployment that it read. Undefined for the sets of release 0.2.0 and earlier. */
   deployment: Deployment | undefined;
@@ -16,7 +17,7 @@ export interface BackedUpAccount {
 
 const maxConcurrentCatalogs = 4;
 
-/** Reads the backups of the names that have a regular set. */
+/** Reads the backups of the names that have a regular set with an archive. */
 export async function readBackedUpAccounts(
   location: string,
   names: readonly string[],
@@ -24,7 +25,7 @@ export async function readBackedUpAccounts(
 ): Promise<BackedUpAccount[]> {
   const accounts = await inParallel(names, maxConcurrentCatalogs, async (context) => {
     const catalog = await readCatalog(location, context, { signal });
-    const [latest] = catalog.regularSets;
+    const latest = catalog.regularSets.find(({ points }) => points.some(isDataRestorePoint));
     return latest ? { context, catalog, finished: latest.finished, deployment: latest.verdict?.deployment } : [];
   });
   return accounts.flat();

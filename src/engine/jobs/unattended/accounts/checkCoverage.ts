@@ -3,6 +3,7 @@ import { messageOf } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
 import type { ServerReport } from '../../../nats/cluster/serverReports';
 import { throwIfAborted } from '../../../util/async/abort';
+import { groupBy } from '../../../util/groupBy';
 import { isStreamSelected, matchesPattern, type StreamSelection } from '../../../util/streamSelection';
 import { quoteShellWord } from '../../../util/text/escape';
 import { countOf, joinFirstNames, joinNames } from '../../../util/text/format';
@@ -81,7 +82,7 @@ async function compareAccounts(request: CoverageRequest, signal: AbortSignal): P
   const silent = [...listDomains(servers, connectedDomain)].filter(
     (domain) => !servers.some((each) => each.domain === domain),
   );
-  const problem = silent.length > 0 ? describeSilentDomains(silent) : survey.gap;
+  const problem = silent.length > 0 ? describeSilentDomains(silent) : (survey.gap ?? describeSilentPeers(servers));
   return { unprotected: unprotected.sort((a, b) => a.name.localeCompare(b.name)), ...(problem && { problem }) };
 }
 
@@ -89,6 +90,15 @@ async function compareAccounts(request: CoverageRequest, signal: AbortSignal): P
 function findDomain({ deployment }: BackedUpAccount, servers: readonly ServerReport[], connected: string): string {
   const domain = /^\$JS\.(.+)\.API$/.exec(deployment?.apiPrefix ?? '')?.[1] ?? deployment?.domain ?? '';
   return domain !== '' || servers.some((server) => server.domain === '') ? domain : connected;
+}
+
+/** An account may have streams only on a server that is down. */
+function describeSilentPeers(servers: readonly ServerReport[]): string | undefined {
+  const silent = [...groupBy(servers, ({ domain }) => domain).values()].reduce(
+    (sum, group) => sum + Math.max(...group.map(({ meta }) => (meta?.size ?? 0) - group.length), 0),
+    0,
+  );
+  return silent === 0 ? undefined : `The cluster has ${countOf(silent, 'server')} that did not respond.`;
 }
 
 function describeSilentDomains(domains: readonly string[]): string {

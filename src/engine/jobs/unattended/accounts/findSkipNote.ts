@@ -1,19 +1,46 @@
 import { contextFolderIn } from '../../../backupSet/layout/names';
-import { listContextSets } from '../../../backupSet/read/listContextSets';
-import { readJobs } from '../../../catalog/jobs/jobLog';
+import { readJobs, type JobRecord } from '../../../catalog/jobs/jobLog';
+import { readLocation } from '../../../catalog/readLocation';
+import { isStreamSelected, type StreamSelection } from '../../../util/streamSelection';
+
+interface AccountPlace extends StreamSelection {
+  location: string;
+  context: string;
+}
 
 /**
- * Returns the reason why an account needs no backup, if it has no set and the last run of each job has skipped it.
+ * Returns the reason why an account needs no backup, if the last run of a job has skipped it and it has never had a selected stream.
  *
  * @param maxAgeMs Age after which a run no longer shows that the account is unused. Default: none.
- * @throws BackupError `fileAccess`, or an error of object storage
+ * @throws BackupError `cancelled`, `fileAccess`, or an error of object storage
  */
 export async function findSkipNote(
-  location: string,
-  context: string,
+  place: AccountPlace,
+  signal: AbortSignal,
   maxAgeMs = Infinity,
 ): Promise<string | undefined> {
-  const runs = (await readJobs(contextFolderIn(location, context), context)).map(({ lastRun }) => lastRun);
-  const isUnused = runs.every(({ isSkipped }) => isSkipped) && runs.some(({ ended }) => Date.now() - ended <= maxAgeMs);
-  return isUnused && (await listContextSets(location, context)).length === 0 ? runs[0]?.summary : undefined;
+  const jobs = await readAccountJobs(place);
+  const runs = jobs.map(({ lastRun }) => lastRun);
+  const skip = runs.find(({ isSkipped, ended }) => isSkipped && Date.now() - ended <= maxAgeMs);
+  if (skip === undefined || runs.some(({ exitCode }) => exitCode !== 0)) return undefined;
+  return (await mayHaveHadStreams(place, signal, jobs)) ? undefined : skip.summary;
+}
+
+/** Returns whether the backups or the job records of an account know a selected stream, or may do so. */
+export async function mayHaveHadStreams(
+  place: AccountPlace,
+  signal: AbortSignal,
+  knownJobs?: readonly JobRecord[],
+): Promise<boolean> {
+  const jobs = knownJobs ?? (await readAccountJobs(place));
+  const { catalog, unreadableSets } = await readLocation(place.location, place.context, { signal });
+  const known = [
+    ...catalog.regularSets.flatMap(({ points }) => points.map(({ stream }) => stream)),
+    ...jobs.flatMap(({ lastSet, lastRun }) => [...(lastSet?.streams ?? []), ...(lastRun.failedStreams ?? [])]),
+  ];
+  return unreadableSets.length > 0 || known.some((stream) => isStreamSelected(stream, place));
+}
+
+function readAccountJobs({ location, context }: AccountPlace): Promise<JobRecord[]> {
+  return readJobs(contextFolderIn(location, context), context);
 }

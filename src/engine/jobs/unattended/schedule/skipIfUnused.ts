@@ -1,15 +1,13 @@
-import { contextFolderIn } from '../../../backupSet/layout/names';
-import { readJobs } from '../../../catalog/jobs/jobLog';
-import { readLocation } from '../../../catalog/readLocation';
 import type { PlainError } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import { readServers } from '../../../nats/cluster/readServerReports';
 import type { BackupResult } from '../../../results/runResults';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
-import { isStreamSelected, type StreamSelection } from '../../../util/streamSelection';
+import type { StreamSelection } from '../../../util/streamSelection';
 import type { RunReport } from '../../run/assessment';
 import { connectForRun } from '../../server/connectForRun';
+import { mayHaveHadStreams } from '../accounts/findSkipNote';
 
 export interface SkippableRequest extends StreamSelection {
   /** Whether an account is skipped if it has never had a selected stream. Default: the backup then fails. */
@@ -33,7 +31,8 @@ export async function skipIfUnused(
   if (!request.skipsUnused) return undefined;
   const errors = 'error' in found ? [found.error] : found.streams.map(({ error }) => error);
   const reason = await explainErrors(errors, request, signal).catch(() => undefined);
-  if (reason === undefined || (await mayHaveBackups(request, signal).catch(() => true))) return undefined;
+  const place = { ...request, location: request.backupFolder };
+  if (reason === undefined || (await mayHaveHadStreams(place, signal).catch(() => true))) return undefined;
   return {
     status: 'ok',
     details: [],
@@ -60,15 +59,4 @@ async function explainErrors(
   return servers.some(({ version }) => !isServerVersionAtLeast(version, 10, 0))
     ? 'it is the system account'
     : undefined;
-}
-
-async function mayHaveBackups(request: SkippableRequest, signal: AbortSignal): Promise<boolean> {
-  const { backupFolder, context } = request;
-  const jobs = await readJobs(contextFolderIn(backupFolder, context), context);
-  const { catalog, unreadableSets } = await readLocation(backupFolder, context, { signal });
-  const known = [
-    ...catalog.regularSets.flatMap(({ points }) => points.map(({ stream }) => stream)),
-    ...jobs.flatMap(({ lastSet }) => lastSet?.streams ?? []),
-  ];
-  return unreadableSets.length > 0 || known.some((stream) => isStreamSelected(stream, request));
 }
