@@ -234,17 +234,17 @@ describe('the restore command', () => {
     assert.deepEqual(await readPayloads(server.url, 'COPY'), ['old']);
   });
 
-  it('replaces a stream that started again empty from its mirror, with the command line that assess prints', async () => {
+  it('repairs a stream that started again empty from its backup and its mirror, with the command line that assess prints', async () => {
     await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' } }));
     await backUp();
     await publish('ORDERS', 'new');
     await eventually(async () => assert.deepEqual(await readPayloads(server.url, 'COPY'), ['old', 'new']));
     await deleteStream('ORDERS');
     await createStream('ORDERS', 'after the loss');
-    const [, line = ''] = /^ +jetstream-backup (restore --from-mirror.*)$/m.exec((await run(8, 'assess')).out) ?? [];
+    const [, line = ''] = /^ +jetstream-backup (repair .*)$/m.exec((await run(8, 'assess')).out) ?? [];
     await run(2, ...line.split(' '), '--yes');
     await run(0, ...line.split(' '), '--yes', '--confirm', 'ORDERS');
-    assert.deepEqual(await readPayloads(server.url, 'ORDERS'), ['old', 'new']);
+    assert.deepEqual(await readPayloads(server.url, 'ORDERS'), ['old', 'new', 'after the loss']);
     assert.doesNotMatch((await run(0, 'assess', '--name', 'other')).out, /--context other/);
   });
 
