@@ -2,6 +2,7 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { findHomeFolder, missingHomeFolder, setUserTerms, WorkerThreads } from '../../engine/startup';
 import { flagsByOption } from '../flags';
 import { workerFile } from '../installation';
+import { enableCompileCache } from './enableCompileCache';
 import { needsRelaunch } from './needsRelaunch';
 
 const maxYoungGenerationBytes = 16 * 1024 * 1024;
@@ -13,8 +14,9 @@ const heapCheckIntervalMs = 100;
  * the engine.
  */
 export function prepareProcess(command: string | undefined): WorkerThreads {
-  // A thread inherits these two settings only if they are made before it starts.
+  // A thread inherits these settings only if they are made before it starts.
   provideHomeVariable();
+  enableCompileCache();
   setUserTerms({ options: flagsByOption });
   const threads = new WorkerThreads(workerFile);
   if ((command === 'backup' || command === 'restore' || command === 'verify') && !needsRelaunch())

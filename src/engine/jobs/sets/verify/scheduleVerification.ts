@@ -5,6 +5,8 @@ import { chainBytesOf } from '../../source/fetchArchives';
 
 /** Maximum size of a small archive, in bytes. Many small archives are verified concurrently. */
 const maxSmallArchiveBytes = 256 * 1024;
+/** Total size up to which all archives count as small, because a second thread would start after they are verified. */
+const maxSingleThreadBytes = 4 * 1024 * 1024;
 /** Number of archives or bytes that takes as long to verify as starting and warming up another thread. */
 const minWorkPerThread = { archives: 500, bytes: 16 * 1024 * 1024 };
 
@@ -20,7 +22,8 @@ export async function scheduleVerification<T extends object>(
   verify: (stream: SourceStream, isSmall: boolean) => Promise<T>,
 ): Promise<T[]> {
   const results = new Map<SourceStream, T>();
-  const isSmall = (stream: SourceStream) => chainBytesOf(stream) <= maxSmallArchiveBytes;
+  const needsOneThread = streams.reduce((sum, stream) => sum + chainBytesOf(stream), 0) <= maxSingleThreadBytes;
+  const isSmall = (stream: SourceStream) => needsOneThread || chainBytesOf(stream) <= maxSmallArchiveBytes;
   const verifyOne = async (stream: SourceStream) => void results.set(stream, await verify(stream, isSmall(stream)));
   const small = streams.filter(isSmall);
   const big = streams.filter((stream) => !isSmall(stream));
