@@ -119,7 +119,12 @@ eachServer('the comparison of a drill', (server, version) => {
       });
       const plan = { ...original, streams };
       const restored = await runIsolatedRestore(backup, plan, drillServer, run);
-      return await checkStreams(plan, restored, { server: drillServer, archives: new LocalArchives(new Map()) }, run);
+      return await checkStreams(
+        plan,
+        restored,
+        { server: drillServer, archives: new LocalArchives(new Map()), hasFailed: () => false },
+        run,
+      );
     });
     const { outcome, differences } = classifyFindings(findings!, { isOtherVersion: false, serverFailure: undefined });
     return [outcome, ...differences.map(({ what }) => what)];

@@ -14,7 +14,7 @@ const failuresFolderName = 'failed-drills';
 const maxRecords = 200;
 const maxFileBytes = 64 * 1024 * 1024;
 
-type SetIdentity = Pick<CatalogSet, 'directory' | 'started' | 'finished'>;
+export type SetIdentity = Pick<CatalogSet, 'directory' | 'started' | 'finished'>;
 
 /**
  * Returns the recent drills of a context, oldest first. They include the last one that passed, however old it is.

@@ -15,7 +15,7 @@ import type { VerifyTask } from '../../transfer/threads/transferTasks';
 import { withWorkers } from '../../transfer/threads/workerPool';
 import { inParallel } from '../../util/async/inParallel';
 import { poll } from '../../util/async/retry';
-import { countOf, formatBytes } from '../../util/text/format';
+import { countOf, formatBytes, groupDigits } from '../../util/text/format';
 import { predictLimitRemovals } from '../restore/checks/limitRemovals';
 import { addedConsumersOf } from '../restore/plan/addOmittedConsumers';
 import type { PlannedUpload, RestorePlan } from '../restore/plan/restorePlan';
@@ -26,11 +26,20 @@ import { createStreamResult, type DrillRun, type StreamFindings } from './drillR
 import { isBusySubject } from './isolatePlan';
 import type { DrillServer } from './server/drillServer';
 
+type StreamTask = Omit<DrillTask<VerifyTask>, 'samplesKeys'>;
+
+interface CheckedBackup {
+  server: DrillServer;
+  archives: LocalArchives;
+  /** Returns whether a stream's last drill failed. A sample could miss the key that was the cause, and clear the mark. */
+  hasFailed: (stream: string) => boolean;
+}
+
 /** Checks the restored streams concurrently, and reports the progress of their comparison. */
 export async function checkStreams(
   plan: RestorePlan,
   restored: readonly StreamRestoreResult[],
-  { server, archives }: { server: DrillServer; archives: LocalArchives },
+  { server, archives, hasFailed }: CheckedBackup,
   ctx: DrillRun,
 ): Promise<StreamFindings[]> {
   const { parallel, emit, signal } = ctx;
@@ -46,7 +55,7 @@ export async function checkStreams(
     return await withWorkers(ctx, 'drill', (pool) =>
       inParallel(restored, parallel, async (result) => {
         const findings = await checkStream(api, server, uploads.get(result.name), result, async (task) => {
-          const local = { ...task, archive: archives.toLocal(task.archive) };
+          const local = { ...task, archive: archives.toLocal(task.archive), samplesKeys: !hasFailed(task.stream) };
           // The worker indexes the archive first, which would make the progress restart.
           return await pool.run(local, (each) => void (each.phase === 'compare' && report(meter.report(each))), signal);
         });
@@ -71,7 +80,7 @@ async function checkStream(
   server: DrillServer,
   upload: PlannedUpload | undefined,
   restored: StreamRestoreResult,
-  compare: (task: DrillTask<VerifyTask>) => Promise<DrillTaskResult>,
+  compare: (task: StreamTask) => Promise<DrillTaskResult>,
 ): Promise<StreamFindings> {
   const { name, expected, actual, differences, explained, error, notComparedBecause } = restored;
   const findings: StreamFindings = {
@@ -102,7 +111,7 @@ async function checkStream(
   }
 }
 
-function buildDrillTask(server: DrillServer, upload: PlannedUpload): DrillTask<VerifyTask> {
+function buildDrillTask(server: DrillServer, upload: PlannedUpload): StreamTask {
   const { source, summary } = upload;
   const { config } = source;
   return {
@@ -169,6 +178,11 @@ function evaluateComparison(
     ...(unneeded > 0 ? [`The server removed ${countOf(unneeded, 'message')} that no consumer needs.`] : []),
     ...(isExtraExplained && extra.count > 0
       ? [`${countOf(extra.count, 'message')} that the original server had removed reappeared.`]
+      : []),
+    ...(bucket?.sample
+      ? [
+          `Every message was compared, and a sample of ${groupDigits(bucket.sample.size)} of the ${countOf(bucket.sample.total, 'key')} was looked up by name.`,
+        ]
       : []),
     ...(bucket?.damagedObjects ?? []).map((text) => `An object was already damaged in the original bucket. ${text}.`),
   ];

@@ -1,8 +1,14 @@
 import { basename, dirname } from 'node:path';
 import { contextFolderIn } from '../../backupSet/layout/names';
+import type { Manifest } from '../../backupSet/manifest/manifest';
 import { serverVersionOf } from '../../backupSet/manifest/serverVersionOf';
 import { decodeDeployment, formatAccount } from '../../catalog/judgement/deployment';
-import { appendDrillRecord, updateDrillFailures } from '../../catalog/logs/drillLog';
+import {
+  appendDrillRecord,
+  readProblemsBySet,
+  updateDrillFailures,
+  type SetIdentity,
+} from '../../catalog/logs/drillLog';
 import { readFreeDiskBytes } from '../../disk/freeSpace';
 import { BackupError, messageOf, toPlainError } from '../../errors';
 import { compareNames } from '../../nats/api/jetstreamApi';
@@ -108,7 +114,7 @@ async function drillBackup(
       const plan = await planIsolatedRestore(backup, server, run, serverRules(program.version).supportsMemorySnapshots);
       const restored = await runIsolatedRestore(backup, plan, server, run);
       drilled.restoreSeconds = (performance.now() - startTime) / 1000;
-      return await checkStreams(plan, restored, { server, archives }, run);
+      return await checkStreams(plan, restored, { server, archives, hasFailed: await readFailures(backup) }, run);
     } finally {
       serverFailure = server.findFailure();
     }
@@ -131,6 +137,18 @@ async function drillBackup(
     return { ...result, source, ...(takenAt !== undefined && { takenAt }) };
   });
   return { backup: drilled, streams };
+}
+
+function identifySet(directory: string, { started, finished }: Manifest): SetIdentity {
+  return { directory, started: Date.parse(started), finished: Date.parse(finished) };
+}
+
+/** Returns a function that tests whether a stream of a backup failed its last drill, or may have. */
+async function readFailures({ setFolder, manifest }: SelectedBackup): Promise<(stream: string) => boolean> {
+  if (setFolder === undefined || manifest === undefined) return () => false;
+  const set = identifySet(setFolder, manifest);
+  const problems = await readProblemsBySet([set]).catch(() => undefined);
+  return (stream) => problems === undefined || problems.get(set)?.has(stream) === true;
 }
 
 /**
@@ -163,7 +181,7 @@ async function recordDrill(
         version === undefined ||
         result.backups.some((backup) => backup.source === source && backup.server.version === version);
       await updateDrillFailures(
-        { directory: setFolder, started: Date.parse(manifest.started), finished: Date.parse(manifest.finished) },
+        identifySet(setFolder, manifest),
         streams.filter(({ outcome }) => isOwnVersion && outcome === 'passed').map(({ name }) => name),
         new Map(failed.map((stream) => [stream.name, describeDrillProblem(stream)])),
       );

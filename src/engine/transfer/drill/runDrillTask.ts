@@ -34,7 +34,10 @@ export async function runDrillTask(task: DrillTask<VerifyTask>, context: TaskCon
     // A mirror or a renamed stream stores the subjects of another bucket.
     const server = await (await ServerBucket.open(api, bucket, true)).withStoredSubjects();
     const { missing, dropped, unneeded } = comparison;
-    return { ...comparison, bucket: await readBucket(backup, server, missing.count + dropped + unneeded) };
+    return {
+      ...comparison,
+      bucket: await readBucket(backup, server, missing.count + dropped + unneeded, task.samplesKeys),
+    };
   } finally {
     await connection.close();
   }
@@ -61,9 +64,11 @@ async function* readWithProgress(
 
 /** Number of entries that are requested together. */
 const batchSize = 2048;
+/** Number of keys that suffice to show that lookups work, because every message has already been compared. */
+const sampleSize = 10_000;
 
 /**
- * Looks up every key or object of a backup by name, as a client would, and checks each object against its digest.
+ * Looks up the keys or objects of a backup by name, as a client would, and checks each object against its digest.
  *
  * @param removedMessages Number of the archive's messages that the server lacks. That many entries may differ, because
  * the comparison of the messages already reports them.
@@ -72,6 +77,7 @@ async function readBucket(
   backup: ArchivedBucket,
   server: ServerBucket,
   removedMessages: number,
+  samplesKeys: boolean,
 ): Promise<BucketReading> {
   const result: BucketReading = { entries: 0, differences: [], damagedObjects: [] };
   let differing = 0;
@@ -101,7 +107,12 @@ async function readBucket(
     const live = await readRevisions(server, requests);
     for (const saved of batch.splice(0)) await check(saved, live.get(saved.id));
   };
-  for await (const message of backup.readLatest(() => true))
+  const { ids } = backup.table;
+  const isSampled = samplesKeys && backup.bucket.kind === 'kv' && ids.length > sampleSize;
+  if (isSampled) result.sample = { size: sampleSize, total: ids.length };
+  const selectSample = () =>
+    Array.from({ length: sampleSize }, (_, at) => ({ id: ids[Math.floor((at * ids.length) / sampleSize)]! }));
+  for await (const message of isSampled ? backup.readEntries(selectSample()) : backup.readLatest(() => true))
     if (batch.push(toRevision(backup, message)) === batchSize) await checkBatch();
   await checkBatch();
   return result;

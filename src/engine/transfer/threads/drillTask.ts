@@ -31,6 +31,8 @@ export interface DrillTask<Verification> {
   /** The consumers that the restore created because the archive lacks them. */
   recreatedConsumers: readonly ConsumerSnapshot[];
   expiry: ExpiryRules;
+  /** Whether only a sample of a large bucket's keys is looked up by name. */
+  samplesKeys: boolean;
 }
 
 /** Messages that only one side of a comparison has. */
@@ -58,6 +60,8 @@ export interface MessageComparison {
 export interface BucketReading {
   /** Number of present keys or objects that were read. */
   entries: number;
+  /** The numbers of keys that were looked up and that the bucket has, including deleted ones. Absent unless they differ. */
+  sample?: { size: number; total: number };
   differences: Difference[];
   /** Descriptions of the first objects that were already damaged in the original bucket. */
   damagedObjects: string[];
