@@ -1,8 +1,10 @@
 import { BackupError, toPlainError } from '../../../errors';
 import { measureMessage } from '../../../nats/messages/publishToStream';
 import type { EntrySelector, PlannedEntry } from '../../../results/bucketResults';
+import { inParallel } from '../../../util/async/inParallel';
 import { countOf, joinNames } from '../../../util/text/format';
 import type { BucketResultsByKind } from '../../threads/bucketTasks';
+import { forEachObject } from '../objectLimits';
 import { findUnusableRevisionError } from '../readEntry';
 import { findObjectProblem, ObjectDamagedError } from '../readObject';
 import { describeEntry, findIds, haveSameContent, readRevisions, type BucketSource, type Revision } from '../revisions';
@@ -72,8 +74,11 @@ export async function planEntries(
     return { ...sides, action: live?.entry.state === 'present' ? 'overwrite' : 'create' };
   }
 
-  const entries: PlannedEntry[] = [];
-  for (const request of requested) entries.push(await planEntry(request));
+  const sizeOf = ({ name }: RequestedEntry) => savedById.get(idOf(name))?.entry.size ?? 0;
+  // A key needs no further read. The capacity of a bucket that can evict is reserved in order.
+  const entries = await (server.bucket.kind === 'kv' || canEvict(server.info.config)
+    ? inParallel(requested, 1, planEntry)
+    : forEachObject(requested, sizeOf, planEntry));
   const written = entries.filter(({ action }) => action === 'create' || action === 'overwrite');
   const writtenIn = (revisions: Map<string, Revision>) =>
     written.flatMap(({ name }) => revisions.get(idOf(name)) ?? []);

@@ -17,6 +17,7 @@ import { requestKeys } from '../../../encryption/keyRequests';
 import { BackupError } from '../../../errors';
 import type { RawMessage } from '../../../nats/messages/storedMessages';
 import { parseTimeToNanoseconds } from '../../../util/serverTime';
+import { forEachObject } from '../objectLimits';
 import type { Revision } from '../revisions';
 import type { ServerBucket } from '../serverBucket';
 import { trackProgress, type TaskContext } from '../taskContext';
@@ -25,8 +26,13 @@ import { trackProgress, type TaskContext } from '../taskContext';
 interface Cursor {
   seq: bigint;
   head?: RawMessage;
-  messages: AsyncIterator<RawMessage, void>;
+  messages: AsyncIterator<RawMessage, void> | Iterator<RawMessage, undefined>;
 }
+
+/** Size up to which an object is read ahead, together with others. */
+const maxSmallObjectBytes = 256 * 1024;
+/** Maximum total size of the objects that are read ahead. */
+const maxReadAheadBytes = 32 * 1024 * 1024;
 
 interface SavedRevisions {
   /** Absolute path of the backup. Undefined if none of the revisions exists anymore. */
@@ -135,8 +141,6 @@ function hashMessage(hash: Hash, { seq, subject, headers, body }: MessageRecord)
 
 /**
  * Yields the messages of the given revisions and the chunks of their objects in sequence order, as an archive requires.
- * An object's chunks are requested only once their first sequence is reached, so memory depends on how many uploads
- * overlapped and not on the number of objects.
  */
 async function* readInSequenceOrder(
   server: ServerBucket,
@@ -145,14 +149,10 @@ async function* readInSequenceOrder(
   const requests = revisions
     .map(({ id, entry }) => ({ id, seq: entry.revision, expectedBytes: entry.size }))
     .sort((a, b) => Number(a.seq - b.seq));
-  const cursors: Cursor[] = [{ seq: 0n, messages: server.readEntries(requests) }];
-  for (const nuid of new Set(
-    revisions.flatMap(({ object }) => (object !== undefined && object.size > 0 ? object.nuid : [])),
-  )) {
-    const subject = server.subjects.chunkSubjectOf(nuid);
-    const first = await server.readNext(subject, 1n);
-    if (first !== undefined) cursors.push({ seq: first.seq, messages: server.readSubject(subject) });
-  }
+  const cursors: Cursor[] = [
+    { seq: 0n, messages: server.readEntries(requests) },
+    ...(await openObjects(server, revisions)),
+  ];
   // The cursor with the lowest sequence is last.
   cursors.sort((a, b) => Number(b.seq - a.seq));
   for (let cursor = cursors.pop(); cursor !== undefined; cursor = cursors.pop()) {
@@ -162,4 +162,35 @@ async function* readInSequenceOrder(
     const position = cursors.findLastIndex(({ seq }) => seq > head.seq) + 1;
     cursors.splice(position, 0, { seq: head.seq, head, messages: cursor.messages });
   }
+}
+
+/**
+ * Returns a cursor for the chunks of each object. The chunks of a large one are requested only once their first sequence is
+ * reached, so memory depends on how many uploads overlapped and not on the number of objects.
+ */
+async function openObjects(server: ServerBucket, revisions: readonly Revision[]): Promise<Cursor[]> {
+  const sizes = new Map(
+    revisions.flatMap(({ object }) => (object && object.size > 0 ? [[object.nuid, object.size]] : [])),
+  );
+  let readAheadBytes = 0;
+  const open = async ([nuid, size]: [string, number]): Promise<Cursor[]> => {
+    const subject = server.subjects.chunkSubjectOf(nuid);
+    const isReadAhead = size <= maxSmallObjectBytes && (readAheadBytes += size) <= maxReadAheadBytes;
+    const chunks = isReadAhead ? await readChunks(server, subject, size) : undefined;
+    const first = chunks === undefined ? await server.readNext(subject, 1n) : chunks[0];
+    if (first === undefined) return [];
+    return [{ seq: first.seq, messages: chunks?.values() ?? server.readSubject(subject) }];
+  };
+  return (await forEachObject([...sizes], ([, size]) => size, open)).flat();
+}
+
+/** Returns undefined if a damaged object is larger than its metadata records. */
+async function readChunks(server: ServerBucket, subject: string, size: number): Promise<RawMessage[] | undefined> {
+  const chunks: RawMessage[] = [];
+  let bytes = 0;
+  for await (const chunk of server.readSubject(subject)) {
+    if ((bytes += chunk.body.length) > size) return undefined;
+    chunks.push(chunk);
+  }
+  return chunks;
 }

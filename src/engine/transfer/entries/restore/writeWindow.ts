@@ -1,10 +1,11 @@
+import { maxConcurrentObjects } from '../objectLimits';
 import type { Revision } from '../revisions';
 import { canEvict, findExceededLimit, measureEntry, measureWrite, type Usage } from './bucketCapacity';
 import type { WritableBucket } from './writableBucket';
 
 /** Maximum number of keys that have been sent, but not read back yet. */
 const maxKeysInFlight = 256;
-/** Maximum total size of those keys. A larger key is written alone. */
+/** Maximum total size of the entries in flight. A larger one is written alone. */
 const maxBytesInFlight = 1024 * 1024;
 
 /** Starts the writes of a restore in order, and limits how many of them are in flight. */
@@ -25,13 +26,13 @@ export class WriteWindow {
    */
   async add(saved: Revision, live: Revision | undefined, start: () => Promise<void>): Promise<void> {
     const { target, usage } = this;
-    // An object has its own window of chunks. The check for evictions needs the bucket's state after the previous write.
-    if (target.server.bucket.kind !== 'kv' || canEvict(target.server.info.config)) return await start();
+    // The check for evictions needs the bucket's state after the previous write.
+    if (canEvict(target.server.info.config)) return await start();
     const bytes = measureEntry(target, saved, live);
-    while (this.inFlight.length > 0 && !this.hasCapacityFor(bytes)) await this.finishOldest();
+    const added = measureWrite(target, saved, live);
+    while (this.inFlight.length > 0 && !this.hasCapacityFor(bytes, saved.object && added)) await this.finishOldest();
     this.inFlight.push({ bytes, done: start() });
     this.bytesInFlight += bytes;
-    const added = measureWrite(target, saved, live);
     this.usage = { messages: usage.messages + added.messages, bytes: usage.bytes + Math.max(0, added.bytes) };
   }
 
@@ -40,13 +41,17 @@ export class WriteWindow {
     while (this.inFlight.length > 0) await this.finishOldest();
   }
 
-  private hasCapacityFor(entryBytes: number): boolean {
+  /** @param object The growth of the bucket by an object, whose earlier chunks are purged only afterward. */
+  private hasCapacityFor(entryBytes: number, object: Usage | undefined): boolean {
     const messages = this.inFlight.length + 1;
     const bytes = this.bytesInFlight + entryBytes;
-    if (messages > maxKeysInFlight || bytes > maxBytesInFlight) return false;
+    if (messages > (object ? maxConcurrentObjects : maxKeysInFlight) || bytes > maxBytesInFlight) return false;
     // A cluster (2.12 and later) counts each write in flight against the limits, even one that replaces a value. A
     // nearly full bucket would reject keys that it accepts one at a time.
-    const peak = { messages: this.usage.messages + messages, bytes: this.usage.bytes + bytes };
+    const peak = {
+      messages: this.usage.messages + messages + (object?.messages ?? 0),
+      bytes: this.usage.bytes + bytes + (object?.bytes ?? 0),
+    };
     return findExceededLimit(this.target.server.info.config, peak) === undefined;
   }
 
