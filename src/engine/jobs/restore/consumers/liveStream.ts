@@ -4,12 +4,13 @@ import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
 import { isSubjectSubset } from '../../../config/verdict/server/subjectChecks';
 import { BackupError, toBackupError } from '../../../errors';
 import type { ConsumerConfig, ConsumerInfo } from '../../../model';
-import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { canReadMessages } from '../../../nats/api/leafNodeLimits';
 import { findFirstSequenceSince } from '../../../nats/api/streamIdentity';
 import { readLiveSequences, type LiveSequences } from '../../../nats/messages/readLiveSequences';
 import { readNextRawMessage } from '../../../nats/messages/storedMessages';
 import type { MessageRange } from '../../../results/recoveryResults';
+import { Semaphore } from '../../../util/async/semaphore';
 import { maxBigint, minBigint } from '../../../util/bigintBounds';
 import { isLeaderless } from '../../../util/isLeaderless';
 import { clipRanges, countSequences } from '../../../util/sequenceRanges';
@@ -19,6 +20,9 @@ import { readLiveMessages } from '../../messages/liveMessages';
 /** Number of messages up to which those that match a filter are counted. Each needs a request. */
 const maxCountedMessages = 100;
 
+/** Number of consumers that are planned or changed concurrently. The replies about one consumer are small. */
+export const maxConcurrentConsumers = 32;
+
 export interface MessageCount {
   count: number;
   /** False if `count` is an upper bound. */
@@ -27,6 +31,9 @@ export interface MessageCount {
 
 /** Answers questions about the messages of a stream on a server. All methods throw like `apiRequest`. */
 export class LiveStream {
+  /** Limits the requests whose replies have messages, which can be large. */
+  private readonly reads = new Semaphore(maxConcurrentApiRequests);
+
   private constructor(
     readonly api: JetStreamApi,
     readonly info: LiveSequences,
@@ -81,9 +88,9 @@ export class LiveStream {
   }
 
   async findFirstSequenceSince(since: string): Promise<bigint> {
-    if (!this.isReadable) return await findFirstSequenceSince(this.api, this.info, since);
+    if (!this.isReadable) return await this.reads.run(() => findFirstSequenceSince(this.api, this.info, since));
     // The server's own search needs version 2.11, and can return a deleted sequence.
-    const { messages } = await readLiveMessages(this.api, this.name, { since, limit: 1 });
+    const { messages } = await this.reads.run(() => readLiveMessages(this.api, this.name, { since, limit: 1 }));
     return messages[0]?.seq ?? this.info.state.lastSeq + 1n;
   }
 
@@ -120,7 +127,7 @@ export class LiveStream {
     let count = 0;
     for (const filter of filters) {
       for (let from = first; from <= last;) {
-        const message = await readNextRawMessage(this.api.connection, this.name, from, filter);
+        const message = await this.reads.run(() => readNextRawMessage(this.api.connection, this.name, from, filter));
         if (message === undefined || message.seq > last) break;
         if (++count > maxCountedMessages) return undefined;
         from = message.seq + 1n;

@@ -5,7 +5,7 @@ import { firstUnacknowledgedSequence, isOnHold } from '../../../config/fields/co
 import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
 import { BackupError, toPlainError } from '../../../errors';
 import type { ConsumerSnapshot, MessageFilter, StreamInfo } from '../../../model';
-import { compareNames, maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { compareNames, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { ConsumerMove, OtherPosition } from '../../../results/consumerResults';
 import { throwIfAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
@@ -19,7 +19,7 @@ import { findLiveStream } from '../../server/findAssignedStream';
 import { identifyServer } from '../../server/knownServer';
 import { retryWhileUnavailable, withApi } from '../../server/withApi';
 import type { ConsumerRestorePlan, ConsumerRestoreRequest } from './consumerRestorePlan';
-import { LiveStream } from './liveStream';
+import { LiveStream, maxConcurrentConsumers } from './liveStream';
 import { planMove } from './planMove';
 import {
   findOtherSavedConsumers,
@@ -82,7 +82,7 @@ export async function planConsumerRestore(
     );
     const planned = await inParallel(
       [...chosen.values()].filter(({ name }) => !offline.includes(name)),
-      maxConcurrentApiRequests,
+      maxConcurrentConsumers,
       (consumer) => {
         throwIfAborted(ctx.signal, 'The plan');
         const nextSeq = untilSeq ?? firstUnacknowledgedSequence(consumer, lastSavedSeq);

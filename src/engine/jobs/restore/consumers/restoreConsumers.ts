@@ -5,7 +5,6 @@ import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { flush, writePrivateFile } from '../../../disk/privateFile';
 import { BackupError, toBackupError, toPlainError, type PlainError } from '../../../errors';
 import type { ConsumerConfig } from '../../../model';
-import { maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
 import { assertWritable } from '../../../nats/connection/readOnly';
 import type { ConsumerAction, RestoreConsumersResult } from '../../../results/consumerResults';
 import { throwIfAborted } from '../../../util/async/abort';
@@ -17,7 +16,7 @@ import { canReleaseConsumers, releaseConsumer, withHold, withStart } from '../..
 import { assertSameStream } from '../../server/knownServer';
 import { retryWhileUnavailable, withApi } from '../../server/withApi';
 import { mayDeleteMessages, type ConsumerRestorePlan, type ConsumerTarget } from './consumerRestorePlan';
-import { LiveStream } from './liveStream';
+import { LiveStream, maxConcurrentConsumers } from './liveStream';
 import { planMove, type PlannedMove } from './planMove';
 
 /** A planned change, and its progress. A step can be repeated after a lost reply. */
@@ -54,7 +53,7 @@ export async function restoreConsumers(
         `Stream ${stream.name} has changed since the plan was created: ${divergence}. Nothing was changed.`,
       );
     const actions = new Map(preview.consumers.map(({ name, action }) => [name, action]));
-    const planned = await inParallel(targets, maxConcurrentApiRequests, (target) =>
+    const planned = await inParallel(targets, maxConcurrentConsumers, (target) =>
       retry(() => planMoveAgain(stream, target, actions.get(target.name))),
     );
     const moves = new Map(planned.map(({ move }) => [move.name, move]));
@@ -68,7 +67,7 @@ export async function restoreConsumers(
     const savedIn = await savePreviousPositions(undoFolder, stream, changes);
 
     const forEachChange = (work: (change: Change) => Promise<void>) =>
-      inParallel(changes, maxConcurrentApiRequests, async (change) => {
+      inParallel(changes, maxConcurrentConsumers, async (change) => {
         if (change.move.error === undefined)
           await work(change).catch((error: unknown) => (change.move.error = describeFailure(change, error)));
       });
