@@ -17,6 +17,7 @@ import { measureMessageExport } from './messages.mjs';
 import { parseBenchOptions } from './options.mjs';
 import { compareOutages } from './outages.mjs';
 import { readCpuSeconds } from './processor.mjs';
+import { measureConsumerRestores, measureDrills, measureObjectRestores } from './parts.mjs';
 import { compareRepairs, measureKeyWrites } from './repairs.mjs';
 import { benchSalvage } from './salvage.mjs';
 import { createStreams, removeStreams } from './streams.mjs';
@@ -103,6 +104,9 @@ async function benchWorkload(workload, version, { runs, parallel }) {
     if (workload.existing !== undefined) await compareOutages(comparison, workload.existing);
     else if (workload.operations) await compareAccountRestores(comparison, workload.operations);
     else if (workload.exportsMessages) await measureMessageExport(comparison);
+    else if (workload.part === 'objects') await measureObjectRestores(comparison);
+    else if (workload.part === 'consumers') await measureConsumerRestores(comparison);
+    else if (workload.drills) await measureDrills(comparison, program);
     else if (workload.repairs === 'streams') await compareRepairs(comparison);
     else if (workload.repairs === 'keys') await measureKeyWrites(comparison);
     else await (workload.growth === undefined ? compareFullBackups(comparison) : compareIncrements(comparison));

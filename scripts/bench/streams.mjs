@@ -39,7 +39,7 @@ export async function createStreams(nc, workload) {
       jsm.consumers.add(name, {
         durable_name: `worker-${token}`,
         ack_policy: AckPolicy.Explicit,
-        ...(consumers > 1 && { filter_subject: `${name}.${token}` }),
+        ...(consumers > 1 && !workload.areUnfiltered && { filter_subject: `${name}.${token}` }),
       }),
     );
   });

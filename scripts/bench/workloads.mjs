@@ -15,6 +15,7 @@
  * @property {AccountOperation[]} [operations] If set, time these ways to bring all streams back.
  * @property {boolean} [isBucket] Whether each stream is a KV bucket, with a key for each message.
  * @property {number} [newMessages] Number of messages that each stream receives before its repair. Default: 1.
+ * @property {boolean} [areUnfiltered] Whether several consumers read every subject instead.
  * @property {number} roundTripMs Added round-trip latency. 0 means plain loopback.
  * @property {boolean} cluster Whether to use three servers instead of one.
  * @property {number} [replicas] Replicas of each stream. Default: 1.
@@ -23,6 +24,8 @@
  * @property {number} [growth] If set, time increments. Before each, the streams grow by this fraction of their size.
  * @property {'replace' | 'merge'} [existing] If set, time the outage of a publisher during a restore in this mode.
  * @property {'streams' | 'keys'} [repairs] If set, time the repair of recreated streams, or of a bucket's lost keys.
+ * @property {'objects' | 'consumers'} [part] If set, time the return of these parts of a stream. An object takes the place of a message.
+ * @property {boolean} [drills] Whether to time only a drill.
  * @property {boolean} [uploads] Whether to time only an encrypted backup to object storage.
  * @property {'folder' | 'bucket'} [history] If set, time the commands on a location of this kind with 1,000 sets.
  * @property {boolean} [exportsMessages] Whether to time only the `messages` command, and a verification.
@@ -422,6 +425,53 @@ export const workloads = [
     cluster: false,
     inQuick: false,
     repairs: 'keys',
+  },
+  {
+    id: 'objects-far',
+    title: '100 objects of 4 kB that are written back into their bucket, 40 ms round trip',
+    streams: 1,
+    messages: 100,
+    messageSize: 4000,
+    roundTripMs: 40,
+    cluster: false,
+    inQuick: false,
+    part: 'objects',
+  },
+  {
+    id: 'consumers-far',
+    title: '200 deleted consumers of one stream, 40 ms round trip',
+    streams: 1,
+    messages: 1000,
+    messageSize: 256,
+    consumers: 200,
+    areUnfiltered: true,
+    roundTripMs: 40,
+    cluster: false,
+    inQuick: false,
+    part: 'consumers',
+  },
+  {
+    id: 'replace-far',
+    title: '40 streams of 20 messages that are replaced, 40 ms round trip',
+    streams: 40,
+    messages: 20,
+    messageSize: 256,
+    roundTripMs: 40,
+    cluster: false,
+    inQuick: false,
+    operations: ['replace'],
+  },
+  {
+    id: 'drill-keys',
+    title: 'a drill of a KV bucket of 1,000,000 keys',
+    streams: 1,
+    messages: 1_000_000,
+    messageSize: 45,
+    isBucket: true,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+    drills: true,
   },
   {
     id: 'unchanged-far',
