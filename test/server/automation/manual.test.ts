@@ -201,7 +201,7 @@ describe('the shell examples of the task pages', () => {
     // Encrypt backups
     'Restore with only age and the NATS CLI': { check: () => assertOrders(500, newCluster) },
     // Schedule and retain
-    'Remove old backups': { prepare: () => backUp().then(backUp) },
+    'Remove old backups': { prepare: () => backUp().then(backUp).then(backUp) },
     // Restore
     'Find a backup': { prepare: backUp },
     'Search a backup': {
