@@ -79,62 +79,63 @@ for (const version of ['2.12.15', newestV1Version, newestVersion])
     });
 
 for (const version of ['2.10.29', '2.12.15', newestV1Version, newestVersion])
-  describe(`the restore of replicated interest followers with consumers that are not durable on nats-server ${version} @versions`, () => {
-    const site = useSwapSite(version, 3);
-    const newer = ['new 1', 'new 2', 'new 3'];
-    const lasting = { ack_policy: AckPolicy.Explicit, inactive_threshold: 3600e9 };
-    const consumers: Partial<ConsumerConfig>[] = [
-      { durable_name: 'worker', ack_policy: AckPolicy.Explicit },
-      { name: 'named', ...lasting },
-      { name: 'inMemory', mem_storage: true, ...lasting },
-    ];
-    const publish = (payloads: readonly string[]) =>
-      withClient(site.url(), async (nc) => {
-        for (const payload of payloads)
-          await eventually(() => nc.jetstream().publish('ORDERS', payload, { msgID: payload }));
-      });
+  for (const hasDurable of [true, false])
+    describe(`the restore of replicated interest followers with ${hasDurable ? 'some' : 'only'} consumers that are not durable on nats-server ${version} @versions`, () => {
+      const site = useSwapSite(version, 3);
+      const newer = ['new 1', 'new 2', 'new 3'];
+      const lasting = { ack_policy: AckPolicy.Explicit, inactive_threshold: 3600e9 };
+      const consumers: Partial<ConsumerConfig>[] = [
+        ...(hasDurable ? [{ durable_name: 'worker', ack_policy: AckPolicy.Explicit }] : []),
+        { name: 'named', ...lasting },
+        { name: 'inMemory', mem_storage: true, ...lasting },
+      ];
+      const publish = (payloads: readonly string[]) =>
+        withClient(site.url(), async (nc) => {
+          for (const payload of payloads)
+            await eventually(() => nc.jetstream().publish('ORDERS', payload, { msgID: payload }));
+        });
 
-    it(`keeps each backlog and the copies on every replica${version === newestV1Version ? ' @quick' : ''}`, () =>
-      withClient(site.url(), async (nc, jsm) => {
-        const names = followers.slice(0, 2).map(({ name }) => name);
-        const awaitCopies = async (count: number) => {
-          for (const name of names)
-            await eventually(async () => assert.equal((await jsm.streams.info(name)).state.last_seq, count));
-        };
-        await jsm.streams.add(origin);
-        for (const follower of followers.slice(0, 2)) {
-          await jsm.streams.add({ ...follower, retention: RetentionPolicy.Interest, num_replicas: 3 });
-          for (const consumer of consumers) await jsm.consumers.add(follower.name, { ...consumer });
-        }
-        await publish(backlog);
-        await awaitCopies(backlog.length);
-        // These readers have no name of their own, and the second expires after five seconds.
-        for (const name of names)
-          for (const config of [lasting, { ack_policy: AckPolicy.Explicit }])
-            await nc.request(`$JS.API.CONSUMER.CREATE.${name}`, JSON.stringify({ stream_name: name, config }));
-        await site.tool.run(0, 'backup', ...site.target());
-        for (const name of names) await deleteStream(site.url(), name);
-        await publish(newer);
-
-        const { out } = await site.run(0, 'restore', '--existing', 'skip');
-        assert.equal(out.match(/uploaded with retention limits/g)?.length, 2, out);
-        await awaitCopies(backlog.length + newer.length);
-        const check = async (stream: string) => {
-          for (const { name, config, cluster } of await jsm.consumers.list(stream).next())
-            assert.deepEqual([name, config.num_replicas, cluster?.replicas?.length], [name, 0, 2]);
-          await moveLeader(nc, 'STREAM', stream);
-          for (const { name, durable_name: consumer = name ?? '' } of consumers) {
-            await moveLeader(nc, 'CONSUMER', `${stream}.${consumer}`);
-            assert.deepEqual(
-              await drainBacklog(site.url(), stream, consumer, backlog.length + newer.length),
-              [...backlog, ...newer],
-              consumer,
-            );
+      it(`keeps each backlog and the copies on every replica${version === newestV1Version && !hasDurable ? ' @quick' : ''}`, () =>
+        withClient(site.url(), async (nc, jsm) => {
+          const names = followers.slice(0, 2).map(({ name }) => name);
+          const awaitCopies = async (count: number) => {
+            for (const name of names)
+              await eventually(async () => assert.equal((await jsm.streams.info(name)).state.last_seq, count));
+          };
+          await jsm.streams.add(origin);
+          for (const follower of followers.slice(0, 2)) {
+            await jsm.streams.add({ ...follower, retention: RetentionPolicy.Interest, num_replicas: 3 });
+            for (const consumer of consumers) await jsm.consumers.add(follower.name, { ...consumer });
           }
-        };
-        await Promise.all(names.map(check));
-      }));
-  });
+          await publish(backlog);
+          await awaitCopies(backlog.length);
+          // These readers have no name of their own, and the second expires after five seconds.
+          for (const name of names)
+            for (const config of [lasting, { ack_policy: AckPolicy.Explicit }])
+              await nc.request(`$JS.API.CONSUMER.CREATE.${name}`, JSON.stringify({ stream_name: name, config }));
+          await site.tool.run(0, 'backup', ...site.target());
+          for (const name of names) await deleteStream(site.url(), name);
+          await publish(newer);
+
+          const { out } = await site.run(0, 'restore', '--existing', 'skip');
+          assert.equal(out.match(/uploaded with retention limits/g)?.length, 2, out);
+          await awaitCopies(backlog.length + newer.length);
+          const check = async (stream: string) => {
+            for (const { name, config, cluster } of await jsm.consumers.list(stream).next())
+              assert.deepEqual([name, config.num_replicas, cluster?.replicas?.length], [name, 0, 2]);
+            await moveLeader(nc, 'STREAM', stream);
+            for (const { name, durable_name: consumer = name ?? '' } of consumers) {
+              await moveLeader(nc, 'CONSUMER', `${stream}.${consumer}`);
+              assert.deepEqual(
+                await drainBacklog(site.url(), stream, consumer, backlog.length + newer.length),
+                [...backlog, ...newer],
+                consumer,
+              );
+            }
+          };
+          await Promise.all(names.map(check));
+        }));
+    });
 
 for (const version of ['2.10.29', '2.12.15', newestV1Version])
   describe(`a named consumer that is declared while its interest mirror has limits retention on nats-server ${version} @versions`, () => {

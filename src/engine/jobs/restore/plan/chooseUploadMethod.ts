@@ -97,7 +97,7 @@ function findRetentionReason(
   if ((isFollowed && rules.supportsConsumerReset) || isConverted)
     return 'the server would otherwise remove its messages before it has loaded all consumers';
   const isCopyingEarly = clustered
-    ? startsReplicated && consumers.some(isDurable)
+    ? startsReplicated && consumers.length > 0
     : isStandaloneV1 && copiesWhileLoading(upload);
   // A follower cannot be closed, and starts to copy immediately.
   if (copiesMessages(config) && isCopyingEarly)
