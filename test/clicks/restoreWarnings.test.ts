@@ -31,7 +31,7 @@ describe('Warnings before a restore in the workbench', () => {
     await createNumberedStream(url, 'ORDERS', 100);
     await withBucket((kv) => Promise.all([kv.delete('revoked'), kv.put('lost', 'token')]));
     await runBackup(backupRequest(plainSettings(url, 'shop'), temp('workspace', 'jetstream-backups')));
-    for (const plan of earlier) await (await plan()).run();
+    for (const plan of earlier) await (await plan({ nextSequence: 'backup' })).run();
 
     const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }), (each) => each.close());
     const { review } = vscode;
