@@ -377,7 +377,7 @@ export { assessAccounts, type AccountsTask, type AccountStatus } from './jobs/un
 export { addCoverage, checkCoverage } from './jobs/unattended/accounts/checkCoverage';
 export { describeAccountAtRisk, findOtherAccountsAtRisk } from './jobs/unattended/accounts/findOtherAccountsAtRisk';
 export { describeLaterRevision } from './jobs/entries/describeLaterRevision';
-export { findSkipNote } from './jobs/unattended/accounts/findSkipNote';
+export { findSkipNote } from './jobs/unattended/status/findSkipNote';
 export { listBackupNames } from './jobs/unattended/accounts/listBackupNames';
 export { scheduleAccounts, type AccountSchedule } from './jobs/unattended/accounts/scheduleAccounts';
 export { withJobMetrics, withStatusMetrics } from './jobs/unattended/status/metrics';

@@ -7,7 +7,7 @@ import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import type { StreamSelection } from '../../../util/streamSelection';
 import type { RunReport } from '../../run/assessment';
 import { connectForRun } from '../../server/connectForRun';
-import { mayHaveHadStreams } from '../accounts/findSkipNote';
+import { mayHaveHadStreams } from '../status/findSkipNote';
 
 export interface SkippableRequest extends StreamSelection {
   /** Whether an account is skipped if it has never had a selected stream. Default: the backup then fails. */
