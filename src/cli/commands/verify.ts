@@ -11,6 +11,7 @@ import {
   suggestAsOf,
   verifyBackup,
   type OperationContext,
+  type VerifyResult,
 } from '../../engine';
 import { countOf, parentOf } from '../../engine/helpers';
 import { runForAccounts } from '../accounts/runForAccounts';
@@ -31,7 +32,7 @@ export async function runVerify(invocation: Invocation, ctx: OperationContext): 
 async function verifyAccount(
   invocation: Invocation,
   ctx: OperationContext,
-): Promise<Outcome & { result: Awaited<ReturnType<typeof verifyBackup>> }> {
+): Promise<Outcome & { result: VerifyResult }> {
   const { parallel, source = await findDefaultSet(invocation, ctx.signal) } = invocation;
   const result = await verifyBackup({ source, parallel }, ctx);
   const report = assessVerification(result);

@@ -34,14 +34,14 @@ const maxNames = 10;
  */
 export async function checkCoverage(request: CoverageRequest, signal: AbortSignal): Promise<Coverage> {
   try {
-    return await compareAccounts(request, signal);
+    return await findUnprotectedAccounts(request, signal);
   } catch (error) {
     throwIfAborted(signal, 'The check');
     return { unprotected: [], problem: messageOf(error) };
   }
 }
 
-async function compareAccounts(request: CoverageRequest, signal: AbortSignal): Promise<Coverage> {
+async function findUnprotectedAccounts(request: CoverageRequest, signal: AbortSignal): Promise<Coverage> {
   const { location, checked, maxAgeMs = Infinity, excludedAccounts } = request;
   const settings = await request.resolveSettings();
   const backups = await readBackedUpAccounts(location, await listBackupNames(location, signal), signal);
