@@ -32,7 +32,9 @@ const operationFlags = [
  * stops it after the scenarios in progress.
  *
  * @param args `--minutes 60 --seed N`, or `--seed N --only` to repeat one scenario. `--lanes N` runs N scenarios
- * concurrently. `--hazard NAME` adds that hazard to every scenario, and `--incremental` adds increments.
+ * concurrently. `--hazard NAME` adds that hazard to every scenario, and `--incremental` adds increments. The
+ * {@link operationFlags} force an operation; no seed selects `--account` by itself. `--server KIND` runs a restore, replace
+ * or merge on one kind of production server, or on each in turn with `any`.
  * @returns Whether no invariant was violated.
  */
 export async function soak(args: string[]): Promise<boolean> {
