@@ -124,6 +124,7 @@ function findMinServerVersion({ index, hasTombstones }: ArchiveSummary): string 
   return `2.${serverRules(minServerVersionForIndex(hidesMessages ? index.version : 1)).minor}`;
 }
 
+/** Sets one replica, because a standalone server skips a stored stream with several, and reports that only in its log. */
 function withOneReplica(config: StreamConfig): { replicas: number; config: StreamConfig } {
   const replicas = config.num_replicas ?? 1;
   return { replicas, config: replicas > 1 ? { ...config, num_replicas: 1 } : config };
