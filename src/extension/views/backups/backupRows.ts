@@ -131,10 +131,12 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     const isRenamed = basename(path) !== '' && !isSetFolderName(basename(path));
     const name = isRenamed ? basename(path) : isSafetyBackup(this.backup) ? summary.safetyStream : undefined;
     const problem = hasFailedDrill ? t('drill failed') : this.describeProblem();
+    const afterLoss = isMarkedAfterLoss(summary) ? t('after loss') : '';
+    const contents = name === undefined ? this.describeContents() : this.time.age;
     const { icon, state } = this.describeState(hasFailedDrill);
     return {
       label: name ?? this.time.label,
-      description: problem ?? (name === undefined ? this.describeContents() : this.time.age),
+      description: problem === undefined ? joinWithDots(afterLoss, contents) : joinWithDots(problem, afterLoss),
       icon,
       state: summary.encryption ? t('encrypted, {0}', state) : state,
     };
@@ -148,7 +150,6 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
   private describeProblem(): string | undefined {
     const { summary, condition } = this.backup;
     if (condition.state === 'damaged' || condition.state === 'archived') return stateNames[condition.state];
-    if (isMarkedAfterLoss(summary)) return t('after loss');
     // A salvage usually loses something, which the icon shows.
     if (summary.safety === 'salvage') return t('salvaged');
     return this.isIncomplete ? t('incomplete') : undefined;
@@ -166,9 +167,9 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     const state = stateNames[condition.state];
     if (condition.state === 'damaged' || hasFailedDrill) return { icon: icons.damaged, state };
     if (this.isIncomplete) return { icon: icons.incomplete, state };
-    if (isMarkedAfterLoss(summary)) return { icon: icons.afterLoss, state };
     if (summary.outcomes.backedUp === 0) return { icon: icons.configuration, state: t('configuration only') };
-    return { icon: (summary.encryption ? encryptedIcons : icons)[condition.state], state };
+    const kind = isMarkedAfterLoss(summary) ? 'afterLoss' : condition.state;
+    return { icon: (summary.encryption ? encryptedIcons : icons)[kind], state };
   }
 
   protected tooltipLines(): readonly TooltipLine[] {

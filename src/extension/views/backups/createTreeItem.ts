@@ -84,6 +84,7 @@ export const encryptedIcons = {
   verified: new ThemeIcon('lock', new ThemeColor('testing.iconPassed')),
   archived: new ThemeIcon('inbox'),
   notVerified: new ThemeIcon('lock'),
+  afterLoss: new ThemeIcon('lock', new ThemeColor('list.warningForeground')),
 } as const;
 
 /** Display names of the verification states. */
