@@ -68,6 +68,12 @@ describe('the message and deletion commands @quick', () => {
     await assertMessagePaging({ source });
   });
 
+  it('put the cursor on the requested message, which is the last one of its page', async () => {
+    await expectSequences([6, 5, 4, 3, 2], 'showMessages', { context, stream, from: '2' });
+    const editor = window.activeTextEditor ?? assert.fail('no editor');
+    await eventually(() => assert.match(editor.document.lineAt(editor.selection.active).text, /^2 /));
+  });
+
   it('delete a single message, the messages of a subject, and a consumer', async () => {
     assert.equal((await remove('deleteMessage', { stream, seq: '4', backup: false })).savedIn, undefined);
     assert.equal((await remove('purgeStream', { streams: [stream], subject: 'log.1', backup: false })).messages, 3);

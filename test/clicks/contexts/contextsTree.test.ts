@@ -190,6 +190,9 @@ describe('Contexts view in the workbench', () => {
     await expectInEditor(/in shop\D+1200 /);
     await locatePageButton(vscode, 'Go to Sequence or Time').click();
     await vscode.typeInput('7');
+    await expectInEditor(/^7 /m);
+    await vscode.screenshot('messages-requested');
+    await vscode.page.keyboard.press('ControlOrMeta+Home');
     await expectInEditor(/in shop\D+26 /);
     await locatePageButton(vscode, 'Show Hex').click();
     await expectInEditor(/0000 {2}([0-9a-f]{2} )+/);

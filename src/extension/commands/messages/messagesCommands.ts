@@ -6,13 +6,11 @@ import { promptForText } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
 
+type Position = Omit<MessageQuery, 'limit' | 'subject'>;
+
 /** Creates the commands that navigate, filter and format a messages document. */
 export function createMessagesCommands(pages: MessagePages): Readonly<Record<CommandNameIn<'messages'>, RowCommand>> {
-  const goToPage = async (shown: ShownMessages, position: Omit<MessageQuery, 'limit' | 'subject'>) => {
-    const { subject, limit, force = false } = shown.query;
-    const query = { limit, force, ...(subject === undefined ? {} : { subject }), ...position };
-    await pages.showPage(shown, query);
-  };
+  const goToPage = (shown: ShownMessages, position: Position) => pages.showPage(shown, withPosition(shown, position));
   const createPageCommand =
     (action: (shown: ShownMessages) => Promise<void>): RowCommand =>
     async (selection) => {
@@ -51,11 +49,17 @@ export function createMessagesCommands(pages: MessagePages): Readonly<Record<Com
       });
       const parsedPosition = position === undefined ? undefined : parseMessagePosition(position);
       if (parsedPosition === undefined) return;
-      await goToPage(shown, 'seq' in parsedPosition ? { from: parsedPosition.seq } : { since: parsedPosition.time });
+      const start = 'seq' in parsedPosition ? { from: parsedPosition.seq } : { since: parsedPosition.time };
+      await pages.goTo(shown, withPosition(shown, start));
     }),
     toggleMessageBytes: createPageCommand(async (shown) => {
       pages.setBodyFormat(shown, shown.form === 'bytes' ? 'readable' : 'bytes');
       return Promise.resolve();
     }),
   };
+}
+
+/** Returns the query of a page for another position in its stream. */
+function withPosition({ query: { subject, limit, force = false } }: ShownMessages, position: Position): MessageQuery {
+  return { limit, force, ...(subject === undefined ? {} : { subject }), ...position };
 }

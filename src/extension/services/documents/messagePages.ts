@@ -1,14 +1,16 @@
 import { basename } from 'node:path';
 import {
+  Disposable,
   EventEmitter,
   languages,
   Selection,
+  TextEditorRevealType,
   Uri,
   window,
   workspace,
   type CancellationToken,
-  type Disposable,
   type Event,
+  type TextDocument,
 } from 'vscode';
 import { BackupError, type BackedUpStream, type MessagePage, type MessageQuery } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
@@ -47,15 +49,20 @@ export class MessagePages implements Disposable {
   private readonly emitter = new EventEmitter<Uri>();
   readonly onDidChange: Event<Uri> = this.emitter.event;
 
+  /** The message to scroll to when its document shows it. VS Code updates a document some time after its page has changed. */
+  private requested: { address: string; seq: bigint } | undefined;
   private readonly subscription: Disposable;
 
   constructor(
     private readonly read: ReadMessages,
     requests: RefreshRequests,
   ) {
-    this.subscription = requests.onDidRequest(({ context, hasChangedMessages }) => {
-      if (hasChangedMessages === true) void this.reloadContext(context);
-    });
+    this.subscription = Disposable.from(
+      requests.onDidRequest(({ context, hasChangedMessages }) => {
+        if (hasChangedMessages === true) void this.reloadContext(context);
+      }),
+      workspace.onDidChangeTextDocument(({ document }) => this.revealRequested(document)),
+    );
   }
 
   find(uri: Uri | string): ShownMessages | undefined {
@@ -82,16 +89,19 @@ export class MessagePages implements Disposable {
     const document = await workspace.openTextDocument(uri);
     await languages.setTextDocumentLanguage(document, 'jetstream-messages');
     await window.showTextDocument(document, { preview: false, selection: documentStart });
+    if (query.from !== undefined || query.since !== undefined) await this.revealOldest(uri);
   }
 
   /** Loads a different page into the document and scrolls to the top. */
   async showPage({ of, uri }: ShownMessages, query: MessageQuery): Promise<void> {
     await this.load(of, query);
-    for (const editor of window.visibleTextEditors) {
-      if (editor.document.uri.toString() !== uri.toString()) continue;
-      editor.selection = documentStart;
-      editor.revealRange(documentStart);
-    }
+    select(uri, documentStart);
+  }
+
+  /** Loads the page that starts at a sequence or time, and scrolls to its oldest message, which is the last one shown. */
+  async goTo({ of, uri }: ShownMessages, query: MessageQuery): Promise<void> {
+    await this.load(of, query);
+    await this.revealOldest(uri);
   }
 
   /** Reloads the document's current page. */
@@ -106,6 +116,23 @@ export class MessagePages implements Disposable {
   dispose(): void {
     this.subscription.dispose();
     this.emitter.dispose();
+  }
+
+  private async revealOldest(uri: Uri): Promise<void> {
+    const seq = this.find(uri)?.page.messages[0]?.seq;
+    if (seq === undefined) return select(uri, documentStart);
+    this.requested = { address: uri.toString(), seq };
+    this.revealRequested(await workspace.openTextDocument(uri));
+  }
+
+  private revealRequested(document: TextDocument): void {
+    if (this.requested?.address !== document.uri.toString()) return;
+    // Only the heading of a message starts with a digit, because headers and bodies are indented.
+    const heading = [...document.getText().matchAll(/^\d+/gm)].at(-1);
+    if (heading?.[0] !== String(this.requested.seq)) return;
+    this.requested = undefined;
+    const position = document.positionAt(heading.index);
+    select(document.uri, new Selection(position, position));
   }
 
   /** Reloads the documents of a context's streams. A page that is closed or cannot be read is forgotten, because it is outdated. */
@@ -124,6 +151,7 @@ export class MessagePages implements Disposable {
   private async load(of: MessageOrigin, query: MessageQuery, token?: CancellationToken): Promise<void> {
     const uri = createMessagesUri(of);
     const request = ++this.requestCount;
+    this.requested = undefined;
     const page = await this.read(of, query, token);
     const current = this.find(uri);
     if (request > (current?.request ?? 0))
@@ -137,6 +165,15 @@ export class MessagePages implements Disposable {
     const [oldest] = this.pages.keys();
     if (this.pages.size > maxDocuments && oldest !== undefined) this.pages.delete(oldest);
     this.emitter.fire(shown.uri);
+  }
+}
+
+/** Moves the cursor of a document's visible editors, and scrolls to it. */
+function select(uri: Uri, selection: Selection): void {
+  for (const editor of window.visibleTextEditors) {
+    if (editor.document.uri.toString() !== uri.toString()) continue;
+    editor.selection = selection;
+    editor.revealRange(selection, TextEditorRevealType.InCenter);
   }
 }
 
