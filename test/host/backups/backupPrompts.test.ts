@@ -40,6 +40,11 @@ describe('the prompts of a backup', () => {
     await command;
   });
 
+  it('take one backup for a double click', async () => {
+    await Promise.all([1, 2].map(() => prompts.run('backupAccount', { context: 'west' })));
+    assert.equal(readdirSync(join(backups, 'west')).filter((name) => /^\d/.test(name)).length, 1);
+  });
+
   it('offer a folder that was added as a location, but not a backup that was added', async () => {
     const add = async (path: string, confirmation: RegExp) => {
       const command = prompts.run('addBackupLocation');
