@@ -82,6 +82,16 @@ describe('the steps of an apply @quick', () => {
     assert.match(rejectionsOf(plan), /keep its max_bytes until the last step/);
   });
 
+  it('are refused if a stream needs more replicas than the cluster has servers', async () => {
+    const tooFew = /too few servers online for 5 replicas/;
+    assert.match(rejectionsOf(await runs.plan({ name: 'WIDE', num_replicas: 5 })), tooFew);
+    await runs.change({ name: 'WIDE' });
+    assert.match(rejectionsOf(await runs.plan({ name: 'WIDE', num_replicas: 5 })), tooFew);
+    // A third server may be down.
+    assert.equal(rejectionsOf(await runs.plan({ name: 'WIDE', num_replicas: 3 })), '');
+    assert.equal(rejectionsOf(await runs.plan({ name: 'FAR', num_replicas: 5, placement: { cluster: 'other' } })), '');
+  });
+
   it('delete no message before a step that fails, and report the change that remains', async () => {
     await runs.change({ name: 'PARTLY', num_replicas: 2 });
     for (const payload of ['first', 'second']) await client.jetstream().publish('PARTLY', payload);

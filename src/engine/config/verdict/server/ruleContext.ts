@@ -28,6 +28,8 @@ export interface RuleContext {
   version: string;
   /** Whether the server is part of a cluster. */
   clustered: boolean;
+  /** The highest replica count that the cluster has servers for. If undefined, only the cluster can check it. */
+  maxReplicas?: number | undefined;
   /** The account's streams, including earlier changes in the same plan. */
   streams: Pick<AccountStreams, 'find' | 'overlapWith' | 'reservedWithout'>;
   /** The account's limits. If undefined, only the server can check them. */

@@ -11,7 +11,7 @@ import { entityKey, entityNameOf, type EntityName } from '../../../config/names/
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { toNormalForm } from '../../../config/verdict/server/normalForm';
 import { BackupError, skipUnlessCanceled } from '../../../errors';
-import type { AccountInfo, StreamInfo } from '../../../model';
+import type { AccountInfo } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { NextStep } from '../../../nextStep';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
@@ -71,8 +71,8 @@ export async function planConfiguration(
       isFolder,
     );
     const onlyOnServer = isFolder ? listOnlyOnServer(live, source, request, retired) : [];
-    const createServer = async ({ assigned }: PlanAccount): Promise<PlannedServer> => ({
-      ...(await buildPlannedServer(api, assigned, account)),
+    const createServer = async (state: PlanAccount): Promise<PlannedServer> => ({
+      ...(await buildPlannedServer(api, state, account)),
       recreation: checkRecreation && (request.recreate ? 'planned' : 'offered'),
     });
     const placed = request.keepsPlacement
@@ -187,14 +187,15 @@ function findInvalidStreamFile({ problems }: ConfigurationSource, request: Confi
 /** Builds the server state that the configuration rules depend on. */
 export async function buildPlannedServer(
   { connection, rules, clustered }: JetStreamApi,
-  streams: readonly Pick<StreamInfo, 'config'>[],
+  { assigned, maxReplicas }: PlanAccount,
   account?: AccountInfo,
 ): Promise<PlannedServer> {
   return {
     version: rules.version,
     clustered,
+    maxReplicas,
     apiPrefix: connection.settings.apiPrefix,
-    streams: await AccountStreams.fromStreams(streams.map(({ config }) => config)),
+    streams: await AccountStreams.fromStreams(assigned.map(({ config }) => config)),
     ...(account === undefined ? {} : { account }),
   };
 }

@@ -51,7 +51,7 @@ export async function planStreamChange(
     const sources = new Map(names.map((stream) => [stream, buildChangedSource(stream, listed.get(stream), change)]));
     const live = await readPlanAccount(api, listing, [...sources.values()], request, ctx);
     const exists = ({ stream }: StreamSource) => live.streams.has(stream) || live.readErrors.streams.has(stream);
-    const createServer = () => buildPlannedServer(api, live.assigned, account);
+    const createServer = () => buildPlannedServer(api, live, account);
     const existingSources = [...sources.values()].filter(exists);
     const planned = await planWithAndWithoutUpdates(
       api,

@@ -4,8 +4,9 @@ import { hasApplyMark, withoutApplyMark } from '../../../config/fields/applyMark
 import { diffConfigurations, isSameValue } from '../../../config/fields/differences';
 import { parseEntityKey } from '../../../config/names/entityKey';
 import { objectField } from '../../../config/verdict/server/normalForm';
-import type { JsonObject, StreamInfo, StreamListing } from '../../../model';
+import type { JsonObject, StreamConfig, StreamInfo, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { findMaxReplicas } from '../../../nats/cluster/clusterSize';
 import { inParallel } from '../../../util/async/inParallel';
 import { poll } from '../../../util/async/retry';
 import type { OperationContext } from '../../run/operationContext';
@@ -27,6 +28,8 @@ export interface PlanAccount extends LiveAccount {
   obsoleteStarts: ReadonlyMap<string, AddedStart[]>;
   /** The streams whose names and subjects are in use. A later entry replaces an earlier one of its name. */
   assigned: Pick<StreamInfo, 'config'>[];
+  /** The highest replica count that the cluster has servers for. Undefined if it is unknown, or no source exceeds it. */
+  maxReplicas?: number | undefined;
 }
 
 /**
@@ -83,9 +86,11 @@ export async function readPlanAccount(
     delayMs: 500,
     isDone: ({ readErrors }) => (readings += 1) >= maxReadings || ![...readErrors.consumer.keys()].some(isUnfinished),
   });
+  const wanted = sources.flatMap(({ kind, config }) => (kind === 'stream' ? (config as StreamConfig) : []));
   return {
     ...live,
     obsoleteStarts,
+    maxReplicas: await findMaxReplicas(api, streams, wanted),
     assigned: [
       ...assignedStreamsOf(listing).map(({ config }) => ({ config: withoutApplyMark(config) })),
       ...swaps.originals,
