@@ -345,6 +345,7 @@ export { createKeyFile, proveKey, recipientsOf } from './jobs/safety/keys';
 export { describeSkippedEmptyStream, isUnusedStream } from './jobs/server/emptyStreams';
 export { hasNoConsumers } from './jobs/server/hasNoConsumers';
 export { describeKnownServer, identifyDeployment, readLiveAccount } from './jobs/server/knownServer';
+export { readComparableOwner } from './jobs/server/readOwner';
 export { findSetNameProblem, resolveRenameTarget } from './jobs/sets/findSetNameProblem';
 export { assessPrune } from './jobs/sets/prune/assessPrune';
 export { assessSetDeletion, deleteSet, deleteSets, type SetDeletionImpact } from './jobs/sets/prune/assessSetDeletion';
@@ -408,6 +409,7 @@ export type {
 } from './model';
 export { compareNames, JetStreamApi, type FirstStreamPage } from './nats/api/jetstreamApi';
 export { subscribeToStreamAdvisories } from './nats/api/streamAdvisories';
+export { findMaxReplicas } from './nats/cluster/clusterSize';
 export {
   findGroupReplicaProblem,
   findStreamReplicaProblem,

@@ -1,4 +1,4 @@
-import type { FoundReset, StreamMismatch } from '../../engine';
+import type { FoundReset, StreamMismatch, StreamRepair } from '../../engine';
 import { withProblemCount } from './describeFindings';
 import { countOf, formatFirstNames, formatLostCount } from './format';
 import { t } from './l10n';
@@ -7,6 +7,8 @@ const maxNames = 6;
 
 /** The rest of the result of the backup that found a loss. */
 interface BackupOutcome {
+  /** Whether the backup itself has succeeded. Default: false. */
+  isSuccess?: boolean;
   /** A sentence that replaces the one about the backups from before the loss. */
   conclusion?: string | undefined;
   /** Number of problems besides the loss. Default: 0. */
@@ -14,26 +16,37 @@ interface BackupOutcome {
 }
 
 /** A stream with an open loss. */
-export interface LostStream {
-  mismatch?: StreamMismatch | undefined;
+export type LostStream = { [Field in 'mismatch' | 'otherAccount']?: StreamRepair[Field] | undefined };
+
+/** The reason why a stream only seems to have lost data. */
+interface Mismatch {
+  kind: StreamMismatch['kind'] | 'otherAccount';
+  text: string;
+}
+
+export function mismatchOf({ mismatch, otherAccount }: LostStream = {}): Mismatch | undefined {
+  return otherAccount === undefined ? mismatch : { kind: 'otherAccount', text: otherAccount };
 }
 
 /** Returns the mismatch that explains all of these losses, if there is one. */
-export function findCommonMismatch(lost: readonly LostStream[]): StreamMismatch | undefined {
-  const mismatches = lost.flatMap(({ mismatch }) => mismatch ?? []);
+export function findCommonMismatch(lost: readonly LostStream[]): Mismatch | undefined {
+  const mismatches = lost.flatMap((each) => mismatchOf(each) ?? []);
   return mismatches.find(({ kind }) => kind === 'otherServer' || mismatches.length === lost.length);
 }
 
 /** Formats the headline of a context's losses: `6 streams lost data` or `looks like another server`. */
 export function formatLosses(lost: readonly LostStream[]): string {
   const mismatch = findCommonMismatch(lost);
-  if (mismatch === undefined) return formatLostCount(lost.filter((each) => !each.mismatch).length);
+  if (mismatch === undefined) return formatLostCount(lost.filter((each) => !mismatchOf(each)).length);
+  if (mismatch.kind === 'otherAccount') return t('uses another account');
   return mismatch.kind === 'otherServer' ? t('looks like another server') : formatMismatchCount(lost.length);
 }
 
 /** Formats the heading above the losses of a recovery report. */
 export function formatLossHeading(lost: readonly { repair?: LostStream | undefined }[]): string {
-  return lost.every(({ repair }) => repair?.mismatch) ? formatMismatchCount(lost.length) : formatLostCount(lost.length);
+  return lost.every(({ repair }) => mismatchOf(repair))
+    ? formatMismatchCount(lost.length)
+    : formatLostCount(lost.length);
 }
 
 function formatMismatchCount(count: number): string {
@@ -55,9 +68,10 @@ export function describeContextLosses(context: string, lost: readonly LostStream
 export function describeDataLoss(
   context: string,
   backups: readonly (LostStream & { stream: string; messages: number; isDamaged?: boolean })[],
-  { conclusion, otherProblems = 0 }: BackupOutcome = {},
+  { isSuccess = false, conclusion, otherProblems = 0 }: BackupOutcome = {},
 ): string {
-  const good = backups.filter(({ isDamaged, mismatch }) => !isDamaged && !mismatch);
+  const lost = backups.filter((each) => !mismatchOf(each));
+  const good = lost.filter(({ isDamaged }) => !isDamaged);
   const messages = countOf(
     good.reduce((sum, backup) => sum + backup.messages, 0),
     'message',
@@ -67,13 +81,20 @@ export function describeDataLoss(
       ? t('The backups from before the loss are damaged or unverified.')
       : t('The last good backups from before the loss have {0}.', messages);
   const names = formatFirstNames(
-    backups.flatMap(({ stream, mismatch }) => (mismatch ? [] : stream)),
+    lost.map(({ stream }) => stream),
     maxNames,
   );
-  const loss = findCommonMismatch(backups)
-    ? describeContextLosses(context, backups)
-    : t('{0} in {1}: {2}.', formatLosses(backups), context, names);
-  return `${withProblemCount(loss, otherProblems)} ${conclusion ?? findCommonMismatch(backups)?.text ?? remedy}`;
+  const mismatch = findCommonMismatch(backups);
+  const [alone, afterSuccess] = mismatch
+    ? [
+        describeContextLosses(context, backups),
+        t('The backup succeeded, but context {0} does not match its earlier backups.', context),
+      ]
+    : [
+        t('{0} in {1}: {2}.', formatLosses(backups), context, names),
+        t('The backup succeeded, but {0} in {1}: {2}.', formatLosses(backups), context, names),
+      ];
+  return `${withProblemCount(isSuccess ? afterSuccess : alone, otherProblems)} ${conclusion ?? mismatch?.text ?? remedy}`;
 }
 
 /** Returns the sentences that announce the data loss that a backup of one account has found. */

@@ -183,10 +183,19 @@ export async function runStepButton({ command, targets }: StepButton): Promise<v
 
 /** Returns the buttons of every notification about a data loss. */
 export function createDataLossActions(context: string, lost: readonly LostStream[]): NotificationAction[] {
-  if (findCommonMismatch(lost))
-    return [createCommandAction(t('Show Backup History'), 'showBackupHistory', { context })];
+  const mismatch = findCommonMismatch(lost);
+  if (mismatch?.kind === 'otherAccount') return [createCommandAction(t('Edit Context'), 'editContext', { context })];
+  if (mismatch !== undefined) return [createCommandAction(t('Show Backup History'), 'showBackupHistory', { context })];
   return [
     createCommandAction(t('Restore Lost Streams…'), 'restoreLostStreams', { context }),
     createCommandAction(t('Accept Data Loss…'), 'acceptReset', { context }),
   ];
+}
+
+/**
+ * Moves the notification of a data loss to the notification center once the user has started to resolve that loss. An
+ * extension cannot close a single notification, so the other toasts move with it.
+ */
+export async function hideDataLossAlarm(): Promise<void> {
+  await commands.executeCommand('notifications.hideToasts');
 }

@@ -14,7 +14,13 @@ describe('the repair of a context whose credentials belong to another account', 
     await vscode.openContainer('JetStream');
     await vscode.widenSideBar(480);
     await vscode.expandTreeRow('Contexts', /^billing/);
-    await vscode.treeRow('Contexts', /^billing.*lost data/);
+    await vscode.treeRow('Contexts', /^billing.*uses another account/);
+    const alarm = await vscode.waitForNotification(/does not match its backups.*another account: STAGING/);
+    await alarm.getByRole('button', { name: 'Edit Context' }).waitFor();
+    await vscode.runContextMenuEntry('Contexts', /^billing/, 'Assess Recovery…');
+    await vscode.treeRow('Recovery', /^LEDGERbackup mismatch/);
+    await vscode.screenshot('other-account-tree');
+    assert.doesNotMatch(await vscode.page.locator('.sidebar').innerText(), /lost data|data loss|Missing/);
     await vscode.clickRowButton('Contexts', /^billing/, 'Restore Lost Streams…');
     await vscode.review.waitFor(/another account: STAGING/);
     await vscode.review.press('Restore');

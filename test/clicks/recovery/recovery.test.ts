@@ -50,6 +50,18 @@ describe('Recovery view in the workbench', () => {
     return vscode;
   }
 
+  it('scales a stream with a single copy to at most the number of servers', async () => {
+    await createStreamOnN3('UNSAVED');
+    const vscode = await openWorkbench();
+    await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
+    await vscode.clickRowButton('Recovery', /^UNSAVEDsingle copy/, 'Scale Replicas…');
+    await vscode.quickPickRow('Stays available if one server is lost.').waitFor();
+    await vscode.screenshot('recovery-scale');
+    assert.doesNotMatch(await vscode.quickInput.innerText(), /two servers/);
+    await vscode.pickQuickPick('3');
+    await eventually(async () => assert.match(await vscode.editorText(), /UNSAVED[^]*num_replicas/));
+  });
+
   it('simulates a server loss, then guides the user through a restore after the server stops', async () => {
     await withClient(cluster.url, (_, jsm) =>
       jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], num_replicas: 3 }),

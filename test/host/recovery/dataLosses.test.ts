@@ -83,6 +83,14 @@ describe('the tracking of data loss @quick', () => {
     ]);
   });
 
+  it('notifies the user once of a loss that another view finds before a listing', async () => {
+    const { list, settle, warnings } = await startTracking();
+    await settle();
+    await list();
+    await settle();
+    assert.equal(warnings.length, 1);
+  });
+
   it('shows no loss of a disposable context, but still finds it on request', async () => {
     const setContexts = async (patterns?: string[]) =>
       await workspace.getConfiguration('jetstream').update('disposableContexts', patterns, true);

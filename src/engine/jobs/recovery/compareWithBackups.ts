@@ -18,7 +18,7 @@ import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import { readLiveAccount } from '../server/knownServer';
 import { listLoadedStreams } from '../server/loadedStreams';
 import { addMessageTimes } from '../server/readMessageTimes';
-import { readOwner } from '../server/readOwner';
+import { readComparableOwner } from '../server/readOwner';
 import { awaitStreamLeader, electionTimeoutMs } from '../server/streamAvailability';
 import { withApi } from '../server/withApi';
 import { countAbsentMessages, listLostSettings, MissingConsumers } from './absences';
@@ -56,7 +56,7 @@ export async function compareWithBackups(request: ComparisonRequest, ctx: Operat
     const { catalog, doubts = [] } = backups;
     const [timed, owner] = await Promise.all([
       addMessageTimes(api, catalog, listed, ctx.signal),
-      catalog.regularSets.some(({ verdict }) => verdict?.deployment.owner) ? readOwner(api) : undefined,
+      readComparableOwner(api, catalog),
     ]);
     const live = { ...timed, deployment: { ...timed.deployment, ...owner } };
     const obstacles = new Map(request.obstacles);

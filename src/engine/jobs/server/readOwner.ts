@@ -1,3 +1,4 @@
+import type { Catalog } from '../../catalog/catalog';
 import type { Deployment } from '../../catalog/judgement/deployment';
 import { describeOtherAccount } from '../../catalog/queries/describeServerChange';
 import { isApiImported } from '../../nats/api/importedApi';
@@ -15,6 +16,11 @@ export async function readOwner(api: JetStreamApi): Promise<Pick<Deployment, 'ow
   if (!isDirect || !api.rules.supportsUserInfo || (await isApiImported(connection))) return {};
   const owner = await readUserAccount(connection);
   return owner === undefined ? {} : { owner };
+}
+
+/** Like {@link readOwner}, but sends no request unless a set of the catalog has recorded an owner. */
+export async function readComparableOwner(api: JetStreamApi, catalog: Catalog): Promise<Pick<Deployment, 'owner'>> {
+  return catalog.regularSets.some(({ verdict }) => verdict?.deployment.owner) ? await readOwner(api) : {};
 }
 
 /** Reads the owner only if a backup has recorded one to compare it with, which saves other users a denied request. Never throws. */

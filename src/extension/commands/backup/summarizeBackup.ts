@@ -57,7 +57,7 @@ export function summarizeBackup(
 export function buildLossHeadline(result: BackupResult, context: string, resets: readonly FoundReset[]): string {
   const { status, conclusion, findings } = assessBackup(result);
   const otherProblems = countProblems({ status, findings: findings.filter(({ isAboutResets }) => !isAboutResets) });
-  return describeFoundLoss(context, resets, { conclusion, otherProblems });
+  return describeFoundLoss(context, resets, { isSuccess: status === 'ok', conclusion, otherProblems });
 }
 
 function describeBackedUpStreams({ streams, seconds }: BackupResult): string {

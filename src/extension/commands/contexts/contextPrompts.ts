@@ -84,6 +84,12 @@ export class ContextPrompts {
     return !(await withWaitingIndicator(t('Connecting to {0}', context), isClustered));
   }
 
+  /** Returns the replica counts that the cluster may have enough servers for. */
+  async filterReplicaCounts(context: string, counts: readonly number[]): Promise<number[]> {
+    const title = t('Reading the streams of {0}', context);
+    return await withWaitingIndicator(title, this.access.filterReplicaCounts(context, counts));
+  }
+
   /** Returns the server or cluster that a context leads to, or undefined if it does not respond. */
   async identifyDeployment(context: string): Promise<Deployment | undefined> {
     return await this.access.identifyDeployment(context).catch(() => undefined);

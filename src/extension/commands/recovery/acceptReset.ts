@@ -4,7 +4,7 @@ import type { Services } from '../../createServices';
 import { isDisposableContext, stopReporting } from '../../services/disposableContexts';
 import { countOf, describeTime, formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createCommandAction } from '../../ui/notify';
+import { createCommandAction, hideDataLossAlarm } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
 import { pickMany } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
@@ -22,7 +22,7 @@ const maxDescribedStreams = 10;
  * longer reported and older backups can be pruned.
  */
 export function createAcceptResetCommand(
-  { resets, notifier }: Pick<Services, 'resets' | 'notifier'>,
+  { resets, losses, notifier }: Pick<Services, 'resets' | 'losses' | 'notifier'>,
   contexts: ContextPrompts,
 ): Command<'acceptReset'> {
   return {
@@ -37,6 +37,7 @@ export function createAcceptResetCommand(
       const title = t('Accept data loss');
       const context = await contexts.chooseContextToConnect(getSingleContext(selection), title);
       if (context === undefined) return;
+      if (losses.of(context).size > 0) await hideDataLossAlarm();
       const selected = selection.contexts[0]?.streams;
       const unresolvedResets = await withWaitingIndicator(
         t('Checking {0} for data loss', context),

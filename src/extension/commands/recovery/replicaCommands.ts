@@ -60,15 +60,7 @@ export function createScaleReplicasCommand(
       const streams =
         chosen ?? (await ui.contexts.streams(context, t('Scale the replicas of which streams in {0}?', context)));
       if (streams === undefined) return;
-      const replicas = await pickOne(t('Replicas of {0}', formatStreamNameOrCount(streams)), t('How many replicas?'), [
-        {
-          label: '1',
-          detail: t('If its server is lost, the stream is lost unless it has a backup.'),
-          value: 1,
-        },
-        { label: '3', detail: t('Stays available if one server is lost.'), value: 3 },
-        { label: '5', detail: t('Stays available if two servers are lost.'), value: 5 },
-      ]);
+      const replicas = await chooseReplicas(context, streams, ui.contexts);
       if (replicas === undefined || !(await confirmScaleDown(context, streams, replicas, ui.contexts))) return;
       const result = await ui.plans.reviewChange({ context, streams, change: { num_replicas: replicas } });
       const changed = listChangedStreams(result);
@@ -77,6 +69,21 @@ export function createScaleReplicasCommand(
       reportReplicaOutcomes(ui.notifier, context, outcomes);
     },
   };
+}
+
+async function chooseReplicas(
+  context: string,
+  streams: readonly string[],
+  contexts: ContextPrompts,
+): Promise<number | undefined> {
+  const details = new Map([
+    [1, t('If its server is lost, the stream is lost unless it has a backup.')],
+    [3, t('Stays available if one server is lost.')],
+    [5, t('Stays available if two servers are lost.')],
+  ]);
+  const counts = await contexts.filterReplicaCounts(context, [...details.keys()]);
+  const choices = counts.map((count) => ({ label: String(count), detail: details.get(count) ?? '', value: count }));
+  return await pickOne(t('Replicas of {0}', formatStreamNameOrCount(streams)), t('How many replicas?'), choices);
 }
 
 function listChangedStreams(result: RestoreConfigurationResult | undefined): string[] {

@@ -19,7 +19,7 @@ import type { Services } from '../../createServices';
 import { summarizeJudgement } from '../../ui/describeFindings';
 import { formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createCommandAction, createStepActions, type Notifier } from '../../ui/notify';
+import { createCommandAction, createStepActions, hideDataLossAlarm, type Notifier } from '../../ui/notify';
 import { confirm } from '../../ui/questions/ask';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { RowCommand } from '../options/command';
@@ -43,8 +43,9 @@ export function createRestoreLostStreamsCommand(
     const known = getSingleContext(selection) ?? (others.length === 0 ? affected : undefined);
     const context = await contexts.chooseContextToConnect(known, t('Restore lost streams'), undefined, affected);
     const step = selection.step?.kind === 'repair' ? selection.step : undefined;
-    if (context !== undefined)
-      await reviewRepair(services, restores, context, { ...step, streams: selection.contexts[0]?.streams });
+    if (context === undefined) return;
+    if (services.losses.of(context).size > 0) await hideDataLossAlarm();
+    await reviewRepair(services, restores, context, { ...step, streams: selection.contexts[0]?.streams });
   };
 }
 

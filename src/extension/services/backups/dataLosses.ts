@@ -3,8 +3,11 @@ import {
   fingerprintLosses,
   isCancelled,
   planRepair,
+  readComparableOwner,
   readLiveAccount,
   toLiveAccount,
+  type Catalog,
+  type Deployment,
   type LiveAccount,
   type LiveReading,
   type StreamListing,
@@ -15,7 +18,7 @@ import { contextKeys } from '../../ids';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import type { Notifier } from '../../ui/notify';
-import { describeDataLoss } from '../../ui/dataLoss';
+import { describeDataLoss, mismatchOf } from '../../ui/dataLoss';
 import type { Connections } from '../contexts/connections';
 import type { Contexts } from '../contexts/contexts';
 import { createAlarmActions, isDisposableContext, onDidChangeDisposableContexts } from '../disposableContexts';
@@ -48,11 +51,10 @@ interface TrackedContext {
   live?: LiveAccount;
   /** The result of `fingerprintLosses` for the last comparison. */
   fingerprint: string;
-  /**
-   * The sources of the requests for the next refresh. Only a listing leads to a notification, because a backup shows
-   * its own.
-   */
-  triggers: Set<'listing' | 'backup'>;
+  /** The account that the context's credentials were last known to belong to. */
+  account?: Pick<Deployment, 'owner'> | undefined;
+  /** Whether a backup has requested the next refresh, which then shows no notification, because the backup shows its own. */
+  isReportedByBackup: boolean;
   readonly comparisons: CoalescingRunner;
   readonly refreshes: CoalescingRunner;
 }
@@ -120,7 +122,10 @@ export class DataLosses implements Disposable {
     return lost;
   }
 
-  /** Checks a context in the background. Uses only the backups if it may not connect or the server does not respond. */
+  /**
+   * Checks a context in the background, and notifies the user of a new loss. Uses only the backups if it may not connect or
+   * the server does not respond.
+   */
   refresh(context: string): void {
     const tracked = this.track(context);
     this.runInBackground(context, tracked.refreshes, () => this.refreshNow(context, tracked));
@@ -141,13 +146,12 @@ export class DataLosses implements Disposable {
       const fingerprint = await fingerprintLosses(catalog, tracked.live);
       if (fingerprint === tracked.fingerprint) return;
       tracked.fingerprint = fingerprint;
-      tracked.triggers.add('listing');
       this.refresh(context);
     });
   }
 
   private refreshLosses({ context: only, lossContexts = [] }: RefreshRequest): void {
-    for (const context of lossContexts) this.track(context).triggers.add('backup');
+    for (const context of lossContexts) this.track(context).isReportedByBackup = true;
     for (const [context, { lost }] of this.tracked)
       if (lossContexts.includes(context) || (lost.size > 0 && context === (only ?? context))) this.refresh(context);
   }
@@ -157,24 +161,24 @@ export class DataLosses implements Disposable {
     // A replace or a deletion looks like a loss until it has ended and recorded its change.
     await Promise.allSettled(transfers.listPendingChanges(context));
     const startedAt = Date.now();
-    const triggers = tracked.triggers;
-    tracked.triggers = new Set();
+    const { isReportedByBackup } = tracked;
+    tracked.isReportedByBackup = false;
     keepNewerState(tracked, await this.readIfAllowed(context).catch(() => undefined));
     const lost = await this.findLosses(context, tracked);
     if (this.tracked.get(context) !== tracked) return;
     if (transfers.listPendingChanges(context).length > 0) {
-      for (const trigger of triggers) tracked.triggers.add(trigger);
+      tracked.isReportedByBackup ||= isReportedByBackup;
       return this.refresh(context);
     }
-    // A trigger that arrived during this refresh may concern the loss that it has found.
-    const hasTrigger = (name: 'listing' | 'backup') => triggers.has(name) || tracked.triggers.has(name);
     const isNew = lost.some(({ name, loss }) => !loss?.isOld && !tracked.lost.has(name));
     this.publish(context, tracked, lost, startedAt);
-    if (!isNew || tracked.isHidden || !hasTrigger('listing') || hasTrigger('backup')) return;
-    const backups = lost.map(({ name, backup, mismatch }) => ({
+    // A backup that ended during this refresh may report the loss that the refresh has found.
+    if (!isNew || tracked.isHidden || isReportedByBackup || tracked.isReportedByBackup) return;
+    const backups = lost.map(({ name, backup, mismatch, otherAccount }) => ({
       ...(backup ?? { messages: 0, isDamaged: true }),
       stream: name,
       mismatch,
+      otherAccount,
     }));
     notifier.warn(describeDataLoss(context, backups), ...createAlarmActions(context, lost, notifier));
   }
@@ -185,10 +189,21 @@ export class DataLosses implements Disposable {
     return mayConnect ? await connections.useInBackground(context, readLiveAccount) : undefined;
   }
 
+  /** Returns undefined without a connection, so that an unreachable server causes no second wait. */
+  private async readAccount(context: string, catalog: Catalog): Promise<TrackedContext['account']> {
+    const { connections } = this.services;
+    if (connections.stateOf(context).kind !== 'connected') return undefined;
+    return await connections
+      .useInBackground(context, (api) => readComparableOwner(api, catalog))
+      .catch(() => undefined);
+  }
+
   /** Reads the catalog after the server, so that it has the record of every change that the server shows. */
-  private async findLosses(context: string, { live, lost: known }: TrackedContext): Promise<StreamRepair[]> {
+  private async findLosses(context: string, tracked: TrackedContext): Promise<StreamRepair[]> {
+    const { live, lost: known } = tracked;
     const { catalog, unread } = await this.services.backupSets.readCatalog(context);
-    const plan = await planRepair(catalog, live);
+    tracked.account = (await this.readAccount(context, catalog)) ?? tracked.account;
+    const plan = await planRepair(catalog, live && { ...live, deployment: { ...live.deployment, ...tracked.account } });
     // The safety backup of an unfinished operation can have newer messages than any restore point.
     const closed = this.services.operations.closedStreamsOf(context);
     const found = plan.filter(({ name, loss }) => loss !== undefined && !closed.has(name));
@@ -231,7 +246,7 @@ export class DataLosses implements Disposable {
       isHidden: isDisposableContext(context),
       checkedAt: 0,
       fingerprint: '',
-      triggers: new Set(),
+      isReportedByBackup: false,
       comparisons: new CoalescingRunner(),
       refreshes: new CoalescingRunner(),
     };
@@ -252,6 +267,6 @@ function keepNewerState(tracked: TrackedContext, live: LiveAccount | undefined):
 
 /** Returns a text that changes with everything that a view shows about a loss. */
 function keyOf(stream: StreamRepair | undefined): string {
-  const { backup, loss, mismatch } = stream ?? {};
-  return [backup?.directory, loss?.count, loss?.isOld, mismatch?.text].join();
+  const { backup, loss } = stream ?? {};
+  return [backup?.directory, loss?.count, loss?.isOld, mismatchOf(stream)?.text].join();
 }

@@ -1,5 +1,6 @@
 import {
   BackupError,
+  findMaxReplicas,
   formatUrlForDisplay,
   identifyDeployment,
   readLiveMessages,
@@ -66,6 +67,15 @@ export class ContextAccess {
 
   async isClustered(context: string): Promise<boolean> {
     return await this.withApi(context, (api) => Promise.resolve(api.clustered));
+  }
+
+  /** Returns the replica counts that the cluster may have enough servers for. */
+  async filterReplicaCounts(context: string, counts: readonly number[]): Promise<number[]> {
+    const planned = counts.map((count) => ({ num_replicas: count }));
+    const max = await this.withApi(context, async (api) =>
+      findMaxReplicas(api, (await api.listStreams()).streams, planned),
+    );
+    return counts.filter((count) => count <= (max ?? Infinity));
   }
 
   async identifyDeployment(context: string): Promise<Deployment> {

@@ -130,8 +130,10 @@ export class ScheduleRunner implements Disposable {
     const result = await transfers.backup(request, t('Scheduled backup of {0}', context));
     if (isDisposableContext(context)) return result;
     const showHistory = createCommandAction(t('Show Backup History'), 'showBackupHistory', { context });
-    if (result.resets?.length)
-      notifier.warn(describeFoundLoss(context, result.resets), ...createAlarmActions(context, result.resets, notifier));
+    if (result.resets?.length) {
+      const text = describeFoundLoss(context, result.resets, { isSuccess: assessBackup(result).status === 'ok' });
+      notifier.warn(text, ...createAlarmActions(context, result.resets, notifier));
+    }
     const partialLosses = result.partialLosses?.map(({ stream }) => stream) ?? [];
     if (partialLosses.length > 0)
       notifier.warn(

@@ -13,7 +13,7 @@ import { commandId } from '../../ids';
 import type { Connections } from '../../services/contexts/connections';
 import type { Protection } from '../../services/contexts/contextGuard';
 import type { ConnectionState } from '../../services/contexts/sharedConnection';
-import { formatLosses } from '../../ui/dataLoss';
+import { formatLosses, mismatchOf } from '../../ui/dataLoss';
 import { formatFirstNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import {
@@ -83,9 +83,13 @@ export class ContextRow extends Row {
     const running = this.services.operations?.isInProgress(this.context) ? t('operation in progress') : undefined;
     const unfinished = this.closedStreams.size > 0 && !running ? t('unfinished operation') : undefined;
     const problemIcon = lostCount > 0 ? dataLossIcon : hasWarning || outage || unfinished ? warningIcon : undefined;
-    const lockIcon = problemIcon && this.protection !== 'none' ? new ThemeIcon('lock', problemIcon.color) : undefined;
-    item.iconPath = lockIcon ?? problemIcon ?? rowAppearance.icon;
-    const loss = lostCount > 0 ? formatLosses(this.loss.listLost()) : undefined;
+    // A lock or a broken connection keeps its symbol, in the color of the problem.
+    const keepsSymbol = this.protection !== 'none' || rowAppearance.text !== '';
+    const symbol = this.protection === 'none' ? rowAppearance.icon.id : 'lock';
+    item.iconPath =
+      problemIcon && keepsSymbol ? new ThemeIcon(symbol, problemIcon.color) : (problemIcon ?? rowAppearance.icon);
+    // The count of a loss is outdated while the server cannot be read.
+    const loss = lostCount > 0 ? state || formatLosses(this.loss.listLost()) : undefined;
     const activity = file && schedule && describeScheduleActivity(schedule);
     item.description = loss ?? outage ?? (state || unfinished || running || activity || this.describeSetup());
     const flags = [
@@ -113,6 +117,7 @@ export class ContextRow extends Row {
       [t('SOCKS5 proxy'), file?.socks_proxy ? formatProxyForDisplay(file.socks_proxy) : undefined],
       [t('Warning'), file && findMissingUrlWarning(file, this.context)],
       [t('Connection'), file && connection],
+      [t('Last check'), this.lostCount > 0 ? formatLosses(this.loss.listLost()) : undefined],
       [t('Outage'), this.outage],
       [t('Not up to date'), this.refreshError && reasonOf(this.refreshError)],
       [t('Selected'), this.selected ? t('the default context, also for the NATS CLI') : ''],
@@ -224,7 +229,7 @@ export class ContextRow extends Row {
   /** Names the lost streams that no longer exist, and therefore have no row of their own. */
   private createMissingRow(): Row[] {
     const lost = [...(this.services.losses?.of(this.context).values() ?? [])];
-    const missing = lost.flatMap(({ name, mismatch }) => (mismatch || this.streamRow(name) ? [] : name));
+    const missing = lost.flatMap((each) => (mismatchOf(each) || this.streamRow(each.name) ? [] : each.name));
     const text = t('Missing: {0}', formatFirstNames(missing, maxMissingNames));
     return missing.length === 0 ? [] : [new InfoRow(this, text, 'circle-slash')];
   }

@@ -11,6 +11,7 @@ import {
 import { formatBytes, groupDigits } from '../../../engine/helpers';
 import type { UnreadLocation } from '../../services/backups/listedBackup';
 import { formatCountUsage, formatByteUsage, describeConsumer } from '../../ui/texts/describeAccount';
+import { mismatchOf } from '../../ui/dataLoss';
 import { countOf, describeAge, describeTime, withLocalTimes } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip, type TooltipLine, type TooltipNote } from '../buildTooltip';
@@ -48,8 +49,10 @@ export function createResetMark(backup: VerifiedBackup | undefined): RowMark | u
 }
 
 /** Returns the mark of a stream whose repair plan has an open loss. */
-export function createLossMark({ loss, backup, mismatch }: Partial<StreamRepair> = {}): RowMark | undefined {
+export function createLossMark(repair: Partial<StreamRepair> = {}): RowMark | undefined {
+  const { loss, backup } = repair;
   if (loss === undefined) return undefined;
+  const mismatch = mismatchOf(repair);
   if (mismatch !== undefined) return { kind: 'reset', text: mismatch.text, label: t('backup mismatch') };
   const remedy =
     backup === undefined

@@ -52,11 +52,7 @@ export function buildRecoveryRows(shown: ShownRecovery | undefined, order: Strea
       : new ErrorRow(undefined, fromPlainError(reason), { path: location }),
   );
   const streamRows = streams.map((stream) => new RecoveryStreamRow(report, stream, supposed.length > 0));
-  const lost = findDataLosses(report).map(({ name, repair }) => ({
-    name,
-    backup: repair?.backup,
-    mismatch: repair?.mismatch,
-  }));
+  const lost = findDataLosses(report).map(({ name, repair }) => ({ ...repair, name }));
   const lossRows = lost.length === 0 || supposed.length > 0 ? [] : [new DataLossRow(undefined, context, () => lost)];
   const missingRows = (report.onlyInBackups ?? [])
     .filter(riskOf)

@@ -80,7 +80,12 @@ export class RecoveryStreamRow extends Row {
     // A short replica needs several steps in the right order.
     const advised = verdict === 'shortReplica' ? 'openRunbook' : command?.id;
     const remedy = hasLostData(this.recovery) && command !== undefined ? 'restoreLostStreams' : advised;
-    const repairs = [remedy, lastVerifiedBackup?.reset && 'reset', verdict === 'leftByRestore' && 'left'];
+    const repairs = [
+      remedy,
+      this.report.clustered && status === 'singleCopy' && 'scaleReplicas',
+      lastVerifiedBackup?.reset && 'reset',
+      verdict === 'leftByRestore' && 'left',
+    ];
     item.contextValue = ['recovery stream', ...(this.isSimulated ? [] : repairs)].filter(Boolean).join(' ');
     return item;
   }

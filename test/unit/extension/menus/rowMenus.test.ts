@@ -23,7 +23,7 @@ const bucketRows = [
 const contextValuesByView = {
   [viewIds.contexts]: [
     ...combine(['stream file'], ...['bucket', 'reset', 'left', 'clustered', 'mirror'].map(optional)),
-    ...combine(['context'], ['', 'damaged', 'lost', 'outage'], optional('selected')),
+    ...combine(['context'], ['', 'damaged', 'lost', 'outage', 'unfinished'], optional('selected')),
     ...combine(['consumer durable', 'consumer ephemeral'], optional('clustered'), optional('withoutFile')),
     ...[
       'stream unanswered',
@@ -52,7 +52,7 @@ const contextValuesByView = {
   [viewIds.recovery]: [
     ...combine(
       ['recovery stream'],
-      ['', 'restoreStream', 'restoreLostStreams', 'promoteMirror', 'removePeer'],
+      ['', 'restoreStream', 'restoreLostStreams', 'promoteMirror', 'removePeer', 'backupStream scaleReplicas'],
       ...['reset', 'left'].map(optional),
     ),
     ...['recovery', 'recovery supposed', 'savedStream', 'savedStream reset'],
@@ -96,6 +96,11 @@ describe('the context menus of rows', () => {
       allRowCommands.filter((command) => !offered.has(command)),
       [],
     );
+  });
+
+  it('offer a schedule while a context has a problem', () => {
+    for (const problem of ['lost', 'outage', 'unfinished'])
+      assert.ok(buildRowMenu(viewIds.contexts, `context ${problem}`).commands.includes('scheduleBackups'), problem);
   });
 
   it('come with inline actions to back up and restore', () => {

@@ -126,6 +126,16 @@ describe('the Recovery map', () => {
   });
 
   describe('actions', () => {
+    it('add replicas to a stream with a single copy', async () => {
+      const { map, readStream } = await openMap(() => buildShop('n3'));
+      const listActions = async (id: string) => {
+        await map.handleMessage({ kind: 'stream', id });
+        return readStream(id).details?.actions.map(({ name }) => name);
+      };
+      assert.deepEqual(await listActions('UNSAVED'), ['backupStream', 'scaleReplicas']);
+      assert.deepEqual(await listActions('AUDIT'), ['backupStream', 'restoreStream']);
+    });
+
     it('restore a lost stream from the backup that the assessment recommends', async () => {
       const { map, actions, readStream } = await openMap(() => buildShop('n3-'));
       await map.handleMessage({ kind: 'stream', id: 'SAVED' });

@@ -85,7 +85,7 @@ describe('the notification after a backup', () => {
     it('does not count the lost streams as other problems', () => {
       assert.equal(
         formatHeadline({ resets: [lostStream, { ...lostStream, stream: 'GONE' }], missingStreams: ['GONE'] }),
-        '2 streams lost data in prod: S0, GONE. The last good backups from before the loss have 10 messages.',
+        'The backup succeeded, but 2 streams lost data in prod: S0, GONE. The last good backups from before the loss have 10 messages.',
       );
     });
 
@@ -93,7 +93,14 @@ describe('the notification after a backup', () => {
       const streams = [{ ...backedUpStream('S0'), missingConsumers: ['A'] }];
       assert.equal(
         formatHeadline({ streams, missingStreams: ['GONE'] }),
-        '1 stream lost data in prod: S0 (and 2 more problems). The last good backups from before the loss have 5 messages.',
+        'The backup succeeded, but 1 stream lost data in prod: S0 (and 2 more problems). The last good backups from before the loss have 5 messages.',
+      );
+    });
+
+    it('does not call an incomplete backup a success', () => {
+      assert.match(
+        formatHeadline({ mayLackStreams: 'A stream may be missing.' }),
+        /^1 stream lost data.* is incomplete\.$/,
       );
     });
 

@@ -227,7 +227,9 @@ async function buildReport(
     keptOffline,
   };
   const backups = catalog === undefined ? new Map<string, never>() : await judgeLiveAccount(catalog, live);
-  const withRepair = createRepairLookup(catalog === undefined ? [] : await planRepair(catalog, live));
+  const { otherAccount, ...owner } = await compareOwner(api, catalog?.regularSets[0]?.verdict?.deployment);
+  const target = otherAccount ? { ...live, deployment: { ...live.deployment, ...owner } } : live;
+  const withRepair = createRepairLookup(catalog === undefined ? [] : await planRepair(catalog, target));
   const closed = new Map([...(listing ? listClosedStreams(listing) : []), ...listLoadedStreams(live, catalog)]);
   const backupOnlyStreams = live.isComplete
     ? findBackupOnlyStreams(live.streams, backups)
@@ -257,7 +259,6 @@ async function buildReport(
   const checked = await checkConsumers(run, observedStreams, reports.suspects);
   const clusters = new Map(listed.streams.map(({ config, cluster }) => [config.name, cluster?.name]));
   const tracked = await trackLostConsumers(run.request, clusterState, { ...checked, clusters });
-  const { otherAccount } = await compareOwner(api, catalog?.regularSets[0]?.verdict?.deployment);
   if (otherAccount) clusterState.notKnown.push(`${otherAccount} Check the credentials before you follow any step.`);
   clusterState.notKnown.push(...checked.notKnown, ...tracked.notKnown);
   // Only the servers' own reports have the tags to compare a placement with.

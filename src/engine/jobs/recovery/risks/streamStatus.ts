@@ -31,7 +31,7 @@ export function statusOf(stream: StreamRecovery): StreamStatus {
 
 /** Returns the status of a stream with an open loss, even if that stream is missing. */
 export function lossStatusOf(repair: StreamRepair | undefined): StreamStatus {
-  return repair?.mismatch ? 'backupMismatch' : 'behindBackup';
+  return repair?.mismatch || repair?.otherAccount ? 'backupMismatch' : 'behindBackup';
 }
 
 /** Returns whether a stream is known to accept no messages. */

@@ -102,7 +102,7 @@ function describeDetails(entry: MapEntry, { report, supposed }: MapSource): Deta
         title,
         lines: lines.map((line) => ({ ...line, text: toDisplayText(line.text) })),
       })),
-    actions: listStreamActions(entry, supposed.length > 0).map(toPageAction),
+    actions: listStreamActions(entry, { report, supposed }).map(toPageAction),
   };
 }
 

@@ -34,7 +34,11 @@ export function listContextActions({ report, supposed }: ShownRecovery): MapActi
  * Lists the actions for a stream, with the one that the assessment recommends first. A simulation offers only a backup,
  * because there is no failure to repair.
  */
-export function listStreamActions(entry: MapEntry, isSimulated: boolean): MapAction[] {
+export function listStreamActions(
+  entry: MapEntry,
+  { report, supposed }: Pick<ShownRecovery, 'report' | 'supposed'>,
+): MapAction[] {
+  const isSimulated = supposed.length > 0;
   const { name: stream, lastVerifiedBackup, repair } = entry;
   const backup = repair?.backup ?? restorableBackupOf(lastVerifiedBackup);
   const live = isLive(entry) ? entry : undefined;
@@ -57,6 +61,8 @@ export function listStreamActions(entry: MapEntry, isSimulated: boolean): MapAct
   const canRepair = repair?.loss !== undefined && repair.actionIfNamed !== 'none';
   const actions: (MapAction | false)[] = [
     backUp,
+    report?.clustered === true &&
+      live?.hasSingleCopy === true && { name: 'scaleReplicas', label: t('Scale Replicas…'), target: { stream } },
     canRepair && { name: 'restoreLostStreams', label: t('Restore Lost Stream…'), target: { stream } },
     backup !== undefined && restore,
     command?.id === 'promoteMirror' && { name: 'promoteMirror', label: t('Promote Mirror…'), target: { stream } },

@@ -50,6 +50,6 @@ export class RecoveryMap {
     const { shown } = this.recovery;
     if (stream === undefined) return [stopSimulationAction, ...listContextActions(shown)];
     const entry = shown.report && findEntry(shown.report, stream);
-    return entry === undefined ? [] : listStreamActions(entry, shown.supposed.length > 0);
+    return entry === undefined ? [] : listStreamActions(entry, shown);
   }
 }
