@@ -1,4 +1,5 @@
 import { basename, dirname } from 'node:path';
+import { findEntityNameProblem } from '../../config/names/entityName';
 import { ConfigurationError } from '../../config/text/configurationError';
 import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { findExistingNameProblem } from '../../util/existingName';
@@ -18,8 +19,8 @@ type ParsedFile = Extract<ConfigurationReadResult, { parsed: unknown }>;
 /** A file that defines a stream, or that is invalid and may define one. */
 interface StreamFile {
   fileName: string;
+  /** Undefined if the file is too damaged to name its stream. */
   stream: string | undefined;
-  isUsable: boolean;
 }
 
 /** Stream files by the prefix that the file names of their consumers have. */
@@ -46,8 +47,8 @@ export async function resolveConsumerStreams(
     await yielder.yieldIfDue();
     const stem = fileStemOf(each.file);
     const fileName = basename(each.file);
-    if ('problem' in each) streams.set(stem, { fileName, stream: each.problem.defines?.stream, isUsable: false });
-    else if (each.parsed.kind === 'stream') streams.set(stem, { fileName, stream: each.parsed.name, isUsable: true });
+    if ('problem' in each) streams.set(stem, { fileName, stream: findValidStreamName(each.problem) });
+    else if (each.parsed.kind === 'stream') streams.set(stem, { fileName, stream: each.parsed.name });
   }
   // The consumer files of a renamed stream file still have the stream's default prefix.
   for (const streamFile of [...streams.values()]) {
@@ -65,6 +66,10 @@ export async function resolveConsumerStreams(
     else found.push(resolved);
   }
   return { found, problems };
+}
+
+function findValidStreamName({ defines: { stream } = {} }: ConfigurationProblem): string | undefined {
+  return stream !== undefined && findEntityNameProblem(stream) === undefined ? stream : undefined;
 }
 
 /** Adds the stream that the file name suggests to the problem of a consumer file. */
@@ -91,7 +96,7 @@ function resolveStream(read: ParsedFile, streams: StreamFiles): FoundConfigurati
   const prefix = form === 'plain' || form === 'wrapped' ? findStreamPrefix(file, consumer, streams) : undefined;
   const streamFile = prefix === undefined ? undefined : streams.get(prefix);
   const stream = parsed.stream ?? (streamFile ? streamFile.stream : inferStreamOfUndoFile(file, consumer));
-  if (stream === undefined || (parsed.stream === undefined && streamFile?.isUsable === false)) {
+  if (stream === undefined) {
     const error = missingStreamError(file, consumer, streamFile, line);
     const problem = {
       file,

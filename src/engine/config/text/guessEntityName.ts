@@ -31,7 +31,8 @@ function scanTopLevelFields(text: string, isNested = false): Map<string, string 
     const first = text[scanner.getTokenOffset()];
     if (first === '{' || first === '[') depth += 1;
     else if (first === '}' || first === ']') depth -= 1;
-    else if (first === '"') lastString = scanner.getTokenValue();
+    // A string without its closing quote includes the rest of its line.
+    else if (first === '"') lastString = scanner.getTokenError() ? '' : scanner.getTokenValue();
     if (depth === 0 && first === '}' && isNested) break;
     if (field !== undefined) fields.set(field, first === '"' && lastString !== '' ? lastString : undefined);
     field = first === ':' && depth === 1 ? lastString.toLowerCase() : undefined;

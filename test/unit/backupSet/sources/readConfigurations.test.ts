@@ -278,6 +278,20 @@ describe('readConfigurations', () => {
     assert.match(message('stream_LARGE.json'), /1\.0 MiB/);
   });
 
+  for (const [mistake, text, expected] of [
+    ['a trailing comma', '{ "name": "A", "subjects": ["a"], }', ['plain A/X']],
+    ['an unterminated name', '{ "subjects": ["a"],\n"name": "A,\n}', []],
+    ['an invalid name', '{ "name": "A.B", "subjects": ["a"] }', []],
+  ] as const) {
+    it(`${expected.length > 0 ? 'reads' : 'omits'} the consumers of a stream file with ${mistake}`, async () => {
+      write('f/stream_A.json', text);
+      write('f/stream_A_consumer_X.json', consumerConfig('X'));
+      const source = await readConfigurations(temp('f'));
+      assert.deepEqual(listConfigurations(source), expected);
+      assert.equal(source.problems.length, 2 - expected.length);
+    });
+  }
+
   it('rejects two files that define the same stream or consumer, and names both in the error', async () => {
     write('f/stream_A.json', '{\n"name": "A"}');
     write('f/stream_B.json', '{\n"name": "A"}');
