@@ -24,10 +24,11 @@ export function shortenNotification(message: string): string {
 export function condenseError(message: string, hint?: string): string {
   const [failure = '', cause = '', ...rest] = splitSentences(message);
   if (rest.length === 0) return message;
-  if (cause === hint) return `${failure} ${hint}`;
+  const advice = hint ?? rest.at(-1);
+  if (cause === advice) return `${failure} ${advice}`;
   // Any other first word can be a name, which must keep its case.
   const aside = withoutFinalPeriod(cause).replace(/^(?:The|It|Its|This|They) /, (word) => word.toLowerCase());
-  return `${withoutFinalPeriod(failure)} (${aside}). ${hint ?? rest.at(-1)}`;
+  return `${withoutFinalPeriod(failure)} (${aside}). ${advice}`;
 }
 
 export function withoutFinalPeriod(sentence: string): string {

@@ -213,7 +213,8 @@ function reportExtractedStreams(
   const success =
     names.length > 1 ? successMessages.several(countOf(names.length, 'stream')) : first && successMessages.one(first);
   const summary = summarizeJudgement(assessExtraction(streams), success);
-  const cause = streams.find(({ outcome }) => outcome === 'failed')?.error;
-  if (success) notifier.report(summary, ...createStepActions(streams));
+  const [cause, ...others] = streams.flatMap(({ outcome, error }) => (outcome === 'failed' && error) || []);
+  // The notification of an error has room for one cause, whereas that of a result counts the others.
+  if (success || others.length > 0) notifier.report(summary, ...createStepActions(streams));
   else if (cause !== undefined) notifier.error(commandName, new BackupError(cause.code, summary.text));
 }

@@ -23,6 +23,10 @@ describe('a notification', () => {
     assert.equal(condenseError('A failed. Try again.'), 'A failed. Try again.');
   });
 
+  it('states the advice of several failures once', () => {
+    assert.equal(condenseError('A exists. Move it. B exists. Move it.'), 'A exists. Move it.');
+  });
+
   it('shows only the end of a path', () => {
     const shortened = {
       'Copied /home/ann/backups/shop/set to /mnt/nas/copies/shop.': 'Copied …/shop/set to …/copies/shop.',
