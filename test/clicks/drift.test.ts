@@ -95,7 +95,7 @@ describe('configuration drift', () => {
     });
     const tooltip = await vscode.readRowTooltip('Contexts', /^ORDERSdiffers/, 'drift-tooltip');
     assert.match(tooltip, /Differs from stream_ORDERS\.json in 1 field/);
-    assert.match(tooltip, /max_msgs: -1 → 9007199254740993\n/);
+    assert.match(tooltip, /max_msgs: unlimited → 9,007,199,254,740,993 messages\n/);
     const activity = vscode.page.locator('.activitybar').getByRole('tab', { name: 'JetStream' });
     await activity.locator('.badge-content').getByText('1', { exact: true }).waitFor();
     await vscode.screenshotInBothThemes('drift');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, RetentionPolicy } from 'nats';
-import { commands, workspace } from 'vscode';
+import { commands, workspace, type TextDocumentShowOptions } from 'vscode';
 import type { StreamConfig } from '../../../src/engine';
 import { formatConfiguration } from '../../../src/engine/config/text/canonicalJson';
 import { parseJson } from '../../../src/engine/helpers';
@@ -10,6 +10,7 @@ import { Disposables } from '../../../src/extension/services/disposables';
 import type { DriftTracker } from '../../../src/extension/services/configuration/drift';
 import type { ContextsTree } from '../../../src/extension/views/contexts/contextsView';
 import type { Row } from '../../../src/extension/views/row';
+import { writeFiles } from '../../support/disk/writeFiles';
 import { eachServer } from '../../support/servers/eachServer';
 import { eventually } from '../../support/eventually';
 import { createContextsTree } from '../../support/vscode/trees/contextsTree';
@@ -145,6 +146,33 @@ describe('configuration drift in the Contexts tree', () => {
     assert.equal((await tree.row('KV_settings')).item().command, undefined);
   });
 
+  it('distinguishes unusable files that have the same name', async () => {
+    const streams = ['EVENTS', 'ORDERS'];
+    for (const name of streams) writeFiles(config, { [`${name}/stream.json`]: { name, max_age: '1h' } });
+    await eventually(async () => assert.match(await tree.readFilesSummary(), /^2 files unusable/));
+    for (const name of streams)
+      assert.equal(tree.drift.findStreamFile('drifting', name), join(config, name, 'stream.json'));
+    const rows = await (await tree.row('Configuration files')).children();
+    assert.deepEqual(
+      rows.slice(0, 2).map((row) => row.item().description),
+      streams,
+    );
+  });
+
+  it('renders the row of an unusable file again if its error moves to another line', async () => {
+    writeFiles(config, { 'stream_ORDERS.json': '{ x' });
+    const readLine = async () => {
+      const { command } = (await tree.row('Configuration files', 'stream_ORDERS.json')).item();
+      return (command?.arguments?.[1] as TextDocumentShowOptions).selection?.start.line;
+    };
+    await eventually(async () => assert.equal(await readLine(), 0));
+    const lines: unknown[] = [];
+    // VS Code requests a row only after a change.
+    tree.drift.onDidChange(async () => lines.push(await readLine()));
+    writeFiles(config, { 'stream_ORDERS.json': '{\n\n x' });
+    await eventually(() => assert.equal(lines.at(-1), 2));
+  });
+
   it('names the stream of a consumer that differs or is missing, except below that stream', async () => {
     await backUp();
     const dispatch = join(config, 'stream_ORDERS_consumer_DISPATCH.json');
@@ -180,7 +208,7 @@ describe('configuration drift in the Contexts tree', () => {
     await eventually(async () => assert.equal(await tree.readFilesSummary(), '1 differs'));
     const tooltip = (await tree.row('ORDERS')).tooltip()?.value ?? '';
     assert.match(tooltip, /Differs from stream\\_ORDERS\.json in 1 field\. Run Diff Configuration with Server/);
-    assert.match(tooltip, /max\\_msgs: \\-1&nbsp;→&nbsp;5/);
+    assert.match(tooltip, /max\\_msgs: unlimited&nbsp;→&nbsp;5&nbsp;messages/);
     replaceInFile(join(config, 'stream_ORDERS_consumer_NEW.json'), '"max_ack_pending": 1000', '"max_ack_pending": 7');
     rmSync(join(config, 'stream_ORDERS_consumer_DISPATCH.json'));
     rmSync(join(config, 'stream_EVENTS.json'));

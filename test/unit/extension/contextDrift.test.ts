@@ -25,8 +25,9 @@ function consumer(source: string, name: string, config: JsonObject = { durable_n
   return { kind: 'consumer', stream: source, consumer: name, config, form: 'plain', file };
 }
 
-function folder(configurations: SourceConfiguration[], files: string[] = [], path = '/config'): FolderConfigurations {
-  return { folder: path, configurations, problems: [], files: new Set(files) };
+function folder(configurations: SourceConfiguration[], invalid: string[] = [], path = '/config'): FolderConfigurations {
+  const error = new BackupError('notABackup', 'The file is invalid.');
+  return { folder: path, configurations, problems: invalid.map((name) => ({ file: `${path}/${name}`, error })) };
 }
 
 function listDriftStates({ states, onlyInFiles }: DriftReport): string[] {
@@ -70,7 +71,7 @@ describe('compareDrift', () => {
     const report = await compare(createLiveListing([{ name: 'A' }, { name: 'B' }]), { ...folder([]), problems });
     assert.deepEqual(
       [...report.states.values()],
-      [{ kind: 'unreadable', file: 'orders.json' }, { kind: 'withoutFile' }],
+      [{ kind: 'unreadable', file: '/config/orders.json' }, { kind: 'withoutFile' }],
     );
   });
 

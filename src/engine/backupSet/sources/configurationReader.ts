@@ -1,5 +1,4 @@
 import { stat } from 'node:fs/promises';
-import { basename } from 'node:path';
 import type { ConfigurationProblem, SourceConfiguration } from '../configuration/configurationSource';
 import { readIfConfiguration, type CandidateReadResult } from './readConfigurationFiles';
 import { listFolder } from '../layout/listFolder';
@@ -21,8 +20,6 @@ export interface FolderConfigurations {
    */
   configurations: SourceConfiguration[];
   problems: ConfigurationProblem[];
-  /** Base names of all files that were read, valid or not. */
-  files: ReadonlySet<string>;
 }
 
 interface ReadOptions {
@@ -63,8 +60,7 @@ export class ConfigurationReader {
       await inferConsumerStreams(collected, { listServerStreams: () => Promise.resolve(serverStreams) }),
     );
     const { configurations, problems } = await deduplicateConfigurations(resolved.found);
-    const files = new Set([...resolved.found, ...resolved.problems].map(({ file }) => basename(file)));
-    return { folder: this.folder, configurations, problems: [...resolved.problems, ...problems], files };
+    return { folder: this.folder, configurations, problems: [...resolved.problems, ...problems] };
   }
 
   private async readFileCached(

@@ -110,7 +110,8 @@ export class FileRequests {
       const isRoot = this.services.configurationFolders.findRoot(each.source) === each.source;
       // The only file of a folder can be a new one, which is empty until it is saved.
       if (isRoot) await saveEdits([each.source]);
-      if (!isRoot || (await new ConfigurationReader(each.source).read())?.files.size !== 0) used.push(each);
+      const contents = isRoot ? await new ConfigurationReader(each.source).read() : undefined;
+      if (contents === undefined || contents.configurations.length + contents.problems.length > 0) used.push(each);
     }
     return used.length > 0 ? used : sources;
   }

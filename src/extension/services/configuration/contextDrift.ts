@@ -22,14 +22,14 @@ import {
 } from '../../../engine';
 import { EventLoopYielder } from '../../../engine/helpers';
 
-/** How a live stream or consumer compares with the configuration files of its context. */
+/** How a live stream or consumer compares with the configuration files of its context. `file` is an absolute path. */
 export type DriftState =
   | { kind: 'same'; file: string }
   /** The configuration differs from the file. In each change, `from` is the server's value. */
   | { kind: 'differs'; file: string; changes: FieldChange[] }
   /** The stream or consumer has no configuration file. */
   | { kind: 'withoutFile' }
-  /** A file with the expected name exists but cannot be used. */
+  /** A file appears to define the stream or consumer, but cannot be used. */
   | { kind: 'unreadable'; file: string };
 
 /** The live streams and consumers of a context, as last listed by the tree. */
@@ -169,14 +169,12 @@ function stateWithoutUsableFile(
   { stream, consumer }: EntityName,
   folders: readonly FolderConfigurations[],
 ): DriftState {
-  const name = configurationFileName(stream, consumer);
-  const hasUnusableFile = folders.some(({ files }) => files.has(name));
-  if (hasUnusableFile) return { kind: 'unreadable', file: name };
-  for (const { problems } of folders) {
-    const problem = problems.find(({ defines }) => defines?.stream === stream && defines.consumer === consumer);
-    if (problem !== undefined) return { kind: 'unreadable', file: basename(problem.file) };
-  }
-  return { kind: 'withoutFile' };
+  const defaultName = configurationFileName(stream, consumer);
+  const problems = folders.flatMap((each) => each.problems);
+  const problem =
+    problems.find(({ defines }) => defines?.stream === stream && defines.consumer === consumer) ??
+    problems.find(({ file }) => basename(file) === defaultName);
+  return problem === undefined ? { kind: 'withoutFile' } : { kind: 'unreadable', file: problem.file };
 }
 
 /**

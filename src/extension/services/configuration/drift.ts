@@ -1,4 +1,3 @@
-import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { EventEmitter, type Disposable, type Event } from 'vscode';
 import {
@@ -161,12 +160,8 @@ export class DriftTracker implements Disposable {
   /** Returns the absolute path of a stream's configuration file, if the last comparison of its context found one. */
   findStreamFile(context: string, stream: string): string | undefined {
     const state = this.of(context, { stream });
-    const report = this.reportOf(context);
-    if (state === undefined) return report?.uncompared.get(entityKey({ stream }));
-    if (state.kind === 'withoutFile') return undefined;
-    if (state.kind !== 'unreadable') return state.file;
-    // The state of an unusable file has only its name.
-    return report?.problems.find(({ file }) => basename(file) === state.file)?.file;
+    if (state === undefined) return this.reportOf(context)?.uncompared.get(entityKey({ stream }));
+    return state.kind === 'withoutFile' ? undefined : state.file;
   }
 
   /** Returns the drift report of a context, or undefined if it has no configuration folder. */
@@ -237,10 +232,10 @@ export class DriftTracker implements Disposable {
     if (report === undefined) delete watched.report;
     else watched.report = report;
     const folder = !isDeepStrictEqual(before?.folders, report?.folders);
-    const hasOtherCounts =
+    const hasOtherRemarks =
       before?.unlistedStreamCount !== report?.unlistedStreamCount ||
-      before?.problems.length !== report?.problems.length;
-    if (names.length > 0 || folder || hasOtherCounts) this.emitter.fire({ context, names, hasFolderChanged: folder });
+      !isDeepStrictEqual(listProblemMessages(before), listProblemMessages(report));
+    if (names.length > 0 || folder || hasOtherRemarks) this.emitter.fire({ context, names, hasFolderChanged: folder });
     if (report !== undefined && this.visible) void this.scanConsumers(context, watched);
   }
 
@@ -297,6 +292,11 @@ function recordConsumers(watched: WatchedContext, stream: string, consumers: rea
   if (isSame || !watched.live.streams.has(stream)) return;
   watched.live.consumers.set(stream, configs);
   watched.hasNewConsumers = true;
+}
+
+/** Returns the messages of the unusable files, which include their paths and lines. */
+function listProblemMessages(report: DriftReport | undefined): string[] | undefined {
+  return report?.problems.map(({ error }) => error.message);
 }
 
 async function findChangedNames(

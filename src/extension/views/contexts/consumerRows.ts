@@ -136,7 +136,7 @@ class ConsumerRow extends Row {
   override tooltip(): MarkdownString {
     const { drift } = this;
     return buildConsumerTooltip(this.info, {
-      changes: formatDriftLines(drift),
+      changes: formatDriftLines('consumer', drift),
       notes: [this.findReplicaProblem(), driftNoteOf(drift, t('Export Configuration is in the menu of its stream.'))],
     });
   }

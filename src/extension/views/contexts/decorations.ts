@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { FileDecoration, ThemeColor, Uri, window, type Disposable } from 'vscode';
-import { describeApplyMark, type FieldChange, type ReplicaProblemKind } from '../../../engine';
+import { describeChange, type ConfigurationKind, type FieldChange, type ReplicaProblemKind } from '../../../engine';
 import { redact } from '../../../engine/helpers';
 import type { DriftState } from '../../services/configuration/contextDrift';
 import { countOf } from '../../ui/format';
@@ -120,14 +120,14 @@ export function nextStepOf({ kind }: DriftMark): string {
   return nextSteps[kind];
 }
 
-/** Formats the first differing fields, with the server's value first, as in a diff: `max_age: 0 → 3600000000000`. */
-export function formatDriftLines(state: DriftState | undefined): TooltipLine[] {
+/** Formats the first differing fields, with the server's value first, as in a diff: `max_age: unlimited → 1 h`. */
+export function formatDriftLines(kind: ConfigurationKind, state: DriftState | undefined): TooltipLine[] {
   if (state?.kind !== 'differs') return [];
-  const lines = state.changes.slice(0, maxFieldsShown).map(formatChangeLine);
+  const lines = state.changes.slice(0, maxFieldsShown).map((change) => formatChangeLine(kind, change));
   const omittedCount = state.changes.length - maxFieldsShown;
   return omittedCount > 0 ? [...lines, [t('Not shown'), countOf(omittedCount, 'more field')]] : lines;
 }
 
-function formatChangeLine({ field, from, to }: FieldChange): TooltipLine {
-  return [field, describeApplyMark({ field, from, to }) ?? `${formatFieldValue(from)} → ${formatFieldValue(to)}`];
+function formatChangeLine(kind: ConfigurationKind, { field, from, to }: FieldChange): TooltipLine {
+  return [field, describeChange(kind, { field, from, to }) ?? `${formatFieldValue(from)} → ${formatFieldValue(to)}`];
 }

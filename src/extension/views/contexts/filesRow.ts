@@ -1,5 +1,14 @@
-import { basename } from 'node:path';
-import { Range, ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, Uri, type MarkdownString } from 'vscode';
+import { basename, dirname, relative } from 'node:path';
+import {
+  Range,
+  ThemeColor,
+  ThemeIcon,
+  TreeItem,
+  TreeItemCollapsibleState,
+  Uri,
+  workspace,
+  type MarkdownString,
+} from 'vscode';
 import {
   compareNames,
   parseEntityKey,
@@ -95,7 +104,7 @@ export class ConfigurationFilesRow extends Row {
     const rows: Row[] = [
       ...differing.sort((a, b) => compareRows(a, b)),
       ...(await createFileOnlyRows(this, findFileOnlyConfigurations(report), this.services, report.folders)),
-      ...report.problems.map((problem) => new UnusableFileRow(this, this.context, problem)),
+      ...report.problems.map((problem) => new UnusableFileRow(this, this.context, problem, report.folders)),
     ];
     const hasDifferences = rows.length > 0;
     const without = findNamesWithoutFile(report);
@@ -158,7 +167,11 @@ class DifferenceRow extends Row {
     const { state, stream, consumer } = this;
     return buildTooltip(
       consumer ?? stream,
-      [[t('Consumer of'), consumer && stream], ...formatDriftLines(state), [t('File'), state.file]],
+      [
+        [t('Consumer of'), consumer && stream],
+        ...formatDriftLines(consumer === undefined ? 'stream' : 'consumer', state),
+        [t('File'), state.file],
+      ],
       driftNoteOf(state),
     );
   }
@@ -310,10 +323,12 @@ export class FileOnlyRow extends Row {
 class UnusableFileRow extends Row {
   override readonly path: string;
 
+  /** @param folders The context's configuration folders. */
   constructor(
     parent: Row,
     override readonly context: string,
     private readonly problem: ConfigurationProblem,
+    private readonly folders: readonly string[],
   ) {
     super(parent);
     this.path = problem.file;
@@ -322,6 +337,8 @@ class UnusableFileRow extends Row {
   override item(): TreeItem {
     const { file, line } = this.problem;
     const item = new TreeItem(basename(file));
+    const [folder = '', ...others] = this.folders;
+    item.description = others.length === 0 ? relative(folder, dirname(file)) : workspace.asRelativePath(dirname(file));
     item.iconPath = new ThemeIcon('warning', new ThemeColor('list.warningForeground'));
     item.contextValue = 'file unusable';
     const lineIndex = Math.max(0, (line ?? 1) - 1);

@@ -100,7 +100,7 @@ export class StreamRow extends Row {
     return info === undefined
       ? buildTooltip(stream, backup, this.closedMark, findStreamReplicaProblem(info), overdue)
       : buildStreamTooltip(info, {
-          changes: formatDriftLines(drift),
+          changes: formatDriftLines('stream', drift),
           notes: [
             this.closedMark,
             this.createLossMark(this.backup),

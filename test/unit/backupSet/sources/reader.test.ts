@@ -43,7 +43,7 @@ describe('ConfigurationReader', () => {
     assert.equal(content?.configurations[0]?.stream, 'ORDERS');
   });
 
-  it('lists every configuration file and reports the invalid ones', async () => {
+  it('reports the invalid and conflicting configuration files, and ignores other files', async () => {
     mkdirSync(temp('config'));
     write('stream_A.json', { name: 'A' });
     write('copy.json', { name: 'A', subjects: ['a'] });
@@ -52,6 +52,5 @@ describe('ConfigurationReader', () => {
     const content = await new ConfigurationReader(temp('config')).read();
     assert.deepEqual(fileNamesOf(content), []);
     assert.equal(content?.problems.length, 2);
-    assert.deepEqual([...(content?.files ?? [])].sort(), ['copy.json', 'stream_A.json', 'stream_B.json']);
   });
 });
